@@ -20,7 +20,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	complete: {
 		summary: "Print completions for a shell",
 		hidden: true,
-		load: async () => (await import("./commands/complete/complete.ts")).completeFor(commands),
+		load: async () => (await import("./commands/complete/complete.ts")).createCompleteCommand(commands),
 	},
 	completion: {
 		summary: "Print the completion script for a shell",
@@ -160,16 +160,16 @@ const exitCodeUnknown = 127;
 
 /** Runs a command line and returns the exit code. User errors are reported in one line on stderr. */
 export async function runCommandLine(args: readonly string[], io: CommandIo = processIo): Promise<number> {
-	const [given, ...rest] = args;
-	const name = given === "-v" || given === "-version" || given === "--version" ? "version" : given;
-	const help = async (all = false) =>
-		(await import("./output/overview.ts")).formatHelpOverview(commands, all || isCompatible(io));
+	const [firstArgument, ...rest] = args;
+	const name = firstArgument === "-v" || firstArgument === "-version" || firstArgument === "--version" ? "version" : firstArgument;
+	const formatHelp = async (listsAllCommands = false) =>
+		(await import("./output/overview.ts")).formatHelpOverview(commands, listsAllCommands || isCompatible(io));
 	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");
 
 	// `disco help kv get` is `disco kv get -h`.
 	if (name === "help" && rest.length > 0 && !wantsAll) return runCommandLine([...rest, "-h"], io);
 	if (name !== undefined && isHelp(name)) {
-		io.stdout(await help(wantsAll));
+		io.stdout(await formatHelp(wantsAll));
 		return 0;
 	}
 
@@ -182,10 +182,10 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 
 	const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 	if (entry === undefined) {
-		if (name === undefined) io.stderr(await help());
+		if (name === undefined) io.stderr(await formatHelp());
 		else {
 			const mistypedError = mistypedCommandError("disco", name, commands);
-			io.stderr(mistypedError ?? `Error: unknown command "${name}"\n\n${await help()}`);
+			io.stderr(mistypedError ?? `Error: unknown command "${name}"\n\n${await formatHelp()}`);
 		}
 		return exitCodeUnknown;
 	}

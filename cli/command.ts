@@ -113,14 +113,14 @@ const connectionFlags: FlagSpecs = clientFlags;
 function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
 	const entries = Object.entries(flags);
 	const isConnectionFlag = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
-	const own = entries.filter((entry) => !isConnectionFlag(entry));
-	const shared = entries.filter(isConnectionFlag);
+	const specificFlags = entries.filter((entry) => !isConnectionFlag(entry));
+	const sharedFlags = entries.filter(isConnectionFlag);
 
 	return [
-		...(own.length === 0 ? [] : [optionLines(Object.fromEntries(own), width)]),
-		...(shared.length === 0
+		...(specificFlags.length === 0 ? [] : [optionLines(Object.fromEntries(specificFlags), width)]),
+		...(sharedFlags.length === 0
 			? []
-			: [`Options for the connection to the agent:\n${optionLines(Object.fromEntries(shared), width)}`]),
+			: [`Options for the connection to the agent:\n${optionLines(Object.fromEntries(sharedFlags), width)}`]),
 	];
 }
 
@@ -181,8 +181,8 @@ export function mistypedCommandError(
 	name: string,
 	commands: Readonly<Record<string, CommandEntry>>,
 ): string | undefined {
-	const known = Object.entries(commands).flatMap(([each, { hidden }]) => (hidden === true ? [] : [each]));
-	const suggestion = suggestCommand(path, name, known);
+	const visibleNames = Object.entries(commands).flatMap(([each, { hidden }]) => (hidden === true ? [] : [each]));
+	const suggestion = suggestCommand(path, name, visibleNames);
 	const typed = path === "disco" ? name : `${path} ${name}`;
 	if (suggestion === undefined) return undefined;
 

@@ -13,7 +13,7 @@ if (title !== undefined) process.title = title;
 // The children of these commands can leave orphans, which must be reaped if we are PID 1 of a container. The reaper is
 // a shell that shows our arguments in the process list, so it is skipped if they contain secrets.
 const runsChildren = ["lock", "watch", "dev"].includes(process.argv[2] ?? "");
-if (runsChildren && title === undefined) becomeReaper("disco", { repeatsInterrupt: true });
+if (runsChildren && title === undefined) becomeReaper("disco", { forwardsInterrupt: true });
 
 runCommandLine(process.argv.slice(2)).then(
 	(exitCode) => {

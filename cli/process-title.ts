@@ -12,10 +12,10 @@ export function titleWithoutSecrets(words: readonly string[]): string | undefine
 
 	// In `set-agent-token TYPE TOKEN`, the secret is a positional argument. Options can appear before and after it, so
 	// hide every word that follows TYPE.
-	const commandAt = words.indexOf("set-agent-token");
-	const typeAt = words.findIndex((word, position) => position > commandAt && !word.startsWith("-"));
-	const setsToken = commandAt >= 0 && typeAt >= 0;
-	const redacted = hidden.map((word, position) => (setsToken && position > typeAt ? hideUnlessFile(word) : word));
+	const commandIndex = words.indexOf("set-agent-token");
+	const typeIndex = words.findIndex((word, position) => position > commandIndex && !word.startsWith("-"));
+	const setsToken = commandIndex >= 0 && typeIndex >= 0;
+	const redacted = hidden.map((word, position) => (setsToken && position > typeIndex ? hideUnlessFile(word) : word));
 
 	return redacted.every((word, position) => word === words[position]) ? undefined : redacted.join(" ");
 }

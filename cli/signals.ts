@@ -12,7 +12,7 @@ interface StopSignals {
  * Returns an abort signal that fires on SIGINT or SIGTERM. Until `release` is called, these signals do not terminate
  * the process.
  */
-export function untilSignals(): StopSignals {
+export function catchStopSignals(): StopSignals {
 	return abortOn(["SIGINT", "SIGTERM"], []);
 }
 
@@ -21,7 +21,7 @@ export function untilSignals(): StopSignals {
  * the process fires the abort signal instead, so that the command can stop its children first. Under `nohup`, SIGHUP is
  * ignored.
  */
-export function untilFatalSignals(): StopSignals {
+export function catchFatalSignals(): StopSignals {
 	const fatal: readonly NodeJS.Signals[] = [
 		"SIGINT",
 		"SIGTERM",

@@ -130,7 +130,7 @@ export interface AclClient {
 }
 
 export function createAclClient(requester: Requester): AclClient {
-	const acl = (...segments: readonly string[]) => v1("acl", ...segments);
+	const aclPath = (...segments: readonly string[]) => v1("acl", ...segments);
 	const get = <T>(path: string, options?: ReadOptions, query?: Readonly<Record<string, QueryValue>>) =>
 		read<T>(requester, path, options, query);
 	const find = <T>(path: string, options?: ReadOptions) => readOptional<T>(requester, path, options);
@@ -141,71 +141,71 @@ export function createAclClient(requester: Requester): AclClient {
 	return {
 		bootstrap: (options) =>
 			put(
-				acl("bootstrap"),
+				aclPath("bootstrap"),
 				options?.secretId === undefined ? undefined : { BootstrapSecret: options.secretId },
 				options,
 			),
-		replication: async (options) => (await get<AclReplication>(acl("replication"), options)).value,
+		replication: async (options) => (await get<AclReplication>(aclPath("replication"), options)).value,
 		login: ({ authMethod, bearerToken, meta }, options) =>
-			writeJson(requester, acl("login"), options, {
+			writeJson(requester, aclPath("login"), options, {
 				method: "POST",
 				json: { AuthMethod: authMethod, BearerToken: bearerToken, Meta: meta },
 			}),
-		logout: (options) => write(requester, acl("logout"), options, { method: "POST" }),
+		logout: (options) => write(requester, aclPath("logout"), options, { method: "POST" }),
 		authorize: (questions, options) =>
 			writeJson(requester, v1("internal", "acl", "authorize"), options, { method: "POST", json: questions }),
-		explain: (question, options) => writeJson(requester, acl("explain"), options, { method: "POST", json: question }),
-		uses: async (options) => (await get<readonly AclTokenUses[]>(acl("uses"), options)).value,
+		explain: (question, options) => writeJson(requester, aclPath("explain"), options, { method: "POST", json: question }),
+		uses: async (options) => (await get<readonly AclTokenUses[]>(aclPath("uses"), options)).value,
 
-		policies: (options) => get(acl("policies"), options),
-		policy: (id, options) => get(acl("policy", id), options),
-		policyByName: (name, options) => get(acl("policy", "name", name), options),
-		createPolicy: (policy, options) => put(acl("policy"), policy, options),
-		updatePolicy: (id, policy, options) => put(acl("policy", id), { ...policy, ID: id }, options),
-		deletePolicy: (id, options) => remove(acl("policy", id), options),
+		policies: (options) => get(aclPath("policies"), options),
+		policy: (id, options) => get(aclPath("policy", id), options),
+		policyByName: (name, options) => get(aclPath("policy", "name", name), options),
+		createPolicy: (policy, options) => put(aclPath("policy"), policy, options),
+		updatePolicy: (id, policy, options) => put(aclPath("policy", id), { ...policy, ID: id }, options),
+		deletePolicy: (id, options) => remove(aclPath("policy", id), options),
 		templatedPolicies: async (options) =>
-			(await get<Readonly<Record<string, AclTemplatedPolicy>>>(acl("templated-policies"), options)).value,
+			(await get<Readonly<Record<string, AclTemplatedPolicy>>>(aclPath("templated-policies"), options)).value,
 		templatedPolicy: async (name, options) =>
-			(await find<AclTemplatedPolicy>(acl("templated-policy", "name", ...name.split("/")), options)).value,
+			(await find<AclTemplatedPolicy>(aclPath("templated-policy", "name", ...name.split("/")), options)).value,
 		previewTemplatedPolicy: (name, variables, options) =>
-			writeJson(requester, acl("templated-policy", "preview", ...name.split("/")), options, {
+			writeJson(requester, aclPath("templated-policy", "preview", ...name.split("/")), options, {
 				method: "POST",
 				json: variables,
 			}),
 
-		roles: (options) => get(acl("roles"), options, { policy: options?.policy }),
-		role: (id, options) => find(acl("role", id), options),
-		roleByName: (name, options) => find(acl("role", "name", name), options),
-		createRole: (role, options) => put(acl("role"), role, options),
-		updateRole: (id, role, options) => put(acl("role", id), { ...role, ID: id }, options),
-		deleteRole: (id, options) => remove(acl("role", id), options),
+		roles: (options) => get(aclPath("roles"), options, { policy: options?.policy }),
+		role: (id, options) => find(aclPath("role", id), options),
+		roleByName: (name, options) => find(aclPath("role", "name", name), options),
+		createRole: (role, options) => put(aclPath("role"), role, options),
+		updateRole: (id, role, options) => put(aclPath("role", id), { ...role, ID: id }, options),
+		deleteRole: (id, options) => remove(aclPath("role", id), options),
 
 		tokens: (options) =>
-			get(acl("tokens"), options, {
+			get(aclPath("tokens"), options, {
 				policy: options?.policy,
 				role: options?.role,
 				authmethod: options?.authMethod,
 				servicename: options?.serviceName,
 			}),
-		token: (accessorId, options) => get(acl("token", accessorId), options, { expanded: options?.expanded }),
-		selfToken: (options) => get(acl("token", "self"), options),
-		createToken: (token, options) => put(acl("token"), token, options),
+		token: (accessorId, options) => get(aclPath("token", accessorId), options, { expanded: options?.expanded }),
+		selfToken: (options) => get(aclPath("token", "self"), options),
+		createToken: (token, options) => put(aclPath("token"), token, options),
 		updateToken: (accessorId, token, options) =>
-			put(acl("token", accessorId), { ...token, AccessorID: accessorId }, options),
+			put(aclPath("token", accessorId), { ...token, AccessorID: accessorId }, options),
 		cloneToken: (accessorId, description, options) =>
-			put(acl("token", accessorId, "clone"), { Description: description }, options),
-		deleteToken: (accessorId, options) => remove(acl("token", accessorId), options),
+			put(aclPath("token", accessorId, "clone"), { Description: description }, options),
+		deleteToken: (accessorId, options) => remove(aclPath("token", accessorId), options),
 
-		authMethods: (options) => get(acl("auth-methods"), options),
-		authMethod: (name, options) => find(acl("auth-method", name), options),
-		createAuthMethod: (method, options) => put(acl("auth-method"), method, options),
-		updateAuthMethod: (name, method, options) => put(acl("auth-method", name), { ...method, Name: name }, options),
-		deleteAuthMethod: (name, options) => remove(acl("auth-method", name), options),
+		authMethods: (options) => get(aclPath("auth-methods"), options),
+		authMethod: (name, options) => find(aclPath("auth-method", name), options),
+		createAuthMethod: (method, options) => put(aclPath("auth-method"), method, options),
+		updateAuthMethod: (name, method, options) => put(aclPath("auth-method", name), { ...method, Name: name }, options),
+		deleteAuthMethod: (name, options) => remove(aclPath("auth-method", name), options),
 
-		bindingRules: (options) => get(acl("binding-rules"), options, { authmethod: options?.authMethod }),
-		bindingRule: (id, options) => find(acl("binding-rule", id), options),
-		createBindingRule: (rule, options) => put(acl("binding-rule"), rule, options),
-		updateBindingRule: (id, rule, options) => put(acl("binding-rule", id), { ...rule, ID: id }, options),
-		deleteBindingRule: (id, options) => remove(acl("binding-rule", id), options),
+		bindingRules: (options) => get(aclPath("binding-rules"), options, { authmethod: options?.authMethod }),
+		bindingRule: (id, options) => find(aclPath("binding-rule", id), options),
+		createBindingRule: (rule, options) => put(aclPath("binding-rule"), rule, options),
+		updateBindingRule: (id, rule, options) => put(aclPath("binding-rule", id), { ...rule, ID: id }, options),
+		deleteBindingRule: (id, options) => remove(aclPath("binding-rule", id), options),
 	};
 }

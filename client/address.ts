@@ -27,8 +27,8 @@ const defaultPort = 8500;
  *
  * Error: `ADDRESS_INVALID`.
  */
-export function parseAgentAddress(given: string, options: { readonly tls?: boolean } = {}): AgentAddress {
-	const text = given.trim();
+export function parseAgentAddress(input: string, options: { readonly tls?: boolean } = {}): AgentAddress {
+	const text = input.trim();
 	const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(text)?.[1]?.toLowerCase();
 	if (scheme === "unix") return parseSocketAddress(text);
 	if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
@@ -43,7 +43,7 @@ export function parseAgentAddress(given: string, options: { readonly tls?: boole
 	// A host name cannot consist of digits only, so a bare number such as `8500` is treated as a port.
 	const rest = scheme === undefined && /^\d{1,5}$/.test(address) ? `:${address}` : address;
 	const match = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
-	if (match === null) return parseBareIpv6(rest, protocol) ?? fail(text);
+	if (match === null) return parseBareIpv6(rest, protocol) ?? throwInvalidFormat(text);
 
 	const [, hostText = "", portText = "", path = ""] = match;
 	const host = hostText.replace(/^\[|\]$/g, "") || "127.0.0.1";
@@ -76,7 +76,7 @@ function tcpAddress(protocol: "http" | "https", host: string, port: number, path
 	return { protocol, host, port, pathPrefix, text: `${protocol}://${displayText}:${port}${pathPrefix}` };
 }
 
-function fail(text: string): never {
+function throwInvalidFormat(text: string): never {
 	throw invalidAddress(text, "invalid format");
 }
 

@@ -205,7 +205,7 @@ export function createAgentClient(requester: Requester): AgentClient {
 	 * Reads a health endpoint. Its status code reflects the worst check (200 for passing, 429 for warning, 503 for
 	 * critical), so none of these is an error. Returns undefined if the service or instance does not exist.
 	 */
-	async function health<T>(path: string, options: CallOptions = {}): Promise<T | undefined> {
+	async function readHealth<T>(path: string, options: CallOptions = {}): Promise<T | undefined> {
 		const response = await requester.request({ path, ...callOptions(options) });
 		if (![200, 404, 429, 503].includes(response.status)) throw statusError(requester.address, "GET", path, response);
 		return response.status === 404 ? undefined : parseJson<T>(response.body.toString("utf8"), path);
@@ -231,9 +231,9 @@ export function createAgentClient(requester: Requester): AgentClient {
 		service: async (id, options) =>
 			(await readOptional<AgentService>(requester, v1("agent", "service", id), options)).value,
 		serviceHealth: async (name, options) =>
-			(await health<readonly AgentServiceHealth[] | null>(v1("agent", "health", "service", "name", name), options)) ??
+			(await readHealth<readonly AgentServiceHealth[] | null>(v1("agent", "health", "service", "name", name), options)) ??
 			[],
-		instanceHealth: (id, options) => health(v1("agent", "health", "service", "id", id), options),
+		instanceHealth: (id, options) => readHealth(v1("agent", "health", "service", "id", id), options),
 		checks: (options) => get(v1("agent", "checks"), options),
 		registerService: (registration, options) =>
 			put(v1("agent", "service", "register"), options, {

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
-import { untilBeatMs } from "../lib/env/beat.ts";
+import { untilNextTickMs } from "../lib/env/beat.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
@@ -13,7 +13,7 @@ import type { AnnouncedTool } from "./options.ts";
 // only a small renewal.
 
 /** How often the tool checks whether its state has changed. */
-const checkMs = 200;
+const checkIntervalMs = 200;
 /**
  * If a check is slow, the pause before the next one is this many times the check's duration. This keeps a large state
  * from using more than a small share of the tool's time.
@@ -25,7 +25,7 @@ const renewMs = 1_500;
  * How often an idle tool renews its state. Renewals are aligned to multiples of this interval, so that they share a
  * wakeup with other periodic tasks.
  */
-const idleBeatMs = 2_000;
+const idleIntervalMs = 2_000;
 /** How often the full state is sent instead of a renewal, because the agent uses it to compare clocks. */
 const fullStateMs = 60_000;
 /** The agent considers the tool gone after this long without an announcement. */
@@ -57,23 +57,23 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		StartedAt: new Date().toISOString(),
 	};
 	// Remove characters that are invalid in a header, and the separator.
-	const header = `${name};${process.pid};${host.replaceAll(/[^!-~]|;/g, "")}`;
+	const clientHeader = `${name};${process.pid};${host.replaceAll(/[^!-~]|;/g, "")}`;
 
 	let timer: NodeJS.Timeout | undefined;
 	let unsubscribe: (() => void) | undefined;
 	// The most recently encoded announcement. `rest` is the JSON of everything except the routes.
-	let encoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
+	let lastEncoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
 	// The last full announcement that the agent accepted.
-	let sent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
+	let lastSent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
 	// When the last announcement or renewal was started.
-	let confirmedAtMs = 0;
-	const denials = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
+	let lastSendAtMs = 0;
+	const denialBackoff = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
 	let isClosed = false;
 
 	const withClientHeader = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
 		...options,
-		headers: { "x-disco-client": header, ...options.headers },
+		headers: { "x-disco-client": clientHeader, ...options.headers },
 	});
 
 	const startIfAdvertised = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
@@ -92,18 +92,18 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	function encode(announcement: Announcement): string {
 		const { Routes: routes, ...others } = announcement;
 		const rest = JSON.stringify(others);
-		const cachedBody = encoded?.rest === rest && isDeepStrictEqual(encoded.routes, routes) ? encoded.body : undefined;
+		const cachedBody = lastEncoded?.rest === rest && isDeepStrictEqual(lastEncoded.routes, routes) ? lastEncoded.body : undefined;
 
-		encoded = { rest, routes: routes?.slice(), body: cachedBody ?? encodeWithinLimit(announcement) };
-		return encoded.body;
+		lastEncoded = { rest, routes: routes?.slice(), body: cachedBody ?? encodeWithinLimit(announcement) };
+		return lastEncoded.body;
 	}
 
 	/** Sends a renewal if the state is unchanged, and otherwise the full announcement. */
 	async function send(body: string, nowMs: number): Promise<void> {
 		const request = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
-		confirmedAtMs = nowMs;
+		lastSendAtMs = nowMs;
 
-		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < fullStateMs) {
+		if (lastSent?.body === body && lastSent.isRenewable && nowMs - lastSent.atMs < fullStateMs) {
 			// A renewal is safe to retry, like a read. If the agent has lost the state, it rejects the renewal, and the full
 			// announcement is sent below.
 			const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
@@ -112,10 +112,10 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		}
 
 		// Append the current time to the JSON object, so that the agent can compare this machine's clock with its own.
-		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
-		const { headers } = await requester.call(withClientHeader({ ...request, body: timed }));
-		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
-		denials.reset();
+		const bodyWithClock = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
+		const { headers } = await requester.call(withClientHeader({ ...request, body: bodyWithClock }));
+		lastSent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
+		denialBackoff.reset();
 	}
 
 	/** Checks the tool's state, sends it if necessary, and schedules the next check. */
@@ -126,7 +126,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			const startMs = performance.now();
 			const state = forOlderAgents(tool.state());
 			const body = encode({ ...identity, Version: version, ValidMs: validMs, ...state });
-			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), renewMs);
+			const pauseMs = Math.min(Math.max(checkIntervalMs, pauseFactor * (performance.now() - startMs)), renewMs);
 
 			// An idle tool checks its state less often, and relies on events to wake it. A problem can clear without an
 			// event, so a tool with problems never counts as idle.
@@ -136,23 +136,23 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 				hadEvent = true;
 			});
 
-			const isRenewalDue = startMs - confirmedAtMs >= renewMs;
-			if (body !== sent?.body || isRenewalDue || isIdle()) await send(body, startMs);
+			const isRenewalDue = startMs - lastSendAtMs >= renewMs;
+			if (body !== lastSent?.body || isRenewalDue || isIdle()) await send(body, startMs);
 			unsubscribe?.();
 
 			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
-			scheduleAnnouncement(untilBeatMs(idleBeatMs, nodeClock));
-			unsubscribe = tool.activity?.onNextEvent(() => scheduleAnnouncement(checkMs));
+			scheduleAnnouncement(untilNextTickMs(idleIntervalMs, nodeClock));
+			unsubscribe = tool.activity?.onNextEvent(() => scheduleAnnouncement(checkIntervalMs));
 		} catch (error) {
 			// Do not report the error: the tool works without its announcements, and `disco status` shows that they are
 			// missing.
-			sent = undefined;
+			lastSent = undefined;
 			// A 404 means that the agent may have been replaced with Consul. Stop until a response advertises announcements
 			// again.
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
 				// Keep retrying, because an agent that is starting up may deny a token that it accepts a moment later.
-				scheduleAnnouncement(denials.nextMs());
+				scheduleAnnouncement(denialBackoff.nextMs());
 			} else scheduleAnnouncement(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
 	}
@@ -186,26 +186,26 @@ function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state
  * of files; the data that the files use, and the times of changes; the instances of healthy routes; and finally the
  * last routes in the list.
  */
-function encodeWithinLimit(whole: Announcement): string {
-	const steps: readonly ((announcement: Announcement) => Announcement)[] = [
+function encodeWithinLimit(original: Announcement): string {
+	const reductions: readonly ((announcement: Announcement) => Announcement)[] = [
 		(same) => same,
-		(given) => ({ ...given, Files: given.Files.map((file) => ({ ...file, Diff: "" })) }),
-		({ Changes: _, ...given }) => ({ ...given, Files: given.Files.map((file) => ({ ...file, Uses: [] })) }),
-		({ Routes, ...given }) => ({
-			...given,
+		(current) => ({ ...current, Files: current.Files.map((file) => ({ ...file, Diff: "" })) }),
+		({ Changes: _, ...current }) => ({ ...current, Files: current.Files.map((file) => ({ ...file, Uses: [] })) }),
+		({ Routes, ...current }) => ({
+			...current,
 			...(Routes && { Routes: Routes.map((route) => (route.State === "ok" ? { ...route, Instances: [] } : route)) }),
 		}),
 	];
 
-	let announcement = whole;
-	for (const step of steps) {
-		announcement = step(announcement);
+	let announcement = original;
+	for (const reduce of reductions) {
+		announcement = reduce(announcement);
 		// Avoid encoding thousands of routes only to find that they do not fit.
-		if (countFitting(announcement.Routes ?? [], bytesMax) < (whole.Routes?.length ?? 0)) continue;
+		if (countFitting(announcement.Routes ?? [], bytesMax) < (original.Routes?.length ?? 0)) continue;
 
 		const text = JSON.stringify(announcement);
 		// After the last reduction, only routes can be dropped. Without routes, the text is sent even if it is too large.
-		const cannotShrink = step === steps.at(-1) && whole.Routes === undefined;
+		const cannotShrink = reduce === reductions.at(-1) && original.Routes === undefined;
 		if (Buffer.byteLength(text) <= bytesMax || cannotShrink) return text;
 	}
 

@@ -133,20 +133,20 @@ async function* followChanges<T>(
 ): AsyncGenerator<Change<T>, void, undefined> {
 	const { clock = nodeClock, random = { next: Math.random } } = options;
 	const signal = options.signal ?? new AbortController().signal;
-	const loop: WatchOptions = { ...options, clock, random, signal };
+	const watchOptions: WatchOptions = { ...options, clock, random, signal };
 	const state: StreamState = { index: "", failures: 0, data: undefined };
 
 	while (!signal.aborted) {
 		try {
-			const outcome = yield* streamChanges(requester, source, loop, state);
+			const outcome = yield* streamChanges(requester, source, watchOptions, state);
 			if (outcome === "no stream") {
-				yield* pollChanges(requester, source, loop);
+				yield* pollChanges(requester, source, watchOptions);
 				return;
 			}
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
-			const retryInMs = retryDelayMs(++state.failures, loop);
+			const retryInMs = retryDelayMs(++state.failures, watchOptions);
 			const decision =
 				options.onError?.({ error, attempt: state.failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
 			if (decision === "stop") throw error;
@@ -237,10 +237,10 @@ async function* pollChanges<T>(
 		return toReadResult(response, response.status === 404 ? "[]" : response.body.toString("utf8"));
 	}, options);
 
-	let last: string | undefined;
+	let previousText: string | undefined;
 	for await (const { value: text, index } of responses) {
-		if (text === last) continue;
-		last = text;
+		if (text === previousText) continue;
+		previousText = text;
 		yield { value: parse(text, path), index };
 	}
 }

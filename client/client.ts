@@ -13,7 +13,7 @@ import { createRequester, type Requester } from "./http/request.ts";
 import { withRetries } from "./http/retrying.ts";
 import { createKvClient } from "./kv.ts";
 import { createKvChangesClient, type KvChangesClient } from "./kv-changes.ts";
-import { type KvValuesClient, withValues } from "./kv-values.ts";
+import { type KvValuesClient, withValueHelpers } from "./kv-values.ts";
 import { createLocks, type Locks } from "./locks.ts";
 import { createMembershipClient, type MembershipClient } from "./membership.ts";
 import { createOperatorClient, type OperatorClient } from "./operator.ts";
@@ -78,7 +78,7 @@ export function createClient(options: ClientOptions = {}): Client {
 		authority: createCaClient(requester),
 		catalog: createCatalogClient(requester),
 		health: createHealthClient(requester),
-		kv: { ...withValues(kv), ...createKvChangesClient(requester) },
+		kv: { ...withValueHelpers(kv), ...createKvChangesClient(requester) },
 		consumers: createConsumersClient(requester),
 		coordinate: createCoordinateClient(requester),
 		event,

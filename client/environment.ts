@@ -22,11 +22,11 @@ export function clientOptionsFromEnvironment(
 	{ followsTokenFile = false }: { readonly followsTokenFile?: boolean } = {},
 ): ClientOptions {
 	const variable = (name: string) => {
-		for (const full of [`DISCO_${name}`, `CONSUL_${name}`]) {
+		for (const fullName of [`DISCO_${name}`, `CONSUL_${name}`]) {
 			// Strip line breaks, because a value that a shell read from a file with Windows line endings ends with a carriage
 			// return.
-			const value = env[full]?.replace(/[\r\n]+$/, "");
-			if (value !== undefined && value !== "") return { name: full, value };
+			const value = env[fullName]?.replace(/[\r\n]+$/, "");
+			if (value !== undefined && value !== "") return { name: fullName, value };
 		}
 		return undefined;
 	};
@@ -39,12 +39,12 @@ export function clientOptionsFromEnvironment(
 
 	const file = variable("HTTP_TOKEN_FILE");
 	const fileToken = tokenFromFile(file);
-	const follows = followsTokenFile && fileToken !== undefined;
+	const usesFilePath = followsTokenFile && fileToken !== undefined;
 
 	const options = omitUndefined<ClientOptions>({
 		address: text("HTTP_ADDR"),
-		token: follows ? undefined : (fileToken ?? tokenFromVariable(variable("HTTP_TOKEN"))),
-		tokenFile: follows ? file?.value : undefined,
+		token: usesFilePath ? undefined : (fileToken ?? tokenFromVariable(variable("HTTP_TOKEN"))),
+		tokenFile: usesFilePath ? file?.value : undefined,
 		basicAuth: parseBasicAuth(text("HTTP_AUTH")),
 		tlsEnabled: bool("HTTP_SSL"),
 		tls: omitUndefined<ClientTls>({

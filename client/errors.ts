@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
-import { refusalAdvice } from "./refusal-advice.ts";
+import { aclDenialAdvice } from "./refusal-advice.ts";
 
 /** The agent responded with an error status. The error code is `HTTP_STATUS`. */
 export class HttpStatusError extends DiscoError {
@@ -8,12 +8,12 @@ export class HttpStatusError extends DiscoError {
 	/** The response body, truncated to 1,000 characters. */
 	readonly body: string;
 
-	constructor(status: number, body: string, what: string) {
+	constructor(status: number, body: string, summary: string) {
 		const excerpt = body.trim().slice(0, 1000);
-		const advice = status === 403 ? refusalAdvice(excerpt) : "";
+		const advice = status === 403 ? aclDenialAdvice(excerpt) : "";
 		const reason = excerpt === "" ? (STATUS_CODES[status] ?? "no reason given") : excerpt.replaceAll("\n", " ");
 
-		super("HTTP_STATUS", `${what}: ${reason}${advice}`, { retryable: status >= 500 || status === 429 });
+		super("HTTP_STATUS", `${summary}: ${reason}${advice}`, { retryable: status >= 500 || status === 429 });
 		this.status = status;
 		this.body = excerpt;
 	}

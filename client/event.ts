@@ -34,18 +34,18 @@ export function createEventClient(requester: Requester): EventClient {
 
 	async function list({ name, ...options }: EventListOptions = {}): Promise<ReadResult<readonly UserEvent[]>> {
 		const path = v1("event", "list");
-		const exact = options.index === undefined ? undefined : exactIndexes.get(options.index);
+		const exactIndex = options.index === undefined ? undefined : exactIndexes.get(options.index);
 		const response = await readResponse(requester, path, options, {
 			name,
-			...(exact === undefined ? {} : { index: exact }),
+			...(exactIndex === undefined ? {} : { index: exactIndex }),
 		});
 
-		const found = toReadResult(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
+		const result = toReadResult(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
 		const index = response.headers["x-consul-index"];
-		if (typeof index === "string" && !Number.isSafeInteger(found.index)) {
-			exactIndexes.set(found.index, index);
+		if (typeof index === "string" && !Number.isSafeInteger(result.index)) {
+			exactIndexes.set(result.index, index);
 		}
-		return found;
+		return result;
 	}
 
 	return {

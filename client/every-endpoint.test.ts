@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { HttpServerOptions } from "../agent/http/handler/options.ts";
-import { routes } from "../agent/http/routes/routes.ts";
+import { createRoutes } from "../agent/http/routes/routes.ts";
 import type { Announcement } from "../lib/api/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type Client, createClient } from "./index.ts";
@@ -305,7 +305,7 @@ const untyped = new Set([
 
 test("every endpoint of the agent has a typed method", () => {
 	// The list of routes needs no other options.
-	const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
+	const table = createRoutes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
 	const described = table.flatMap(({ path, about = {} }) => Object.keys(about).map((method) => `${method} ${path}`));
 	const operations = described.filter((name) => !untyped.has(name));
 	const requests = [...cases, ...others].map(

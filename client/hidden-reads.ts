@@ -30,7 +30,7 @@ interface Requirements {
 	 * Set if the token needs `entries` only for the entries that exist. For example, a service without instances is on no
 	 * node, so reading it requires no node permission.
 	 */
-	readonly isIncidental?: true;
+	readonly isOnlyForExistingEntries?: true;
 }
 
 /** The earlier results of one read, which help to judge its next empty result. */
@@ -39,11 +39,11 @@ interface ReadHistory {
 	 * The name of an entry from the last non-empty result. A token that can still read this entry does not need
 	 * permission for the whole prefix.
 	 */
-	seen?: string;
+	lastEntryName?: string;
 	/** When the agent started hiding all entries, even though it reported that the token may read them. */
 	hiddenSinceMs?: number;
 	// Whether the last read failed with `READ_DENIED`.
-	wasRefused?: boolean;
+	wasDenied?: boolean;
 }
 
 /**
@@ -57,7 +57,7 @@ export function refuseHiddenReads(
 ): Client {
 	const histories = new BoundedMap<string, ReadHistory>({ entriesMax: readsMax });
 
-	function historyFor(id: string): ReadHistory {
+	function getOrCreateHistory(id: string): ReadHistory {
 		const history = histories.get(id) ?? {};
 		histories.set(id, history);
 		return history;
@@ -75,20 +75,20 @@ export function refuseHiddenReads(
 		const isComplete = hasToken && !isFiltered;
 		const { named, entries } = requirements;
 		const permissions: ReadPermission[] = named === undefined ? [] : [named];
-		const canSkipEntries = isComplete && requirements.isIncidental === true;
+		const canSkipEntries = isComplete && requirements.isOnlyForExistingEntries === true;
 		if (entries !== undefined && !canSkipEntries) {
 			permissions.push({
 				...entries,
-				names: history.seen === undefined ? entries.names : [...entries.names, history.seen],
+				names: history.lastEntryName === undefined ? entries.names : [...entries.names, history.lastEntryName],
 			});
 		}
 
-		const missing = await missingPermissions(client, permissions, isComplete, options);
+		const missing = await fetchMissingPermissions(client, permissions, isComplete, options);
 		if (missing.length > 0) return formatDenial(missing, hasToken);
 
 		// The agent says that the token has the permissions. If an entry that was visible is now filtered out, that may
 		// come from the agent's outdated cache, so distrust the result until the cache has expired.
-		if (!isFiltered || history.seen === undefined) return undefined;
+		if (!isFiltered || history.lastEntryName === undefined) return undefined;
 		history.hiddenSinceMs ??= clock.monotonicMs();
 		if (clock.monotonicMs() - history.hiddenSinceMs >= cachedPermissionsMs) return undefined;
 		return `all entries are now hidden from the token, which may have lost the permission ${permissions.map(formatPermission).join(" or ")}`;
@@ -105,36 +105,36 @@ export function refuseHiddenReads(
 		read: (options: Options) => Promise<ReadResult<Value>>,
 		firstEntryName: (value: Value) => string | undefined,
 	): Promise<ReadResult<Value>> {
-		const response = await read(options);
-		if (response.deniesByDefault !== true) return response;
+		const result = await read(options);
+		if (result.deniesByDefault !== true) return result;
 
-		const history = historyFor(`${id} ${options.datacenter ?? ""}`);
-		const first = firstEntryName(response.value);
-		if (first !== undefined) {
-			Object.assign(history, { seen: first, hiddenSinceMs: undefined, wasRefused: false });
-			return response;
+		const history = getOrCreateHistory(`${id} ${options.datacenter ?? ""}`);
+		const entryName = firstEntryName(result.value);
+		if (entryName !== undefined) {
+			Object.assign(history, { lastEntryName: entryName, hiddenSinceMs: undefined, wasDenied: false });
+			return result;
 		}
 
-		const reason = await findDenialReason(requirements, history, response.filteredByAcls === true, options);
-		const { wasRefused = false } = history;
-		history.wasRefused = reason !== undefined;
+		const reason = await findDenialReason(requirements, history, result.filteredByAcls === true, options);
+		const { wasDenied = false } = history;
+		history.wasDenied = reason !== undefined;
 		if (reason !== undefined) throw new DiscoError("READ_DENIED", reason);
 
 		// After an earlier denial, the token may have been granted the permission between this read and the check. The
 		// empty result would then be outdated, so read again without blocking.
-		return wasRefused ? checkedRead(id, requirements, { ...options, index: 0 }, read, firstEntryName) : response;
+		return wasDenied ? checkedRead(id, requirements, { ...options, index: 0 }, read, firstEntryName) : result;
 	}
 
 	const { health, catalog, kv } = client;
-	const checkedInstances = <Options extends ReadOptions & { tags?: readonly string[]; passing?: boolean }, Value>(
+	const wrapInstancesRead = <Options extends ReadOptions & { tags?: readonly string[]; passing?: boolean }, Value>(
 		kind: string,
 		read: (name: string, options?: Options) => Promise<ReadResult<Value>>,
 		firstEntryName: (value: Value) => string | undefined,
 	) => {
 		return (name: string, options = {} as Options) =>
 			checkedRead(
-				instancesId(kind, name, options),
-				{ named: { resource: "service", names: [name] }, entries: permissionForAll("node"), isIncidental: true },
+				instancesReadId(kind, name, options),
+				{ named: { resource: "service", names: [name] }, entries: permissionForAll("node"), isOnlyForExistingEntries: true },
 				options,
 				(readOptions) => read(name, readOptions),
 				firstEntryName,
@@ -145,25 +145,25 @@ export function refuseHiddenReads(
 		...client,
 		health: {
 			...health,
-			service: checkedInstances("health", health.service, (value) => value[0]?.Node.Node),
+			service: wrapInstancesRead("health", health.service, (value) => value[0]?.Node.Node),
 			// This batch read does not check empty instance lists. Callers read such services again with `service`, which
 			// needs the entry names that are recorded here.
 			async services(names, options = {}) {
-				const response = await health.services(names, options);
-				if (response.deniesByDefault !== true) return response;
+				const result = await health.services(names, options);
+				if (result.deniesByDefault !== true) return result;
 
-				for (const { Service, Instances } of response.value) {
-					const seen = Instances[0]?.Node.Node;
-					if (seen !== undefined)
-						histories.set(`${instancesId("health", Service, options)} ${options.datacenter ?? ""}`, { seen });
+				for (const { Service, Instances } of result.value) {
+					const lastEntryName = Instances[0]?.Node.Node;
+					if (lastEntryName !== undefined)
+						histories.set(`${instancesReadId("health", Service, options)} ${options.datacenter ?? ""}`, { lastEntryName });
 				}
-				return response;
+				return result;
 			},
-			connect: checkedInstances("connect", health.connect, (value) => value?.[0]?.Node.Node),
+			connect: wrapInstancesRead("connect", health.connect, (value) => value?.[0]?.Node.Node),
 		},
 		catalog: {
 			...catalog,
-			service: checkedInstances("catalog", catalog.service, (value) => value[0]?.Node),
+			service: wrapInstancesRead("catalog", catalog.service, (value) => value[0]?.Node),
 			services: (options = {}) =>
 				checkedRead(
 					"services",
@@ -197,7 +197,7 @@ export function refuseHiddenReads(
 	};
 }
 
-function instancesId(kind: string, name: string, options: { tags?: readonly string[]; passing?: boolean }): string {
+function instancesReadId(kind: string, name: string, options: { tags?: readonly string[]; passing?: boolean }): string {
 	return JSON.stringify([kind, name, options.tags, options.passing]);
 }
 
@@ -218,18 +218,18 @@ function permissionForPrefix(prefix: string): ReadPermission {
  * Queries the agent for the token's permissions, and returns those that are missing. `isComplete` means that the agent
  * has confirmed that it filtered nothing out of the empty result.
  */
-async function missingPermissions(
+async function fetchMissingPermissions(
 	client: Client,
 	permissions: readonly ReadPermission[],
 	isComplete: boolean,
 	options: ReadOptions,
 ): Promise<readonly ReadPermission[]> {
-	const questions = permissions.flatMap(({ resource, names }) =>
+	const requests = permissions.flatMap(({ resource, names }) =>
 		names.map((name): AclAuthorizationRequest => ({ Resource: resource, Access: "read", Segment: name })),
 	);
 
 	try {
-		const responses = await client.acl.authorize(questions, callOptions(options));
+		const responses = await client.acl.authorize(requests, callOptions(options));
 		return permissions.filter(
 			({ resource }) => !responses.some(({ Resource, Allow }) => Resource === resource && Allow),
 		);

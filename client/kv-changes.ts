@@ -60,7 +60,7 @@ function encodeEntry({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flag
 
 export function createKvChangesClient(requester: Requester): KvChangesClient {
 	/** Sends a request that changes several keys, and returns the keys that it affected. */
-	async function change(
+	async function sendChange(
 		path: string,
 		options: KvChangeOptions,
 		request: { readonly body?: string; readonly query?: Readonly<Record<string, QueryValue>> },
@@ -78,20 +78,20 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 			return toReadResult(response, parseWithFlags<KvPage>(response.body.toString("utf8"), path));
 		},
 		copy: (from, to, options = {}) =>
-			change(kvPath(from, "disco/kv-copy"), options, {
+			sendChange(kvPath(from, "disco/kv-copy"), options, {
 				query: { to, recurse: options.recurse, move: options.move, overwrite: options.overwrite },
 			}),
 		import: (entries, options = {}) =>
-			change(kvPath(options.prefix ?? "", "disco/kv-import"), options, {
+			sendChange(kvPath(options.prefix ?? "", "disco/kv-import"), options, {
 				query: { overwrite: options.overwrite },
 				body: `[${entries.map(encodeEntry).join(",")}]`,
 			}),
-		deleteAll: (names, options = {}) => change("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
+		deleteAll: (names, options = {}) => sendChange("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
 		async check(value, as, options = {}) {
 			const request = { method: "PUT", path: "/v1/disco/kv-check", query: { as }, body: value };
 			const response = await requester.call({ ...request, ...callOptions(options) });
 			return (JSON.parse(response.body.toString("utf8")) as KvCheck).Errors;
 		},
-		undo: (index, options = {}) => change("/v1/disco/kv-undo", options, { query: { index } }),
+		undo: (index, options = {}) => sendChange("/v1/disco/kv-undo", options, { query: { index } }),
 	};
 }

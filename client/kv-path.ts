@@ -3,15 +3,15 @@
  * and `a/b` are the same key.
  */
 export function cleanKey(key: string): string {
-	const kept: string[] = [];
+	const segments: string[] = [];
 	for (const part of key.split("/")) {
-		if (part === "..") kept.pop();
-		else if (part !== "" && part !== ".") kept.push(part);
+		if (part === "..") segments.pop();
+		else if (part !== "" && part !== ".") segments.push(part);
 	}
-	return kept.join("/") + (key.endsWith("/") && kept.length > 0 ? "/" : "");
+	return segments.join("/") + (key.endsWith("/") && segments.length > 0 ? "/" : "");
 }
 
 /** Returns the URL path `/v1/ENDPOINT/KEY`, with the key normalized and URL-encoded. */
-export function kvPath(key: string, family = "kv"): string {
-	return `/v1/${family}/${cleanKey(key).split("/").map(encodeURIComponent).join("/")}`;
+export function kvPath(key: string, endpoint = "kv"): string {
+	return `/v1/${endpoint}/${cleanKey(key).split("/").map(encodeURIComponent).join("/")}`;
 }

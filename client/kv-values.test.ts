@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { addressOf, type CatalogServiceEntry, type KvPair, type KvPutOptions, type ServiceEntry } from "./index.ts";
 import type { KvClient } from "./kv.ts";
-import { withValues } from "./kv-values.ts";
+import { withValueHelpers } from "./kv-values.ts";
 
 /**
  * Creates a store with one key. Before each of our first writes, another program writes the next value from `others`.
@@ -27,7 +27,7 @@ function store(text: string | undefined, others: string[] = []) {
 		},
 	} as unknown as KvClient;
 
-	return { kv: withValues(kv), puts, text: () => value };
+	return { kv: withValueHelpers(kv), puts, text: () => value };
 }
 
 it("an update keeps the changes of others and the key's flags", async () => {

@@ -7,7 +7,7 @@ import { type KvClient, kvText } from "./kv.ts";
 const attemptsMax = 100;
 
 /** The result of an update callback. Undefined leaves the key unchanged. */
-type Value = string | Uint8Array | undefined;
+type UpdatedValue = string | Uint8Array | undefined;
 
 /** The KV client, with helpers for JSON values and for read-modify-write updates. */
 export interface KvValuesClient extends KvClient {
@@ -20,18 +20,18 @@ export interface KvValuesClient extends KvClient {
 	 */
 	update(
 		key: string,
-		change: (value: string | undefined) => Value | Promise<Value>,
+		change: (value: string | undefined) => UpdatedValue | Promise<UpdatedValue>,
 		options?: CallOptions,
 	): Promise<boolean>;
 }
 
 /** Adds `getJson` and `update` to a KV client. */
-export function withValues(kv: KvClient): KvValuesClient {
+export function withValueHelpers(kv: KvClient): KvValuesClient {
 	return {
 		...kv,
 		async getJson<T>(key: string, options?: ReadOptions) {
-			const response = await kv.get(key, options);
-			return { ...response, value: response.value && (parseJsonValue(key, kvText(response.value)) as T) };
+			const result = await kv.get(key, options);
+			return { ...result, value: result.value && (parseJsonValue(key, kvText(result.value)) as T) };
 		},
 		async update(key, change, options = {}) {
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {

@@ -82,20 +82,20 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 
 	const renewing = new AbortController();
 	const lost = new AbortController();
-	const renew = renewSession(client, session, options, renewing.signal, lost);
+	const renewalLoop = renewSession(client, session, options, renewing.signal, lost);
 
 	const prefix = cleanKey(options.prefix);
 	const key = `${prefix}/.lock`;
-	const context: LockContext = { ...options, prefix, key, session, contender: `${prefix}/${session}` };
-	let held = false;
+	const context: LockContext = { ...options, prefix, key, session, contenderKey: `${prefix}/${session}` };
+	let isHeld = false;
 	try {
-		held = holders === 1 ? await takeLock(context) : await takeSemaphore(context);
+		isHeld = holders === 1 ? await takeLock(context) : await takeSemaphore(context);
 	} catch (error) {
 		if (!signal.aborted) throw error;
 	} finally {
-		if (!held) await endSession(context, renewing, renew);
+		if (!isHeld) await endSession(context, renewing, renewalLoop);
 	}
-	if (!held) return undefined;
+	if (!isHeld) return undefined;
 
 	const monitoring = new AbortController();
 	void monitor(context, monitoring.signal, lost);
@@ -109,7 +109,7 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 				else await leaveSemaphore(context);
 			} finally {
 				// If the release failed, the lock is freed when its session ends, at the latest after the TTL.
-				await endSession(context, renewing, renew);
+				await endSession(context, renewing, renewalLoop);
 			}
 		})();
 		return released;
@@ -123,7 +123,7 @@ interface LockContext extends LockOptions {
 	/** The ID of our session. */
 	readonly session: string;
 	/** The key `PREFIX/SESSION`, which shows that this process is alive. Only semaphores use it. */
-	readonly contender: string;
+	readonly contenderKey: string;
 }
 
 /**
@@ -159,22 +159,22 @@ async function renewSession(
 }
 
 /** Stops renewing the session, destroys it, and deletes the lock's key if no other process uses it. */
-async function endSession(context: LockContext, renewing: AbortController, renew: Promise<void>): Promise<void> {
+async function endSession(context: LockContext, renewing: AbortController, renewalLoop: Promise<void>): Promise<void> {
 	const { client, session } = context;
 	renewing.abort();
-	await renew;
+	await renewalLoop;
 	await client.session.destroy(session).catch(() => undefined);
 	await removeIfUnused(context);
 }
 
 /** Waits until the key is free, and then acquires it. Returns false if `signal` is aborted first. */
-async function takeLock({ client, key, session, signal, tell }: LockContext): Promise<boolean> {
+async function takeLock({ client, key, session, signal, tell: reportProgress }: LockContext): Promise<boolean> {
 	let index = 0;
-	let refused = false;
+	let wasRejected = false;
 	while (!signal.aborted) {
 		const { value: pair, index: readIndex } = await client.kv
 			.get(key, { signal, index, waitMs, consistency: "consistent" })
-			.catch(unlessInterrupted(signal, index));
+			.catch(ignoreInterruption(signal, index));
 		if (signal.aborted) return false;
 		// A proxy cut off the blocking query, so read again without blocking.
 		if (readIndex === undefined) {
@@ -184,9 +184,9 @@ async function takeLock({ client, key, session, signal, tell }: LockContext): Pr
 
 		if (pair !== undefined && BigInt(pair.Flags) !== lockFlags) throw conflictError(key, "a lock");
 		if (pair?.Session !== undefined && pair.Session !== "") {
-			if (index === 0) tell("Another process holds the lock, waiting ...");
+			if (index === 0) reportProgress("Another process holds the lock, waiting ...");
 			index = readIndex;
-			refused = false;
+			wasRejected = false;
 			continue;
 		}
 
@@ -194,9 +194,9 @@ async function takeLock({ client, key, session, signal, tell }: LockContext): Pr
 		// The key is free, yet our last attempt was rejected. The likely cause is the lock-delay, so pause before trying
 		// again. Pausing directly after the rejection would be too early, because another process may just have been
 		// faster.
-		if (refused) await pause(retryMs, nodeClock, signal);
+		if (wasRejected) await pause(retryMs, nodeClock, signal);
 		if (await client.kv.put(key, "", { flags: lockFlags, acquire: session, signal })) return true;
-		refused = true;
+		wasRejected = true;
 	}
 	return false;
 }
@@ -211,14 +211,14 @@ interface SemaphoreState {
  * Waits until the semaphore has a free slot, and then joins its holders. Returns false if `signal` is aborted first.
  */
 async function takeSemaphore(context: LockContext): Promise<boolean> {
-	const { client, key, session, contender, holders, signal, prefix, tell } = context;
-	await client.kv.put(contender, "", { flags: semaphoreFlags, acquire: session, signal });
+	const { client, key, session, contenderKey, holders, signal, prefix, tell: reportProgress } = context;
+	await client.kv.put(contenderKey, "", { flags: semaphoreFlags, acquire: session, signal });
 
 	let index = 0;
 	while (!signal.aborted) {
 		const { value: pairs, index: readIndex } = await client.kv
 			.list(`${prefix}/`, { signal, index, waitMs, consistency: "consistent" })
-			.catch(unlessInterrupted(signal, index));
+			.catch(ignoreInterruption(signal, index));
 		if (signal.aborted) return false;
 		// A proxy cut off the blocking query, so read again without blocking.
 		if (readIndex === undefined) {
@@ -237,15 +237,15 @@ async function takeSemaphore(context: LockContext): Promise<boolean> {
 		}
 
 		// A holder is alive only if its session still locks its contender key. Dead holders are dropped from the list.
-		const alive = new Set((pairs ?? []).filter((each) => each.Session).map((each) => each.Session));
-		const current = Object.keys(state.Holders).filter((holder) => alive.has(holder));
-		if (current.length >= holders) {
-			if (index === 0) tell(`${holders} other processes hold the semaphore, waiting ...`);
+		const liveSessions = new Set((pairs ?? []).filter((each) => each.Session).map((each) => each.Session));
+		const liveHolders = Object.keys(state.Holders).filter((holder) => liveSessions.has(holder));
+		if (liveHolders.length >= holders) {
+			if (index === 0) reportProgress(`${holders} other processes hold the semaphore, waiting ...`);
 			index = readIndex;
 			continue;
 		}
 
-		const next = { Limit: holders, Holders: Object.fromEntries([...current, session].map((id) => [id, true])) };
+		const next = { Limit: holders, Holders: Object.fromEntries([...liveHolders, session].map((id) => [id, true])) };
 		const cas = pair?.ModifyIndex ?? 0;
 		if (await client.kv.put(key, JSON.stringify(next), { flags: semaphoreFlags, cas, signal })) return true;
 		index = 0;
@@ -254,19 +254,19 @@ async function takeSemaphore(context: LockContext): Promise<boolean> {
 }
 
 /** Removes our session from the list of holders, retrying if another process changes the list at the same time. */
-async function leaveSemaphore({ client, key, session, contender, holders }: LockContext): Promise<void> {
+async function leaveSemaphore({ client, key, session, contenderKey, holders }: LockContext): Promise<void> {
 	for (;;) {
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;
 		if (pair === undefined) break;
 		const state = parseState(pair.Value, holders);
 		if (state.Holders[session] === undefined) break;
 
-		const rest = Object.fromEntries(Object.entries(state.Holders).filter(([id]) => id !== session));
-		const value = JSON.stringify({ Limit: state.Limit, Holders: rest });
+		const otherHolders = Object.fromEntries(Object.entries(state.Holders).filter(([id]) => id !== session));
+		const value = JSON.stringify({ Limit: state.Limit, Holders: otherHolders });
 		if (await client.kv.put(key, value, { flags: semaphoreFlags, cas: pair.ModifyIndex })) break;
 	}
 
-	await client.kv.delete(contender);
+	await client.kv.delete(contenderKey);
 }
 
 /**
@@ -290,14 +290,14 @@ async function removeIfUnused({ client, key, prefix, holders }: LockContext): Pr
  * fail in a row.
  */
 async function monitor(context: LockContext, signal: AbortSignal, lost: AbortController): Promise<void> {
-	const { client, key, session, contender, holders, monitorRetries } = context;
-	const watched = holders === 1 ? key : contender;
+	const { client, key, session, contenderKey, holders, monitorRetries } = context;
+	const watchedKey = holders === 1 ? key : contenderKey;
 	let index = 0;
 	let failures = 0;
 
 	while (!signal.aborted && !lost.signal.aborted) {
 		try {
-			const response = await client.kv.get(watched, { signal, index, waitMs, consistency: "consistent" });
+			const response = await client.kv.get(watchedKey, { signal, index, waitMs, consistency: "consistent" });
 			failures = 0;
 			// If the index goes backwards, the agent has lost its data, so start again without blocking.
 			index = response.index >= index ? response.index : 0;
@@ -329,7 +329,7 @@ function parseState(value: string | null, limit: number): SemaphoreState {
  * Returns an error handler for a blocking query that starts now. It turns an abort or a proxy timeout into a result
  * without an index, and rethrows any other error.
  */
-function unlessInterrupted(signal: AbortSignal, index: number) {
+function ignoreInterruption(signal: AbortSignal, index: number) {
 	const startedAtMs = nodeClock.monotonicMs();
 
 	return (error: unknown) => {
@@ -339,6 +339,6 @@ function unlessInterrupted(signal: AbortSignal, index: number) {
 	};
 }
 
-function conflictError(key: string, what: string): DiscoError {
-	return new DiscoError("LOCK_CONFLICT", `key ${key} is in use and is not ${what}; choose another prefix`);
+function conflictError(key: string, expectedKind: string): DiscoError {
+	return new DiscoError("LOCK_CONFLICT", `key ${key} is in use and is not ${expectedKind}; choose another prefix`);
 }

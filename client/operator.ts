@@ -11,8 +11,8 @@ import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/re
 import { write, writeJson } from "./http/write.ts";
 
 /** With `stale`, any server can respond, even if the cluster has no leader. */
-type Stale = CallOptions & { readonly stale?: boolean };
-type Relayed = CallOptions & {
+type StaleOptions = CallOptions & { readonly stale?: boolean };
+type RelayOptions = CallOptions & {
 	/**
 	 * Number of additional members through which each member sends its reply, in case the direct reply is lost (0 to 5).
 	 */
@@ -21,7 +21,7 @@ type Relayed = CallOptions & {
 
 /** `/v1/operator`: the servers and the gossip keys. */
 export interface OperatorClient {
-	raftConfiguration(options?: Stale): Promise<RaftConfiguration>;
+	raftConfiguration(options?: StaleOptions): Promise<RaftConfiguration>;
 	/** Removes a permanently lost server from the cluster. */
 	removeRaftPeer(peer: { readonly id: string } | { readonly address: string }, options?: CallOptions): Promise<void>;
 	/**
@@ -31,7 +31,7 @@ export interface OperatorClient {
 	transferRaftLeader(id?: string, options?: CallOptions): Promise<void>;
 	/** Like `transferRaftLeader`, but takes the ID as an option. Consul has supported this since 1.15. */
 	transferLeadership(options?: CallOptions & { readonly id?: string }): Promise<void>;
-	autopilotConfiguration(options?: Stale): Promise<AutopilotConfiguration>;
+	autopilotConfiguration(options?: StaleOptions): Promise<AutopilotConfiguration>;
 	/**
 	 * Replaces the settings; missing fields get their defaults. Returns false if `cas` is not the current `ModifyIndex`.
 	 */
@@ -41,22 +41,22 @@ export interface OperatorClient {
 	): Promise<boolean>;
 	/** Returns the health of the servers, even if the cluster is unhealthy. */
 	autopilotHealth(options?: CallOptions): Promise<AutopilotHealth>;
-	autopilotState(options?: Stale): Promise<AutopilotState>;
+	autopilotState(options?: StaleOptions): Promise<AutopilotState>;
 	/** Returns usage counts for the catalog; `global` queries all datacenters. Consul has supported this since 1.15. */
-	usage(options?: Stale & { readonly global?: boolean }): Promise<Readonly<Record<string, CatalogUsage>>>;
+	usage(options?: StaleOptions & { readonly global?: boolean }): Promise<Readonly<Record<string, CatalogUsage>>>;
 	/** Lists the gossip keys of all pools; `localOnly` queries only this datacenter. */
-	keyrings(options?: Relayed & { readonly localOnly?: boolean }): Promise<readonly Keyring[]>;
+	keyrings(options?: RelayOptions & { readonly localOnly?: boolean }): Promise<readonly Keyring[]>;
 	/** Installs a key (16, 24 or 32 bytes in base64) on all members, without using it for encryption yet. */
-	installKey(key: string, options?: Relayed): Promise<void>;
+	installKey(key: string, options?: RelayOptions): Promise<void>;
 	/** Makes all members encrypt with a key that is already installed. */
-	useKey(key: string, options?: Relayed): Promise<void>;
+	useKey(key: string, options?: RelayOptions): Promise<void>;
 	/** Removes an unused key from all members. */
-	removeKey(key: string, options?: Relayed): Promise<void>;
+	removeKey(key: string, options?: RelayOptions): Promise<void>;
 }
 
 export function createOperatorClient(requester: Requester): OperatorClient {
-	const operator = (...segments: readonly string[]) => v1("operator", ...segments);
-	const get = async <T>(path: string, options: Stale = {}, query?: Readonly<Record<string, QueryValue>>) => {
+	const operatorPath = (...segments: readonly string[]) => v1("operator", ...segments);
+	const get = async <T>(path: string, options: StaleOptions = {}, query?: Readonly<Record<string, QueryValue>>) => {
 		const result = await read<T>(
 			requester,
 			path,
@@ -66,50 +66,50 @@ export function createOperatorClient(requester: Requester): OperatorClient {
 		return result.value;
 	};
 
-	const changeKey = (method: "POST" | "PUT" | "DELETE") => (key: string, options?: Relayed) =>
-		write(requester, operator("keyring"), options, {
+	const keyringMethod = (method: "POST" | "PUT" | "DELETE") => (key: string, options?: RelayOptions) =>
+		write(requester, operatorPath("keyring"), options, {
 			method,
 			json: { Key: key },
 			query: { "relay-factor": options?.relayFactor },
 		});
 
 	return {
-		raftConfiguration: (options) => get(operator("raft", "configuration"), options),
+		raftConfiguration: (options) => get(operatorPath("raft", "configuration"), options),
 		removeRaftPeer: (peer, options) =>
-			write(requester, operator("raft", "peer"), options, { method: "DELETE", query: { ...peer } }),
+			write(requester, operatorPath("raft", "peer"), options, { method: "DELETE", query: { ...peer } }),
 		transferRaftLeader: (id, options) =>
-			write(requester, operator("raft", "transfer-leader"), options, { method: "POST", query: { id } }),
+			write(requester, operatorPath("raft", "transfer-leader"), options, { method: "POST", query: { id } }),
 		transferLeadership: (options) =>
-			write(requester, operator("raft", "transfer-leader"), options, { method: "POST", query: { id: options?.id } }),
-		autopilotConfiguration: (options) => get(operator("autopilot", "configuration"), options),
+			write(requester, operatorPath("raft", "transfer-leader"), options, { method: "POST", query: { id: options?.id } }),
+		autopilotConfiguration: (options) => get(operatorPath("autopilot", "configuration"), options),
 		setAutopilotConfiguration: (configuration, options) =>
-			writeJson(requester, operator("autopilot", "configuration"), options, {
+			writeJson(requester, operatorPath("autopilot", "configuration"), options, {
 				json: configuration,
 				query: { cas: options?.cas },
 			}),
 		async autopilotHealth(options = {}) {
-			const path = operator("autopilot", "health");
+			const path = operatorPath("autopilot", "health");
 			// An unhealthy cluster is reported with status 429; the body is the same.
 			const { body } = await readResponse(requester, path, options, {}, 429);
 			return parseJson<AutopilotHealth>(body.toString("utf8"), path);
 		},
-		autopilotState: (options) => get(operator("autopilot", "state"), options),
+		autopilotState: (options) => get(operatorPath("autopilot", "state"), options),
 		usage: async (options) => {
 			const query = { global: options?.global };
 			const { Usage } = await get<{ readonly Usage: Readonly<Record<string, CatalogUsage>> }>(
-				operator("usage"),
+				operatorPath("usage"),
 				options,
 				query,
 			);
 			return Usage;
 		},
 		keyrings: (options) =>
-			get(operator("keyring"), options, {
+			get(operatorPath("keyring"), options, {
 				"relay-factor": options?.relayFactor,
 				"local-only": options?.localOnly === true ? "true" : undefined,
 			}),
-		installKey: changeKey("POST"),
-		useKey: changeKey("PUT"),
-		removeKey: changeKey("DELETE"),
+		installKey: keyringMethod("POST"),
+		useKey: keyringMethod("PUT"),
+		removeKey: keyringMethod("DELETE"),
 	};
 }

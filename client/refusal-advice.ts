@@ -5,18 +5,18 @@ const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
  * Returns advice to append to an ACL denial message, or an empty string if no advice applies.
  * cli/output/error-advice.ts matches parts of these texts.
  */
-export function refusalAdvice(refusal: string): string {
-	if (refusal.includes("ACL not found"))
+export function aclDenialAdvice(denial: string): string {
+	if (denial.includes("ACL not found"))
 		return "; the token was deleted, has expired or never existed: use another one";
 
 	const [, accessor, permission, name] =
-		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(refusal) ?? [];
+		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(denial) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
 	if (accessor === anonymousAccessorId)
 		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker";
 
-	const words = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
-	return `; disco acl explain -accessor-id ${accessor} ${words} shows what the token needs`;
+	const explainArguments = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
+	return `; disco acl explain -accessor-id ${accessor} ${explainArguments} shows what the token needs`;
 }
 
 function quoteForShell(text: string): string {

@@ -27,14 +27,14 @@ export interface SummariesClient {
 }
 
 export function createSummariesClient(requester: Requester): SummariesClient {
-	const ui = (...rest: string[]) => v1("internal", "ui", ...rest);
+	const uiPath = (...rest: string[]) => v1("internal", "ui", ...rest);
 	return {
-		services: (options) => read(requester, ui("services"), options),
-		briefServices: (options) => read(requester, ui("services"), options, { brief: true }),
-		nodes: (options) => read(requester, ui("nodes"), options),
-		briefNodes: (options) => read(requester, ui("nodes"), options, { brief: true }),
-		node: (name, options) => readOptional(requester, ui("node", name), options),
-		overview: (options) => read(requester, ui("catalog-overview"), options),
+		services: (options) => read(requester, uiPath("services"), options),
+		briefServices: (options) => read(requester, uiPath("services"), options, { brief: true }),
+		nodes: (options) => read(requester, uiPath("nodes"), options),
+		briefNodes: (options) => read(requester, uiPath("nodes"), options, { brief: true }),
+		node: (name, options) => readOptional(requester, uiPath("node", name), options),
+		overview: (options) => read(requester, uiPath("catalog-overview"), options),
 		search: (text, options) => read(requester, v1("disco", "search"), options, { q: text }),
 	};
 }

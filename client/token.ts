@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
-import { printedSecret } from "../lib/options/printed-secret.ts";
+import { extractTokenSecret } from "../lib/options/printed-secret.ts";
 
 /** Maximum size of a token file. The limit keeps an unrelated large file from being read into memory. */
 const fileBytesMax = 64 * 1024;
@@ -17,7 +17,7 @@ const reasonsByErrorCode: Readonly<Record<string, string>> = {
  * is the option or variable that specified the file, for error messages. Errors: `TOKEN_FILE_UNREADABLE`, and
  * `TOKEN_INVALID` if the file contains more than a token.
  */
-export function readTokenFile(path: string, what = "token file"): string {
+export function readTokenFile(path: string, origin = "token file"): string {
 	let text: string;
 	try {
 		text = readTextFileSync(path, { maxBytes: fileBytesMax });
@@ -26,24 +26,24 @@ export function readTokenFile(path: string, what = "token file"): string {
 		const reason = reasonsByErrorCode[errorCode(error) ?? ""] ?? errorMessage(error).split(", open")[0];
 		throw new DiscoError(
 			"TOKEN_FILE_UNREADABLE",
-			`${what} ${path} cannot be read (${reason}); specify a readable file that contains only the token`,
+			`${origin} ${path} cannot be read (${reason}); specify a readable file that contains only the token`,
 		);
 	}
 
-	return validateToken(printedSecret(text) ?? text, `${what} ${path}`);
+	return validateToken(extractTokenSecret(text) ?? text, `${origin} ${path}`);
 }
 
 /**
  * Returns the trimmed token. Rejects a token that cannot be sent in a header, because it was probably copied together
  * with other text. The error (`TOKEN_INVALID`) says where the token came from, but never includes it.
  */
-export function validateToken(text: string, where: string): string {
+export function validateToken(text: string, origin: string): string {
 	const token = text.trim();
 	const invalidCharacter = /[^\x21-\x7e]/u.exec(token)?.[0];
 	if (invalidCharacter === undefined) return token;
 
 	const problem = describeInvalidCharacter(invalidCharacter);
-	throw new DiscoError("TOKEN_INVALID", `${where} ${problem}, which is not valid in a token; keep only the token`);
+	throw new DiscoError("TOKEN_INVALID", `${origin} ${problem}, which is not valid in a token; keep only the token`);
 }
 
 function describeInvalidCharacter(character: string): string {
@@ -59,16 +59,16 @@ function describeInvalidCharacter(character: string): string {
  * returning the last token while the file is missing, empty or invalid, because the file may be in the middle of an
  * update. Only the initial read can fail, with the errors of `readTokenFile`.
  */
-export function followTokenFile(path: string, what?: string): () => string {
+export function followTokenFile(path: string, origin?: string): () => string {
 	let version = fileVersion(path);
-	let token = readTokenFile(path, what);
+	let token = readTokenFile(path, origin);
 
 	return () => {
 		const currentVersion = fileVersion(path);
 		if (currentVersion === version) return token;
 
 		try {
-			token = readTokenFile(path, what) || token;
+			token = readTokenFile(path, origin) || token;
 			version = currentVersion;
 		} catch {
 			// The next call tries again.

@@ -128,7 +128,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 		apply: async (operations, options = {}) => parseOutcome(await send(operations, callOptions(options))),
 		async kv(operations, options = {}) {
 			const records = operations.map((kv) => ({ kv }));
-			return withPairs(parseOutcome(await send(records, callOptions(options))));
+			return toKvResult(parseOutcome(await send(records, callOptions(options))));
 		},
 		async get(keys, options = {}) {
 			const { consistency } = options;
@@ -140,12 +140,12 @@ export function createTxnClient(requester: Requester): TxnClient {
 					isRead: true,
 				},
 			);
-			return toReadResult(response, withPairs(parseOutcome(response)));
+			return toReadResult(response, toKvResult(parseOutcome(response)));
 		},
 	};
 }
 
-function withPairs(outcome: TxnMixedResult): TxnResult {
+function toKvResult(outcome: TxnMixedResult): TxnResult {
 	return outcome.committed ? { committed: true, pairs: outcome.records.flatMap(({ KV }) => KV ?? []) } : outcome;
 }
 

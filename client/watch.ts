@@ -48,13 +48,13 @@ const filteredWaitMs = 5_000;
 const backoffFirstMsDefault = 250;
 const backoffMaxMsDefault = 60_000;
 /** A response that arrives within this time is assumed not to have blocked. */
-const quickMs = 50;
+const quickResponseMs = 50;
 /**
  * After this many consecutive quick responses, the loop assumes a burst of changes and pauses after each additional
  * one.
  */
 const quickResponsesMax = 20;
-const quickPauseMs = 200;
+const burstPauseMsDefault = 200;
 /** Polling interval after a response without an index, because such data cannot be watched with blocking queries. */
 const pollPauseMs = 2_000;
 
@@ -120,7 +120,7 @@ export async function* watch<T>(
 			continue;
 		}
 
-		const isQuick = options.clock.monotonicMs() - startedAtMs < quickMs;
+		const isQuick = options.clock.monotonicMs() - startedAtMs < quickResponseMs;
 		quickResponses = isQuick ? quickResponses + 1 : 0;
 
 		const wentBackwards = response.index < index;
@@ -142,7 +142,7 @@ export async function* watch<T>(
 
 		if (response.index === 0) await pause(pollPauseMs, options.clock, signal);
 		else if (quickResponses > quickResponsesMax)
-			await pause(options.burstPauseMs ?? quickPauseMs, options.clock, signal);
+			await pause(options.burstPauseMs ?? burstPauseMsDefault, options.clock, signal);
 	}
 }
 

@@ -12,7 +12,7 @@ import type { Source } from "./source.ts";
 export function announcedState(
 	{ sources, command, file }: Pick<Config, "sources" | "command" | "file">,
 	loaded: { has(id: string): boolean },
-	latest: { readonly atMs: number; readonly cause: string } | undefined,
+	lastChange: { readonly atMs: number; readonly cause: string } | undefined,
 	problem?: string,
 ): ReturnType<AnnouncedTool["state"]> {
 	const missing = sources.filter(({ id }) => !loaded.has(id));
@@ -31,8 +31,8 @@ export function announcedState(
 				State: problem === undefined ? loadState : "failed",
 				WaitsFor: missing.map(describeSource),
 				Uses: sources.flatMap((source) => toUse(source) ?? []),
-				ChangedAt: latest === undefined ? "" : new Date(latest.atMs).toISOString(),
-				Cause: latest?.cause ?? "",
+				ChangedAt: lastChange === undefined ? "" : new Date(lastChange.atMs).toISOString(),
+				Cause: lastChange?.cause ?? "",
 				Error: problem ?? "",
 				Diff: "",
 			},

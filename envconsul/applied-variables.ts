@@ -1,23 +1,23 @@
-import { changedNames, sameVariables } from "./environment.ts";
-import type { WantedVariables } from "./wanted.ts";
+import { describeChangedVariables, sameVariables } from "./environment.ts";
+import type { DesiredVariables } from "./wanted.ts";
 
 /**
  * Tracks the variables that were last applied to the running command (or to the file, if there is no command), and
  * decides whether new ones must be applied.
  */
 export class AppliedVariables {
-	#applied: WantedVariables | undefined;
+	#applied: DesiredVariables | undefined;
 	/**
 	 * Variables that failed to apply, here or in another disco-env process that shares the restart lock. They are not
 	 * tried again, but any other set of variables is.
 	 */
-	#rejected: WantedVariables | undefined;
+	#rejected: DesiredVariables | undefined;
 	#isForced = false;
 	/** Whether a failed command may have partly applied a different set of variables. */
 	#isUncertain = false;
 
 	/** The variables that were applied last. */
-	get last(): WantedVariables | undefined {
+	get last(): DesiredVariables | undefined {
 		return this.#applied;
 	}
 
@@ -27,12 +27,12 @@ export class AppliedVariables {
 	}
 
 	/** Sets whether the next variables are applied even if they are unchanged. */
-	force(isForced: boolean): void {
+	setForced(isForced: boolean): void {
 		this.#isForced = isForced;
 	}
 
 	/** Returns whether `next` is available and needs to be applied. */
-	differFrom(next: WantedVariables | undefined): next is WantedVariables {
+	needsApplying(next: DesiredVariables | undefined): next is DesiredVariables {
 		if (next === undefined) return false;
 		if (this.#isForced) return true;
 		if (this.#rejected !== undefined && sameVariables(this.#rejected.child, next.child)) return false;
@@ -40,14 +40,14 @@ export class AppliedVariables {
 	}
 
 	/** Returns why the variables must be applied, for the log. */
-	reasonFor(next: WantedVariables): string {
+	reasonFor(next: DesiredVariables): string {
 		if (this.#isForced) return "the configuration was reloaded";
 		if (this.#isUncertain) return "the previous change failed";
-		return this.#applied === undefined ? "the file is not up to date" : changedNames(this.#applied.child, next.child);
+		return this.#applied === undefined ? "the file is not up to date" : describeChangedVariables(this.#applied.child, next.child);
 	}
 
 	/** Records that these variables have been applied. */
-	apply(next: WantedVariables): void {
+	apply(next: DesiredVariables): void {
 		this.#applied = next;
 		this.#isUncertain = false;
 		this.#rejected = undefined;
@@ -63,12 +63,12 @@ export class AppliedVariables {
 	}
 
 	/** Allows rejected variables to be tried again. */
-	reconsider(): void {
+	clearRejection(): void {
 		this.#rejected = undefined;
 	}
 
 	/** Rejects these variables, so that the old ones stay in use until the next change. */
-	refuse(next: WantedVariables): void {
+	reject(next: DesiredVariables): void {
 		this.#rejected = next;
 		this.#isForced = false;
 	}

@@ -3,13 +3,13 @@ import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
-import { configFrom } from "./config.ts";
+import { buildConfig } from "./config.ts";
 import { parseOnChange } from "./on-change.ts";
 import { parseReadyProbe, waitUntilReady } from "./ready.ts";
 import { parseMapping, parseServiceLinks } from "./source.ts";
 
 const config = (...args: string[]) =>
-	configFrom(parseCommandLine(args, false).layer, { environment: {}, client: {}, once: false, compat: false });
+	buildConfig(parseCommandLine(args, false).layer, { environment: {}, client: {}, once: false, compat: false });
 
 test("options that envconsul does not have", () => {
 	const args = ["-optional-prefix", "a", "-prefix", "b", "-map", "X=/k/e@dc2", "-service", "master.redis"];

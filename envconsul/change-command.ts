@@ -2,7 +2,7 @@ import { formatDuration } from "../lib/duration.ts";
 import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { CommandAttempts, type CommandOutcome, exhaustedText } from "../lib/process/attempts.ts";
+import { CommandAttempts, type CommandOutcome, explainExhaustedAttempts } from "../lib/process/attempts.ts";
 import { toInvocation } from "../lib/process/command.ts";
 import { exitAdvice } from "../lib/process/start-failure.ts";
 import type { SupervisedProgram } from "../lib/process/supervisor.ts";
@@ -11,7 +11,7 @@ import type { Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
 import { checkVariables } from "./start-check.ts";
-import type { WantedVariables } from "./wanted.ts";
+import type { DesiredVariables } from "./wanted.ts";
 
 interface Dependencies {
 	/** disco-env's own PATH, which is used to look up the command. */
@@ -25,7 +25,7 @@ interface Change {
 	/** The command line from `-on-change exec=COMMAND`. */
 	readonly line: string;
 	/** The variables to apply. */
-	readonly next: WantedVariables;
+	readonly next: DesiredVariables;
 	readonly config: Config;
 	/** Returns whether a newer change has replaced this one. */
 	readonly isSuperseded: () => boolean;
@@ -38,10 +38,10 @@ interface Change {
  * - `failed`: the command did not succeed, and no attempts are left.
  * - `abandoned`: the retries stopped early, because a newer change arrived or disco-env is exiting.
  */
-type Outcome = "applied" | "failed" | "abandoned";
+type ChangeOutcome = "applied" | "failed" | "abandoned";
 
 /** The outcome of running the command once, with the reason if it did not succeed. */
-interface Run {
+interface RunResult {
 	readonly outcome: CommandOutcome;
 	readonly reason: string;
 }
@@ -51,7 +51,7 @@ export class ChangeCommand {
 	readonly #dependencies: Dependencies;
 	#isClosing = false;
 	#running: SupervisedProgram | undefined;
-	#applying: Promise<Outcome> | undefined;
+	#applying: Promise<ChangeOutcome> | undefined;
 	/** Cuts the delay before a retry short if the retry is no longer needed. */
 	#wakeIfObsolete: (() => void) | undefined;
 	#hasFailed = false;
@@ -66,7 +66,7 @@ export class ChangeCommand {
 	}
 
 	/** Clears the failure, because restarting the child has made it irrelevant. */
-	forgetFailure(): void {
+	clearFailure(): void {
 		this.#hasFailed = false;
 	}
 
@@ -74,7 +74,7 @@ export class ChangeCommand {
 	 * Writes the variables file and runs the command, with retries. After each failure, the previous file is restored.
 	 * Errors: those of `Outputs.write` and `checkVariables`.
 	 */
-	apply(change: Change): Promise<Outcome> {
+	apply(change: Change): Promise<ChangeOutcome> {
 		this.#applying = this.#apply(change);
 		return this.#applying;
 	}
@@ -82,7 +82,7 @@ export class ChangeCommand {
 	/**
 	 * Called when a source has new data. If that data supersedes the current change, it ends the wait for the next retry.
 	 */
-	dataArrived(): void {
+	onNewData(): void {
 		this.#wakeIfObsolete?.();
 	}
 
@@ -97,7 +97,7 @@ export class ChangeCommand {
 		await Promise.allSettled([this.#running?.stop(), this.#applying]);
 	}
 
-	async #apply({ line, next, config, isSuperseded }: Change): Promise<Outcome> {
+	async #apply({ line, next, config, isSuperseded }: Change): Promise<ChangeOutcome> {
 		const { outputs, clock, logger } = this.#dependencies;
 		const isObsolete = () => this.#isClosing || isSuperseded();
 
@@ -105,28 +105,28 @@ export class ChangeCommand {
 		checkVariables(next.child);
 
 		// The attempts are counted in a marker file, so that restarting disco-env does not reset their limit.
-		const mark = await outputs.attemptsFor(JSON.stringify([line, config.changeLimits.timeoutMs]), next, config);
-		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: mark?.record });
+		const marker = await outputs.openAttemptRecord(JSON.stringify([line, config.changeLimits.timeoutMs]), next, config);
+		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: marker?.record });
 		if (attempts.isExhausted) {
 			this.#hasFailed = true;
-			logger.error(`the -on-change command was not run because ${exhaustedText(mark?.path ?? "")}`);
+			logger.error(`the -on-change command was not run because ${explainExhaustedAttempts(marker?.path ?? "")}`);
 			return "failed";
 		}
 
 		do {
-			const trial = await outputs.writeOnTrial(next, config);
+			const pendingWrite = await outputs.writePending(next, config);
 			await attempts.begin();
 			const { outcome, reason } = await this.#run(line, next.child, config.changeLimits);
 
 			this.#hasFailed = outcome !== "applied";
 			if (outcome === "applied") {
-				await trial.commit();
+				await pendingWrite.commit();
 				return "applied";
 			}
 
 			// Roll back only after a definite failure. After an unknown outcome, such as a timeout, a service manager may
 			// still be starting the application with the new file.
-			if (outcome === "failed") await trial.rollBack();
+			if (outcome === "failed") await pendingWrite.rollBack();
 			const pauseMs = await attempts.end(outcome);
 			if (this.#isClosing) break;
 
@@ -156,7 +156,7 @@ export class ChangeCommand {
 	}
 
 	/** Runs the command once. Daemons that it starts are left running after it exits. */
-	async #run(line: string, variables: Variables, { timeoutMs, killTimeoutMs }: Config["changeLimits"]): Promise<Run> {
+	async #run(line: string, variables: Variables, { timeoutMs, killTimeoutMs }: Config["changeLimits"]): Promise<RunResult> {
 		const { path, clock } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
 

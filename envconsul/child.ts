@@ -2,8 +2,8 @@ import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { type Invocation, toInvocation } from "../lib/process/command.ts";
 import { waitForGroupExit } from "../lib/process/group.ts";
-import { commandObstacle, startAdvice, startObstacle } from "../lib/process/start-failure.ts";
-import { type ChildEnd, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
+import { findCommandProblem, startAdvice, findStartProblem } from "../lib/process/start-failure.ts";
+import { type ChildExitStatus, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
 import type { Command } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import { buildExecution } from "./exec-arguments.ts";
@@ -19,7 +19,7 @@ export interface Child {
 	 */
 	readonly fileName: string | undefined;
 	/** Resolves when the program has exited, along with any processes that must stop with it. */
-	readonly ended: Promise<ChildEnd>;
+	readonly ended: Promise<ChildExitStatus>;
 }
 
 interface StartOptions {
@@ -61,8 +61,8 @@ export function checkStart(
 	const invocation = commandInvocation(command);
 	const wasFile = running?.fileName === invocation.program;
 	const searchPath = invocation.shell ? shellSearchPath(variables) : path;
-	const obstacle = commandObstacle(invocation, searchPath, wasFile);
-	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
+	const problem = findCommandProblem(invocation, searchPath, wasFile);
+	if (problem !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${problem}`);
 }
 
 /**
@@ -90,17 +90,17 @@ export async function startChild(options: StartOptions): Promise<Child> {
 	const { command, scope, clock } = options;
 	const program = await startProgram(options);
 
-	const ended = program.exited.then(async (end) => {
+	const ended = program.exited.then(async (exit) => {
 		await program.cleanUp();
 
 		// Give the background jobs of a shell command time to finish their work.
 		const awaitsJobs = commandInvocation(command).shell && scope !== "child";
 		if (awaitsJobs) await waitForGroupExit(program.pid, command.killTimeoutMs, clock);
-		return end;
+		return exit;
 	});
 
 	const name = commandInvocation(command).program;
-	const isFile = startObstacle(name, shellSearchPath(options.variables)) === undefined;
+	const isFile = findStartProblem(name, shellSearchPath(options.variables)) === undefined;
 	return { program, ended, fileName: isFile ? name : undefined };
 }
 

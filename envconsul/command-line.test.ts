@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { parseCommandLine, usage } from "./command-line.ts";
-import { configFrom, mergeLayers } from "./config.ts";
+import { buildConfig, mergeLayers } from "./config.ts";
 
 const parse = (...args: string[]) => parseCommandLine(args, false);
 const config = (...args: string[]) =>
-	configFrom(mergeLayers([parse(...args).layer]), { environment: {}, client: {}, once: false, compat: false });
+	buildConfig(mergeLayers([parse(...args).layer]), { environment: {}, client: {}, once: false, compat: false });
 
 test("the words after the options are the command, unchanged", () => {
 	expect(parse("-prefix", "app", "env", "a b", "", "-x", "--prefix=z").layer.exec?.command).toEqual([

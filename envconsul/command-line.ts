@@ -2,7 +2,7 @@ import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
 import { type FlagSpecs, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
-import { ignoredOptions } from "../lib/options/ignored-options.ts";
+import { ignoredOptionWarnings } from "../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../lib/options/quoting-advice.ts";
 import { isNoSignal } from "../lib/process/signal-name.ts";
 import { vaultFlags, vaultFlagsToLayer } from "../lib/secrets/flags.ts";
@@ -307,7 +307,7 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 		compat,
 		configPaths: values.config ?? [],
 		layer: flagsToLayer(flags, compat),
-		warnings: [...ignoredOptions(flags.inOrder, specs), ...unusedArgumentWarnings(flags)],
+		warnings: [...ignoredOptionWarnings(flags.inOrder, specs), ...unusedArgumentWarnings(flags)],
 	};
 }
 
@@ -336,13 +336,13 @@ function flagsToLayer(flags: ParsedFlags<typeof specs>, compat: boolean): Layer 
 	const words = commandWords(flags, compat);
 	const basicAuth = parseBasicAuth(values["consul-auth"]);
 	const noPrefix = values["no-prefix"];
-	const syslog = compact<NonNullable<Layer["syslog"]>>({
+	const syslog = omitUndefined<NonNullable<Layer["syslog"]>>({
 		enabled: values.syslog,
 		facility: values["syslog-facility"],
 		name: values["syslog-name"],
 	});
 
-	return compact<Layer>({
+	return omitUndefined<Layer>({
 		secret: values.secret?.map((path) => ({
 			path: path.replace(/^\//, ""),
 			...(noPrefix === undefined ? {} : { no_prefix: noPrefix }),
@@ -374,25 +374,25 @@ function flagsToLayer(flags: ParsedFlags<typeof specs>, compat: boolean): Layer 
 		log_format: values["log-format"],
 		pid_file: values["pid-file"],
 		http: values.http,
-		exec: compact<NonNullable<Layer["exec"]>>({
+		exec: omitUndefined<NonNullable<Layer["exec"]>>({
 			command: words,
 			enabled: words === undefined ? undefined : true,
 			kill_signal: validateSignal(values["exec-kill-signal"], "exec-kill-signal"),
 			kill_timeout: values["exec-kill-timeout"],
 			splay: values["exec-splay"],
 		}),
-		consul: compact<NonNullable<Layer["consul"]>>({
+		consul: omitUndefined<NonNullable<Layer["consul"]>>({
 			address: values["consul-addr"],
 			token: values["consul-token"],
 			token_file: values["consul-token-file"],
 			auth: basicAuth === undefined ? undefined : { enabled: true, ...basicAuth },
-			retry: compact({
+			retry: omitUndefined({
 				enabled: values["consul-retry"],
 				attempts: values["consul-retry-attempts"],
 				backoff: values["consul-retry-backoff"],
 				max_backoff: values["consul-retry-max-backoff"],
 			}),
-			ssl: compact({
+			ssl: omitUndefined({
 				enabled: values["consul-ssl"],
 				verify: values["consul-ssl-verify"],
 				ca_cert: values["consul-ssl-ca-cert"],
@@ -401,7 +401,7 @@ function flagsToLayer(flags: ParsedFlags<typeof specs>, compat: boolean): Layer 
 				key: values["consul-ssl-key"],
 				server_name: values["consul-ssl-server-name"],
 			}),
-			transport: compact({
+			transport: omitUndefined({
 				dial_timeout: values["consul-transport-dial-timeout"],
 				disable_keep_alives: values["consul-transport-disable-keep-alives"],
 				idle_conn_timeout: values["consul-transport-idle-conn-timeout"],
@@ -437,7 +437,7 @@ function collectPrefixes({ values, inOrder }: ParsedFlags<typeof specs>): Layer[
 }
 
 function collectRestartOptions(values: ParsedFlags<typeof specs>["values"]): Layer["restart"] | undefined {
-	const restart = compact<NonNullable<Layer["restart"]>>({
+	const restart = omitUndefined<NonNullable<Layer["restart"]>>({
 		lock: values["restart-lock"],
 		limit: values["restart-limit"],
 		ready: values.ready,
@@ -475,7 +475,7 @@ function validateSignal(text: string | undefined, flag: string): string | undefi
 }
 
 /** Returns the object without fields whose value is undefined. */
-function compact<T extends object>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
+function omitUndefined<T extends object>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
 	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 

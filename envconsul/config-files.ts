@@ -9,7 +9,7 @@ import {
 	readLenientConfig,
 	tunesGoClient,
 } from "../lib/hcl/index.ts";
-import { configNames } from "../lib/node/config-directory.ts";
+import { listConfigNames } from "../lib/node/config-directory.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { configSchema, type Layer } from "./config-schema.ts";
 
@@ -17,7 +17,7 @@ import { configSchema, type Layer } from "./config-schema.ts";
 const fileBytesMax = 16 * 1024 * 1024;
 
 /** envconsul keys that have no effect in disco-env, each with the explanation that its warning includes. */
-const ignored = new Map([
+const ignoredKeys = new Map([
 	["exec.reload_signal", 'use on_change = "signal=NAME" to send a signal instead of restarting'],
 	["timeout", "use exec.kill_timeout"],
 	["path", "put it in a prefix block"],
@@ -40,7 +40,7 @@ export function readConfigFiles(paths: readonly string[], warnings: string[] = [
 	for (const path of paths.flatMap(listFiles)) {
 		const text = withReadError(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
 		const parsed = withoutPause(readLenientConfig(text, path));
-		const file = normalizeToolFile(parsed, { ignored, warn });
+		const file = normalizeToolFile(parsed, { ignored: ignoredKeys, warn });
 		layers.push(decodeObject(file, configSchema));
 	}
 	return layers;
@@ -49,7 +49,7 @@ export function readConfigFiles(paths: readonly string[], warnings: string[] = [
 /** Returns the path itself if it is a file, or else all configuration files below it. */
 function listFiles(path: string): string[] {
 	if (!withReadError(path, () => statSync(path)).isDirectory()) return [path];
-	const names = withReadError(path, () => configNames(path));
+	const names = withReadError(path, () => listConfigNames(path));
 	return names.flatMap((name) => listFiles(join(path, name)));
 }
 

@@ -5,7 +5,7 @@ import { tryParseWait } from "../lib/options/wait.ts";
 import { autoAuthBlock, retryBlock, sslBlock, transportBlock, vaultBlock } from "../lib/secrets/blocks.ts";
 
 /** A command as a list of words. A single word that contains spaces is a command line for the shell. */
-const command = field.custom<readonly string[]>((node, path) => {
+const commandField = field.custom<readonly string[]>((node, path) => {
 	if (node.kind === "string") return node.value === "" ? [] : [node.value];
 	if (node.kind === "list" && node.items.every((item) => item.kind === "string")) {
 		return node.items.map((item) => (item.kind === "string" ? item.value : ""));
@@ -14,7 +14,7 @@ const command = field.custom<readonly string[]>((node, path) => {
 });
 
 /** Credentials for basic authentication: either `"USER:PASSWORD"` or a block. */
-const auth = field.textOr(
+const authField = field.textOr(
 	(text) => ({ enabled: true, ...parseBasicAuth(text) }),
 	field.object({ enabled: field.bool, username: field.text, password: field.text }),
 );
@@ -23,11 +23,11 @@ const auth = field.textOr(
  * Parses `MIN` or `MIN:MAX` into milliseconds. An empty string disables waiting. Error: `FLAG_VALUE_INVALID`, whose
  * message names the option or key `origin`.
  */
-export function parseWait(text: string, what: string): { readonly min?: number; readonly max?: number } {
+export function parseWait(text: string, origin: string): { readonly min?: number; readonly max?: number } {
 	if (text.trim() === "") return { min: 0 };
 	const range = tryParseWait(text);
 	if (range !== undefined) return { min: range.minMs, max: range.maxMs };
-	throw new DiscoError("FLAG_VALUE_INVALID", `${what}: "${text}" is not MIN or MIN:MAX, such as 5s or 5s:20s`);
+	throw new DiscoError("FLAG_VALUE_INVALID", `${origin}: "${text}" is not MIN or MIN:MAX, such as 5s or 5s:20s`);
 }
 
 const consulBlock = field.object({
@@ -38,7 +38,7 @@ const consulBlock = field.object({
 	),
 	token: field.text,
 	token_file: field.text,
-	auth,
+	auth: authField,
 	retry: retryBlock,
 	ssl: sslBlock,
 	transport: transportBlock,
@@ -47,7 +47,7 @@ const consulBlock = field.object({
 /**
  * The schema of the `prefix` and `secret` blocks. As in envconsul, `key` blocks only have an effect inside `secret`.
  */
-const paths = field.blocks({
+const pathBlocks = field.blocks({
 	path: field.text,
 	format: field.text,
 	no_prefix: field.bool,
@@ -59,7 +59,7 @@ const paths = field.blocks({
 export const configSchema = {
 	consul: field.textOr((address) => ({ address }), consulBlock),
 	exec: field.object({
-		command,
+		command: commandField,
 		enabled: field.bool,
 		env: field.object({
 			pristine: field.bool,
@@ -81,7 +81,7 @@ export const configSchema = {
 	log_level: field.text,
 	max_stale: field.durationMs,
 	pid_file: field.text,
-	prefix: paths,
+	prefix: pathBlocks,
 	service: field.blocks({
 		query: field.text,
 		format_id: field.text,
@@ -118,13 +118,13 @@ export const configSchema = {
 	upcase: field.bool,
 	syslog: field.object({ enabled: field.bool, facility: field.text, name: field.text }),
 	wait: field.textOr(parseWait, field.object({ min: field.durationMs, max: field.durationMs })),
-	secret: paths,
+	secret: pathBlocks,
 	vault: vaultBlock,
 	auto_auth: autoAuthBlock,
 
 	// Old names of envconsul's keys, which are still accepted.
 	token: field.text,
-	auth,
+	auth: authField,
 	ssl: sslBlock,
 	retry: field.durationMs,
 	splay: field.durationMs,

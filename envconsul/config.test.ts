@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { configFrom, mergeLayers } from "./config.ts";
+import { buildConfig, mergeLayers } from "./config.ts";
 import { readConfigFiles } from "./config-files.ts";
 import type { Layer } from "./config-schema.ts";
 
@@ -17,7 +17,7 @@ function file(name: string, text: string): string {
 }
 
 const decide = (layer: Layer, compat = false) =>
-	configFrom(layer, { environment: {}, client: { token: "env" }, once: false, compat });
+	buildConfig(layer, { environment: {}, client: { token: "env" }, once: false, compat });
 
 test("a whole file", () => {
 	const path = file(
@@ -48,7 +48,7 @@ wait { min = "1s" }
 log_level = "debug"
 pid_file = "/run/x.pid"`,
 	);
-	const config = configFrom(mergeLayers(readConfigFiles([path])), {
+	const config = buildConfig(mergeLayers(readConfigFiles([path])), {
 		environment: { STAGE: "prod" },
 		client: {},
 		once: true,
@@ -69,7 +69,7 @@ pid_file = "/run/x.pid"`,
 			{ prefix: "b/", datacenter: "dc2", namePrefix: "b_" },
 			{ name: "web", tag: "v1", formats: { port: "PORT" } },
 		],
-		names: { upcase: true, sanitize: false, separator: undefined, folders: false },
+		names: { upcase: true, sanitize: false, separator: undefined, includesFolderKeys: false },
 		filter: { custom: ["A=1"], deny: ["X", "Y"] },
 		command: { words: ["flask", "run"], killSignal: "SIGTERM", killTimeoutMs: 2000, splayMs: 1000 },
 		killSignal: undefined,

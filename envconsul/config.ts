@@ -66,7 +66,7 @@ export interface Config {
 	readonly reloadSignal: NodeJS.Signals | undefined;
 	/** How long to wait for changes to settle before each start. */
 	readonly wait: { readonly minMs: number; readonly maxMs: number } | undefined;
-	/** How failed reads are retried. `attemptsMax` applies only with `once`. */
+	/** How failed reads are retried. `retriesToAttempts` applies only with `once`. */
 	readonly retry: { readonly attemptsMax: number; readonly firstMs: number; readonly maxMs: number };
 	/**
 	 * Maximum age of a stale response. If the responding server has been out of contact with the leader for longer, the
@@ -97,9 +97,9 @@ export function mergeLayers(layers: readonly Layer[]): Layer {
 function merge(base: Readonly<Record<string, unknown>>, override: object): Record<string, unknown> {
 	const merged: Record<string, unknown> = { ...base };
 	for (const [key, value] of Object.entries(override)) {
-		const before = merged[key];
-		if (appendedKeys.has(key) && Array.isArray(before)) merged[key] = [...before, ...(value as unknown[])];
-		else if (isObject(before) && isObject(value)) merged[key] = merge(before, value);
+		const baseValue = merged[key];
+		if (appendedKeys.has(key) && Array.isArray(baseValue)) merged[key] = [...baseValue, ...(value as unknown[])];
+		else if (isObject(baseValue) && isObject(value)) merged[key] = merge(baseValue, value);
 		else if (value !== undefined) merged[key] = value;
 	}
 	return merged;
@@ -116,7 +116,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
  * Errors: `CONFIG_COMMAND_MISSING`, `CONFIG_SOURCES_MISSING`, `CONFIG_LOG_LEVEL`, `SIGNAL_UNKNOWN`, and those of
  * `parsePrefix` and `parseServiceQuery`.
  */
-export function configFrom(
+export function buildConfig(
 	layer: Layer,
 	options: {
 		readonly environment: Readonly<Record<string, string | undefined>>;
@@ -151,12 +151,12 @@ export function configFrom(
 	const environmentLogLevel = environment["CT_LOG"] ?? environment["ENVCONSUL"];
 
 	return {
-		client: clientOptions(layer, options.client),
+		client: buildClientOptions(layer, options.client),
 		secrets: {
 			vault: layer.vault ?? {},
 			autoAuth: layer.auto_auth,
 			once,
-			lasts: !once || command !== undefined,
+			keepsRunning: !once || command !== undefined,
 			dry: false,
 			compat,
 		},
@@ -165,8 +165,8 @@ export function configFrom(
 			sanitize: layer.sanitize ?? false,
 			upcase: layer.upcase ?? false,
 			separator: layer.separator,
-			folders: compat,
-			textsOnly: compat,
+			includesFolderKeys: compat,
+			skipsNonStrings: compat,
 		},
 		keepExisting: layer.keep_existing ?? false,
 		pristine: layer.pristine ?? false,
@@ -193,7 +193,7 @@ export function configFrom(
 		reloadSignal: optionalSignal(layer.reload_signal ?? "SIGHUP", "reload_signal"),
 		wait: resolveWait(layer.wait),
 		retry: {
-			attemptsMax: retry?.enabled === false ? 1 : attemptsMax(retry?.attempts ?? 12),
+			attemptsMax: retry?.enabled === false ? 1 : retriesToAttempts(retry?.attempts ?? 12),
 			firstMs: retry?.backoff ?? layer.retry ?? 250,
 			maxMs: retry?.max_backoff ?? 60_000,
 		},
@@ -208,7 +208,7 @@ export function configFrom(
 }
 
 /** Converts the configured number of retries to the total number of attempts. 0 retries means no limit. */
-function attemptsMax(retries: number): number {
+function retriesToAttempts(retries: number): number {
 	return retries <= 0 ? Number.POSITIVE_INFINITY : retries + 1;
 }
 
@@ -221,14 +221,14 @@ function parseSources(
 	environment: Readonly<Record<string, string | undefined>>,
 	stringPrefix: boolean,
 ): readonly Source[] {
-	const prefixes = (layer.prefix ?? []).flatMap(({ path, format, no_prefix, optional }) =>
+	const prefixes = (layer.prefix ?? []).flatMap(({ path, format, no_prefix, optional: isOptional }) =>
 		path === undefined
 			? []
 			: parsePrefix(path, {
 					env: environment,
 					stringPrefix,
 					withPath: no_prefix === false,
-					optional: optional ?? false,
+					optional: isOptional ?? false,
 					...(format === undefined ? {} : { format }),
 				}),
 	);
@@ -259,22 +259,22 @@ function parseSources(
 /** Returns the file to write. `-format` without a file prints to standard output. */
 function parseOutputFile({ file, format }: Layer): Config["file"] {
 	if (!file && format === undefined) return undefined;
-	const known = variableFormats.find((each) => each === (format ?? "dotenv"));
-	if (known === undefined) {
+	const knownFormat = variableFormats.find((each) => each === (format ?? "dotenv"));
+	if (knownFormat === undefined) {
 		throw new DiscoError(
 			"CONFIG_FORMAT_UNKNOWN",
 			`invalid format "${format}"; expected one of ${variableFormats.join(", ")}`,
 		);
 	}
-	return { path: expandHome(file || "-"), format: known };
+	return { path: expandHome(file || "-"), format: knownFormat };
 }
 
 function parseDefaults(texts: readonly string[]): Variables {
 	return new Map(
 		texts.map((text): [string, string] => {
-			const equals = text.indexOf("=");
-			if (equals < 1) throw new DiscoError("CONFIG_DEFAULT_INVALID", `invalid default "${text}"; expected NAME=VALUE`);
-			return [text.slice(0, equals), text.slice(equals + 1)];
+			const equalsIndex = text.indexOf("=");
+			if (equalsIndex < 1) throw new DiscoError("CONFIG_DEFAULT_INVALID", `invalid default "${text}"; expected NAME=VALUE`);
+			return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 		}),
 	);
 }
@@ -308,10 +308,10 @@ function parseRollingConfig(restart: Layer["restart"]): RollingConfig | undefine
 }
 
 /** Returns the command, or undefined if it is optional and none is configured. */
-function parseCommand(layer: Layer, optional: boolean): Command | undefined {
+function parseCommand(layer: Layer, isOptional: boolean): Command | undefined {
 	const exec = layer.exec ?? {};
 	const words = exec.enabled === false ? [] : (exec.command ?? []);
-	if (words.length === 0 && optional) return undefined;
+	if (words.length === 0 && isOptional) return undefined;
 	if (words.length === 0 || words[0]?.trim() === "") {
 		throw new DiscoError(
 			"CONFIG_COMMAND_MISSING",
@@ -327,8 +327,8 @@ function parseCommand(layer: Layer, optional: boolean): Command | undefined {
 	};
 }
 
-function optionalSignal(text: string, what: string): NodeJS.Signals | undefined {
-	return isNoSignal(text) ? undefined : parseSignal(text, what);
+function optionalSignal(text: string, keyName: string): NodeJS.Signals | undefined {
+	return isNoSignal(text) ? undefined : parseSignal(text, keyName);
 }
 
 function resolveWait(wait: Layer["wait"]): Config["wait"] {
@@ -349,9 +349,9 @@ function requireLogLevel(text: string): LogLevel {
  * precedence over a token.
  */
 function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<ClientOptions, "token" | "tokenFile"> {
-	const configured = layer.consul?.token ?? layer.token;
+	const configuredToken = layer.consul?.token ?? layer.token;
 	if (layer.consul?.token_file) return { tokenFile: layer.consul.token_file };
-	if (configured) return { token: configured };
+	if (configuredToken) return { token: configuredToken };
 	if (tokenFile !== undefined) return { tokenFile };
 	return token === undefined ? {} : { token };
 }
@@ -360,7 +360,7 @@ function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<C
  * Combines the agent settings from the configuration with those from environment variables (the second argument). The
  * configuration takes precedence.
  */
-function clientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
+function buildClientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
 	const { address, transport } = layer.consul ?? {};
 	const ssl = layer.consul?.ssl ?? layer.ssl;
 	const auth = layer.consul?.auth ?? layer.auth;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
-import { dotenvLine } from "./dotenv-line.ts";
+import { formatDotenvLine } from "./dotenv-line.ts";
 
 // The lines were read back with sh, Node 20, dotenv 17, python-dotenv 1.2 and docker. The comment above each group says
 // which of them can read it.
@@ -28,7 +28,7 @@ test.each([
 	["'\"", "A=`'\"`"],
 	["'\"`", undefined],
 ])("%j", (value, line) => {
-	expect(dotenvLine("A", value)).toBe(line);
+	expect(formatDotenvLine("A", value)).toBe(line);
 	if (line !== undefined) expect(parseEnv(`${line}\nB='b'`)).toEqual({ A: value, B: "b" });
 });
 
@@ -39,7 +39,7 @@ test('a shell reads back every value without an apostrophe, and others without $
 	const dir = mkdtempSync(join(tmpdir(), "dotenv-line-"));
 	try {
 		const file = join(dir, "a.env");
-		writeFileSync(file, values.map((value, at) => `${dotenvLine(`V${at}`, value)}\n`).join(""));
+		writeFileSync(file, values.map((value, at) => `${formatDotenvLine(`V${at}`, value)}\n`).join(""));
 		const print = `. ${file}; ${values.map((_, at) => `printf '%s\\0' "$V${at}"`).join("; ")}`;
 		const read = execFileSync("/bin/sh", ["-c", print], { env: {} }).toString().split("\0").slice(0, -1);
 		expect(read).toEqual(values);

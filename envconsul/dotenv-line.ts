@@ -13,7 +13,7 @@ interface QuotingStyle {
 }
 
 /** Matches `${`, which python-dotenv treats as the start of a variable reference. */
-const interpolated = /\$\{/;
+const interpolationPattern = /\$\{/;
 
 const quotingStyles: readonly QuotingStyle[] = [
 	{
@@ -23,7 +23,7 @@ const quotingStyles: readonly QuotingStyle[] = [
 			if (/[\n#]|^\s|\s$|^['"`]/.test(value)) return [];
 			// A shell reads an unquoted value back only if it has no special characters.
 			if (/^[\p{L}\p{N}_%+,./:=@^-]*$/u.test(value)) return ["sh", "node", "npm", "python", "docker"];
-			return interpolated.test(value) ? ["node", "npm", "docker"] : ["node", "npm", "python", "docker"];
+			return interpolationPattern.test(value) ? ["node", "npm", "docker"] : ["node", "npm", "python", "docker"];
 		},
 	},
 	{
@@ -31,8 +31,8 @@ const quotingStyles: readonly QuotingStyle[] = [
 		readers(value) {
 			if (value.includes("'")) return [];
 			// python-dotenv treats \\ and \' as escapes, and replaces ${NAME} in all kinds of quotes.
-			const forPython = !/\\\\|\\$/.test(value) && !interpolated.test(value);
-			return forPython ? ["sh", "node", "npm", "python"] : ["sh", "node", "npm"];
+			const suitsPython = !/\\\\|\\$/.test(value) && !interpolationPattern.test(value);
+			return suitsPython ? ["sh", "node", "npm", "python"] : ["sh", "node", "npm"];
 		},
 	},
 	{
@@ -41,7 +41,7 @@ const quotingStyles: readonly QuotingStyle[] = [
 			if (/["\\]/.test(value)) return [];
 			// Shells expand $ and backquotes inside double quotes.
 			if (!/[$`]/.test(value)) return ["sh", "node", "npm", "python"];
-			return interpolated.test(value) ? ["node", "npm"] : ["node", "npm", "python"];
+			return interpolationPattern.test(value) ? ["node", "npm"] : ["node", "npm", "python"];
 		},
 	},
 	{ quote: "`", readers: (value) => (value.includes("`") ? [] : ["node", "npm"]) },
@@ -63,7 +63,7 @@ const preferences: readonly (readonly Reader[])[] = [
  * Returns `NAME=VALUE`, quoted so that as many programs as possible read the value back unchanged. Returns undefined if
  * no quoting style works with both npm's dotenv and Node.
  */
-export function dotenvLine(name: string, value: string): string | undefined {
+export function formatDotenvLine(name: string, value: string): string | undefined {
 	for (const required of preferences) {
 		const style = quotingStyles.find(({ readers }) => {
 			const supported = readers(value);

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { CatalogServiceEntry } from "../lib/api/index.ts";
 import {
-	changedNames,
-	environmentFrom,
+	describeChangedVariables,
+	buildVariables,
 	type NameOptions,
 	type SourceResponse,
 	sameVariables,
@@ -23,7 +23,7 @@ function keys(path: string, pairs: Readonly<Record<string, string>>, options: Pr
 }
 
 const made = (responses: readonly SourceResponse[], options: Partial<NameOptions> = {}) =>
-	Object.fromEntries(environmentFrom(responses, { ...plain, ...options }));
+	Object.fromEntries(buildVariables(responses, { ...plain, ...options }));
 
 test.each<[string, SourceResponse[], Partial<NameOptions>, Record<string, string>]>([
 	["keys without their path", [keys("app", { "app/a": "1", "app/b/c": "2" })], {}, { a: "1", "b/c": "2" }],
@@ -37,7 +37,7 @@ test.each<[string, SourceResponse[], Partial<NameOptions>, Record<string, string
 	[
 		"inner folder keys stay, as the reference has it",
 		[keys("app", { "app/": "x", "app/sub/": "" })],
-		{ folders: true },
+		{ includesFolderKeys: true },
 		{ "sub/": "" },
 	],
 	[
@@ -154,10 +154,10 @@ test("sameVariables ignores the order, but compares every byte", () => {
 
 test("names the first five changes without their values", () => {
 	const before = new Map(Object.entries({ same: "1", other: "secret", gone: "" }));
-	expect(changedNames(before, new Map(Object.entries({ same: "1", other: "hidden", more: "" })))).toBe(
+	expect(describeChangedVariables(before, new Map(Object.entries({ same: "1", other: "hidden", more: "" })))).toBe(
 		"other, gone, more changed",
 	);
-	expect(changedNames(undefined, new Map([..."abcdefg"].map((name) => [name, ""])))).toBe(
+	expect(describeChangedVariables(undefined, new Map([..."abcdefg"].map((name) => [name, ""])))).toBe(
 		"a, b, c, d, e and 2 more changed",
 	);
 });

@@ -1,5 +1,5 @@
 import type { CatalogServiceEntry } from "../lib/api/index.ts";
-import { exactJson } from "../lib/secrets/exact-json.ts";
+import { stringifyExactJson } from "../lib/secrets/exact-json.ts";
 import { type Secret, versionedData } from "../lib/secrets/request.ts";
 import { type Instance, serviceLinks } from "./service-links.ts";
 import type { KeySource, LinksSource, PrefixSource, SecretSource, ServiceSource, Source } from "./source.ts";
@@ -46,9 +46,9 @@ export interface NameOptions {
 	 * Whether keys that end in a slash become variables too, as in envconsul. UIs create such keys to represent KV
 	 * folders.
 	 */
-	readonly folders?: boolean;
+	readonly includesFolderKeys?: boolean;
 	/** Whether to skip secret values that are not strings, as envconsul does. */
-	readonly textsOnly?: boolean;
+	readonly skipsNonStrings?: boolean;
 }
 
 /**
@@ -57,7 +57,7 @@ export interface NameOptions {
  *
  * Error: `TEMPLATE_INVALID`, if a format cannot be applied.
  */
-export function environmentFrom(responses: readonly SourceResponse[], options: NameOptions): Variables {
+export function buildVariables(responses: readonly SourceResponse[], options: NameOptions): Variables {
 	const variables = new Map<string, Value>();
 	for (const response of responses) {
 		if (response.kind === "prefix") {
@@ -114,7 +114,7 @@ function prefixVariableName(source: PrefixSource, key: string, options: NameOpti
 	const withoutPrefix = key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key;
 	const relativeKey = withoutPrefix.replace(/^\/+/, "");
 
-	const isSkippedFolder = relativeKey.endsWith("/") && options.folders !== true;
+	const isSkippedFolder = relativeKey.endsWith("/") && options.includesFolderKeys !== true;
 	if (relativeKey.trim() === "" || isSkippedFolder) return undefined;
 	return variableName(source, relativeKey, options);
 }
@@ -127,16 +127,16 @@ function secretVariables(
 	const data = secret === null ? {} : (versionedData(secret)?.data ?? secret.Data ?? {});
 	return Object.entries(data).flatMap(([key, value]) => {
 		const isText = typeof value === "string";
-		if (key.trim() === "" || value === null || (!isText && options.textsOnly === true)) return [];
+		if (key.trim() === "" || value === null || (!isText && options.skipsNonStrings === true)) return [];
 
 		// If the source has `key` blocks, only the keys that they name are used. Each block with a format yields one
 		// variable.
-		const blocks = source.keys?.filter(({ name }) => name === key);
-		if (blocks?.length === 0) return [];
+		const keyBlocks = source.keys?.filter(({ name }) => name === key);
+		if (keyBlocks?.length === 0) return [];
 
-		const renamed = (blocks ?? []).flatMap(({ format }) => (format ? applyFormat(format, key) : []));
+		const renamed = (keyBlocks ?? []).flatMap(({ format }) => (format ? applyFormat(format, key) : []));
 		const names = (renamed.length === 0 ? [key] : renamed).map((name) => variableName(source, name, options));
-		return names.map((name) => [name, isText ? value : exactJson(value)] as const);
+		return names.map((name) => [name, isText ? value : stringifyExactJson(value)] as const);
 	});
 }
 
@@ -230,15 +230,15 @@ export function sameVariables(a: Variables, b: Variables): boolean {
 const loggedNamesMax = 5;
 
 /** Describes which variables differ, for the log. It lists only names, because values can be secret. */
-export function changedNames(before: Variables | undefined, after: Variables): string {
+export function describeChangedVariables(before: Variables | undefined, after: Variables): string {
 	const names = new Set([...(before?.keys() ?? []), ...after.keys()]);
 	const changed = [...names].filter((name) => {
 		const [old, now] = [before?.get(name), after.get(name)];
 		return old === undefined || now === undefined ? old !== now : !sameValue(old, now);
 	});
 
-	const more = changed.length - loggedNamesMax;
-	return `${changed.slice(0, loggedNamesMax).join(", ")}${more > 0 ? ` and ${more} more` : ""} changed`;
+	const omittedCount = changed.length - loggedNamesMax;
+	return `${changed.slice(0, loggedNamesMax).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""} changed`;
 }
 
 function sameValue(a: Value, b: Value): boolean {

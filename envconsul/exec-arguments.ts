@@ -7,7 +7,7 @@ export interface Execution {
 	readonly env: Record<string, string>;
 }
 
-const shellName = /^[A-Za-z_]\w*$/;
+const shellVariablePattern = /^[A-Za-z_]\w*$/;
 
 /**
  * Returns the arguments with which to spawn a program with these variables.
@@ -25,32 +25,32 @@ export function buildExecution(
 	variables: Variables,
 	findEnv: () => string,
 ): Execution {
-	const texts: Record<string, string> = Object.create(null);
-	const bytes: [string, Uint8Array][] = [];
+	const textVariables: Record<string, string> = Object.create(null);
+	const binaryVariables: [string, Uint8Array][] = [];
 	for (const [name, value] of variables) {
-		if (typeof value === "string") texts[name] = value;
-		else bytes.push([name, value]);
+		if (typeof value === "string") textVariables[name] = value;
+		else binaryVariables.push([name, value]);
 	}
-	if (bytes.length === 0) return { file, args, env: texts };
+	if (binaryVariables.length === 0) return { file, args, env: textVariables };
 
 	// A shell drops variables with names such as `db/host`, so `env` has to set those too.
-	const assignments: [string, Value][] = [...bytes];
-	for (const [name, value] of Object.entries(texts)) {
-		if (shellName.test(name)) continue;
+	const assignments: [string, Value][] = [...binaryVariables];
+	for (const [name, value] of Object.entries(textVariables)) {
+		if (shellVariablePattern.test(name)) continue;
 		assignments.push([name, value]);
-		delete texts[name];
+		delete textVariables[name];
 	}
 
 	// Each assignment ends in an extra `x`, which `%x` removes again, because `$(...)` would strip trailing newlines.
 	const script = [
-		...assignments.map(([name, value], index) => `v${index}=$(printf '${octal(name)}=${octal(value)}x')`),
+		...assignments.map(([name, value], index) => `v${index}=$(printf '${toOctalEscapes(name)}=${toOctalEscapes(value)}x')`),
 		`exec ${quoteForShell(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
 	].join("\n");
-	return { file: "/bin/sh", args: ["-c", script, "sh", file, ...args], env: texts };
+	return { file: "/bin/sh", args: ["-c", script, "sh", file, ...args], env: textVariables };
 }
 
 /** Returns every byte as `\ooo`, which all shells and versions of `printf` read in the same way. */
-function octal(value: Value): string {
+function toOctalEscapes(value: Value): string {
 	return Array.from(Buffer.from(value), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
 }
 

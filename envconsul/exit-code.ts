@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import type { ChildEnd } from "../lib/process/supervisor.ts";
+import type { ChildExitStatus } from "../lib/process/supervisor.ts";
 import { signalNumber } from "./signal-name.ts";
 
 /** disco-env's own exit codes, as documented by envconsul. All other codes come from the child. */
@@ -31,7 +31,7 @@ export function exitCodeForError(thrown: unknown): number {
  * Returns the exit code to use after the child has exited. If a signal killed it, that is 128 plus the signal number,
  * as in shells (in compat mode it is always 255, as in envconsul).
  */
-export function exitCodeForChild(end: ChildEnd, compat: boolean): number {
+export function exitCodeForChild(end: ChildExitStatus, compat: boolean): number {
 	if (end.signal === null) return end.code ?? exitCode.general;
 	return compat ? 255 : 128 + signalNumber(end.signal);
 }

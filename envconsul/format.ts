@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import { dotenvLine } from "./dotenv-line.ts";
+import { formatDotenvLine } from "./dotenv-line.ts";
 import type { Value, Variables } from "./environment.ts";
 
 /** The format of a variables file. */
@@ -8,7 +8,7 @@ export type VariableFormat = "dotenv" | "shell" | "json" | "docker" | "systemd";
 export const variableFormats: readonly VariableFormat[] = ["dotenv", "shell", "json", "docker", "systemd"];
 
 /** Returns the line for one variable, or the reason why the format cannot represent it. */
-type LineWriter = (name: string, value: string) => string | { readonly refused: string };
+type LineWriter = (name: string, value: string) => string | { readonly problem: string };
 
 /** Maximum length of a line in the docker format, because Docker reads at most 64 KiB per line. */
 const dockerLineBytesMax = 65_000;
@@ -46,7 +46,7 @@ export function formatVariables(variables: Variables, format: VariableFormat): B
 		}
 
 		const line = writers[format](name, requireText(name, value, format));
-		if (typeof line !== "string") throw notWritableError(name, format, line.refused);
+		if (typeof line !== "string") throw notWritableError(name, format, line.problem);
 		lines.push(Buffer.from(`${line}\n`));
 	}
 
@@ -55,17 +55,17 @@ export function formatVariables(variables: Variables, format: VariableFormat): B
 
 const writers: Readonly<Record<Exclude<VariableFormat, "json" | "shell">, LineWriter>> = {
 	dotenv(name, value) {
-		if (value.includes("\r")) return { refused: "programs that read this format drop carriage returns" };
+		if (value.includes("\r")) return { problem: "programs that read this format drop carriage returns" };
 		return (
-			dotenvLine(name, value) ?? {
-				refused: "it needs quoting, but already contains all three kinds of quotes",
+			formatDotenvLine(name, value) ?? {
+				problem: "it needs quoting, but already contains all three kinds of quotes",
 			}
 		);
 	},
 	docker(name, value) {
-		if (value.includes("\n") || value.endsWith("\r")) return { refused: "it contains a line break" };
+		if (value.includes("\n") || value.endsWith("\r")) return { problem: "it contains a line break" };
 		const line = `${name}=${value}`;
-		return Buffer.byteLength(line) > dockerLineBytesMax ? { refused: "it is longer than 64 KiB" } : line;
+		return Buffer.byteLength(line) > dockerLineBytesMax ? { problem: "it is longer than 64 KiB" } : line;
 	},
 	/** systemd.exec(5): in double quotes, `\` escapes `"`, `\`, `` ` `` and `$`; line breaks are kept. */
 	systemd: (name, value) => `${name}="${value.replace(/["\\`$]/g, "\\$&")}"`,

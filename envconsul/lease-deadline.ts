@@ -8,7 +8,7 @@ export class LeaseDeadline {
 	readonly #clock: Clock;
 	readonly #onDue: () => void;
 	#due = new AbortController();
-	#planned: { readonly atMs: number; readonly timer: Timer } | undefined;
+	#scheduled: { readonly atMs: number; readonly timer: Timer } | undefined;
 
 	constructor(clock: Clock, onDue: () => void) {
 		this.#clock = clock;
@@ -26,23 +26,23 @@ export class LeaseDeadline {
 	 * Records that a replaced secret expires at this monotonic time. If several secrets expire, the earliest deadline
 	 * applies.
 	 */
-	endsAt(endMs: number): void {
+	recordExpiry(endMs: number): void {
 		const nowMs = this.#clock.monotonicMs();
 		const delayMs = Math.max(0, (endMs - nowMs) / 2);
-		if (this.#planned !== undefined && this.#planned.atMs <= nowMs + delayMs) return;
+		if (this.#scheduled !== undefined && this.#scheduled.atMs <= nowMs + delayMs) return;
 
-		this.#planned?.timer.cancel();
+		this.#scheduled?.timer.cancel();
 		const timer = this.#clock.after(delayMs, () => {
 			this.#due.abort();
 			this.#onDue();
 		});
-		this.#planned = { atMs: nowMs + delayMs, timer };
+		this.#scheduled = { atMs: nowMs + delayMs, timer };
 	}
 
 	/** Clears the deadline, because the child now has the current secrets. */
 	clear(): void {
-		this.#planned?.timer.cancel();
-		this.#planned = undefined;
+		this.#scheduled?.timer.cancel();
+		this.#scheduled = undefined;
 		if (this.#due.signal.aborted) this.#due = new AbortController();
 	}
 }

@@ -2,7 +2,7 @@ import type { Config } from "./config.ts";
 import type { Layer } from "./config-schema.ts";
 
 /** Yields a warning for each setting that has no effect in combination with the others. */
-export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
+export function* findIneffectiveSettings(layer: Layer, config: Config): Iterable<string> {
 	const { command, onChange, rolling, file, once } = config;
 
 	if (layer.prefix?.some(({ path }) => path === undefined)) yield "a prefix block has no effect without a path";

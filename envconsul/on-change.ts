@@ -14,10 +14,10 @@ export type OnChange =
 
 /** Parses `restart`, `signal=HUP`, `exec=COMMAND` or `none`. Errors: `CONFIG_ON_CHANGE_INVALID`, `SIGNAL_UNKNOWN`. */
 export function parseOnChange(text: string): OnChange {
-	const equals = text.indexOf("=");
-	const [kind, value] = equals < 0 ? [text, ""] : [text.slice(0, equals), text.slice(equals + 1)];
+	const equalsIndex = text.indexOf("=");
+	const [kind, value] = equalsIndex < 0 ? [text, ""] : [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 
-	if (equals < 0 && (kind === "restart" || kind === "none")) return { kind };
+	if (equalsIndex < 0 && (kind === "restart" || kind === "none")) return { kind };
 	if (kind === "signal" && value !== "") return { kind, signal: parseSignal(value, "on-change") };
 	if (kind === "exec" && value.trim() !== "") return { kind, command: value };
 

@@ -5,10 +5,10 @@ import type { Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
-import { isCached, type WantedVariables } from "./wanted.ts";
+import { isCached, type DesiredVariables } from "./wanted.ts";
 
 /** A file that has been written, but whose `-on-change` command has not succeeded yet. */
-interface Trial {
+interface PendingWrite {
 	/** Called after the command has succeeded. Removes the file's pending marker, and writes the cache. */
 	commit(): Promise<void>;
 	/**
@@ -26,9 +26,9 @@ export class Outputs {
 	readonly #print: (bytes: Uint8Array) => void;
 	#file: VariablesFile | undefined;
 	// The content that was last written to the file.
-	#written: { readonly path: string; readonly content: Uint8Array } | undefined;
+	#lastWritten: { readonly path: string; readonly content: Uint8Array } | undefined;
 	// The variables that were last written to the cache.
-	#cached: { readonly path: string; readonly variables: Variables } | undefined;
+	#lastCached: { readonly path: string; readonly variables: Variables } | undefined;
 
 	constructor(logger: Logger, print: (bytes: Uint8Array) => void) {
 		this.#logger = logger;
@@ -36,28 +36,28 @@ export class Outputs {
 	}
 
 	/** Writes the file and the cache, each only if its content has changed since it was last written. */
-	async write(wanted: WantedVariables, config: Config): Promise<void> {
-		await this.#writeFile(wanted, config, { isPending: false });
-		await this.#writeCache(wanted, config);
+	async write(desired: DesiredVariables, config: Config): Promise<void> {
+		await this.#writeFile(desired, config, { isPending: false });
+		await this.#writeCache(desired, config);
 	}
 
 	/**
 	 * Writes the file before the `-on-change` command runs, and marks it as pending. The cache is written only on commit,
 	 * so that it never holds a value that made the command fail.
 	 */
-	async writeOnTrial(wanted: WantedVariables, config: Config): Promise<Trial> {
-		const file = await this.#open(config);
+	async writePending(desired: DesiredVariables, config: Config): Promise<PendingWrite> {
+		const file = await this.#openFile(config);
 		const previous = file?.read();
-		await this.#writeFile(wanted, config, { isPending: true });
+		await this.#writeFile(desired, config, { isPending: true });
 
 		return {
 			commit: async () => {
 				await file?.mark.clear();
-				await this.#writeCache(wanted, config);
+				await this.#writeCache(desired, config);
 			},
 			rollBack: async () => {
 				if (file === undefined || previous === undefined) return;
-				this.#written = undefined;
+				this.#lastWritten = undefined;
 				await file.write(previous);
 				this.#logger.warn(`restored the previous ${file.path}`);
 			},
@@ -68,8 +68,8 @@ export class Outputs {
 	 * Returns the record that counts a command's attempts with these variables, and the path of the marker file that
 	 * stores it. The marker is kept next to the variables file, so the result is undefined if that is not a regular file.
 	 */
-	async attemptsFor(command: string, { forFile }: WantedVariables, config: Config) {
-		const file = await this.#open(config);
+	async openAttemptRecord(command: string, { forFile }: DesiredVariables, config: Config) {
+		const file = await this.#openFile(config);
 		if (file === undefined || config.file === undefined || file.isStream()) return undefined;
 
 		const record = file.mark.recordFor([command, formatVariables(forFile, config.file.format)]);
@@ -81,8 +81,8 @@ export class Outputs {
 	 * it is still marked as pending, because its command never succeeded. If no file is configured, the result is
 	 * `current`.
 	 */
-	async compare({ forFile }: WantedVariables, config: Config): Promise<"missing" | "outdated" | "current"> {
-		const file = await this.#open(config);
+	async compare({ forFile }: DesiredVariables, config: Config): Promise<"missing" | "outdated" | "current"> {
+		const file = await this.#openFile(config);
 		if (file === undefined || config.file === undefined) return "current";
 
 		const content = file.read();
@@ -93,7 +93,7 @@ export class Outputs {
 	}
 
 	/** Returns the variables file, or undefined if the variables are printed or not written at all. */
-	async #open({ file }: Config): Promise<VariablesFile | undefined> {
+	async #openFile({ file }: Config): Promise<VariablesFile | undefined> {
 		if (file === undefined || file.path === "-") return undefined;
 
 		// Load the module lazily, so that disco-env starts faster when there is no file.
@@ -103,7 +103,7 @@ export class Outputs {
 	}
 
 	async #writeFile(
-		{ forFile }: WantedVariables,
+		{ forFile }: DesiredVariables,
 		config: Config,
 		{ isPending }: { readonly isPending: boolean },
 	): Promise<void> {
@@ -111,26 +111,26 @@ export class Outputs {
 		const { path, format } = config.file;
 
 		const content = formatVariables(forFile, format);
-		if (this.#written?.path === path && Buffer.compare(this.#written.content, content) === 0) return;
+		if (this.#lastWritten?.path === path && Buffer.compare(this.#lastWritten.content, content) === 0) return;
 
-		const file = await this.#open(config);
+		const file = await this.#openFile(config);
 		if (file === undefined) this.#print(content);
 		else {
 			await file.write(content, isPending);
 			this.#logger.info(`wrote ${path}`, { variables: forFile.size });
 		}
-		this.#written = { path, content };
+		this.#lastWritten = { path, content };
 	}
 
-	async #writeCache({ forCache: variables }: WantedVariables, config: Config): Promise<void> {
+	async #writeCache({ forCache: variables }: DesiredVariables, config: Config): Promise<void> {
 		const path = config.cachePath;
 		if (path === undefined || variables === undefined) return;
-		if (this.#cached?.path === path && sameVariables(this.#cached.variables, variables)) return;
+		if (this.#lastCached?.path === path && sameVariables(this.#lastCached.variables, variables)) return;
 
 		const sourceIds = config.sources.filter((source) => isCached(source, config)).map(({ id }) => id);
 		try {
 			await writeCache(path, sourceIds, variables);
-			this.#cached = { path, variables };
+			this.#lastCached = { path, variables };
 		} catch (error) {
 			this.#logger.warn(`cache ${path} cannot be written: ${errorMessage(error)}`);
 		}

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { isProcessOne, reaperMark } from "../lib/process/process-one.ts";
+import { isProcessOne, reaperVariable } from "../lib/process/process-one.ts";
 import { textOrBytes, type Value, type Variables } from "./environment.ts";
 
 /**
@@ -8,10 +8,10 @@ import { textOrBytes, type Value, type Variables } from "./environment.ts";
  * (process-one.ts), the environment of process 1 is used instead, because shells drop variables whose names they
  * consider invalid.
  */
-export function ownVariables(): Variables {
+export function readInheritedVariables(): Variables {
 	const isUnderReaper = isProcessOne() && process.pid !== 1;
 	const variables = readVariables(isUnderReaper ? "1" : "self");
-	variables.delete(reaperMark);
+	variables.delete(reaperVariable);
 	return variables;
 }
 
@@ -29,10 +29,10 @@ function readRawVariables(pid: "self" | "1"): Map<string, Value> | undefined {
 	try {
 		const variables = new Map<string, Value>();
 		for (const entry of readFileSync(`/proc/${pid}/environ`, "latin1").split("\0")) {
-			const equals = entry.indexOf("=");
-			if (equals < 1) continue;
-			const name = Buffer.from(entry.slice(0, equals), "latin1").toString("utf8");
-			variables.set(name, textOrBytes(Buffer.from(entry.slice(equals + 1), "latin1")));
+			const equalsIndex = entry.indexOf("=");
+			if (equalsIndex < 1) continue;
+			const name = Buffer.from(entry.slice(0, equalsIndex), "latin1").toString("utf8");
+			variables.set(name, textOrBytes(Buffer.from(entry.slice(equalsIndex + 1), "latin1")));
 		}
 		return variables;
 	} catch {

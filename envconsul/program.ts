@@ -9,10 +9,10 @@ import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
-import { type Config, configFrom, mergeLayers } from "./config.ts";
+import { type Config, buildConfig, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
-import { findMistakes } from "./mistakes.ts";
-import { ownVariables } from "./own-variables.ts";
+import { findIneffectiveSettings } from "./mistakes.ts";
+import { readInheritedVariables } from "./own-variables.ts";
 import { type Runner, startRunner } from "./runner.ts";
 import { forwardedSignals } from "./signal-name.ts";
 
@@ -68,11 +68,11 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 	// Still being process 1 means that the shell that reaps zombies could not be started.
 	if (process.pid === 1) logger.warn(zombieWarning);
 
-	const closePidFile = openPidFile(config.pidFile);
-	let stopReports = async () => {};
+	const removePidFile = writePidFile(config.pidFile);
+	let stopMetrics = async () => {};
 	try {
 		const runner = startRunner(config, {
-			own: ownVariables(),
+			inheritedVariables: readInheritedVariables(),
 			path: process.env["PATH"],
 			clock: nodeClock,
 			random,
@@ -98,12 +98,12 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 		});
 		preventOrphanedChild(runner, config.compat);
 
-		stopReports = await startReports(config, runner, logger);
+		stopMetrics = await startMetrics(config, runner, logger);
 		return await runner.finished;
 	} finally {
-		await stopReports();
+		await stopMetrics();
 		await secrets.close();
-		closePidFile();
+		removePidFile();
 	}
 }
 
@@ -111,9 +111,9 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
  * Starts serving and pushing metrics, if the configuration or the environment enables them. Returns a function that
  * stops both.
  */
-async function startReports(config: Config, runner: Runner, logger: Logger): Promise<() => Promise<void>> {
-	const isSending = (process.env["DISCO_TELEMETRY"] ?? "") !== "";
-	if (config.http === undefined && !isSending) return async () => {};
+async function startMetrics(config: Config, runner: Runner, logger: Logger): Promise<() => Promise<void>> {
+	const isPushing = (process.env["DISCO_TELEMETRY"] ?? "") !== "";
+	if (config.http === undefined && !isPushing) return async () => {};
 
 	const [{ startStatusServer }, { envMetricFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
@@ -145,9 +145,9 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 			: (await import("./config-files.ts")).readConfigFiles(commandLine.configPaths, warnings);
 
 	const layer = mergeLayers([...files, commandLine.layer]);
-	const config = configFrom(layer, {
+	const config = buildConfig(layer, {
 		environment: process.env,
-		client: clientOptionsFromEnvironment(withOldTokenName(process.env), { followsTokenFile: true }),
+		client: clientOptionsFromEnvironment(withLegacyToken(process.env), { followsTokenFile: true }),
 		once: commandLine.once,
 		compat: commandLine.compat,
 	});
@@ -155,20 +155,20 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 
 	// Add the user's token to the client options only. It is not put in the environment, so the child never sees it.
 	const client = withToolAccess(config.client, process.env);
-	return { config: { ...config, client }, warnings: [...warnings, ...findMistakes(layer, config)] };
+	return { config: { ...config, client }, warnings: [...warnings, ...findIneffectiveSettings(layer, config)] };
 }
 
 /**
  * Copies `CONSUL_TOKEN`, if it is set, to `CONSUL_HTTP_TOKEN`. envconsul still accepts this older name, and gives it
  * precedence.
  */
-function withOldTokenName(env: Readonly<Record<string, string | undefined>>): Record<string, string | undefined> {
+function withLegacyToken(env: Readonly<Record<string, string | undefined>>): Record<string, string | undefined> {
 	return { ...env, ...(env["CONSUL_TOKEN"] ? { CONSUL_HTTP_TOKEN: env["CONSUL_TOKEN"] } : {}) };
 }
 
 function listenToSignals(runner: Runner, config: Config, reload: () => Promise<void>): void {
-	const own = [config.killSignal, config.reloadSignal].filter((signal) => signal !== undefined);
-	for (const signal of new Set([...forwardedSignals, ...own])) {
+	const configuredSignals = [config.killSignal, config.reloadSignal].filter((signal) => signal !== undefined);
+	for (const signal of new Set([...forwardedSignals, ...configuredSignals])) {
 		try {
 			onSignal(signal, () => {
 				if (signal === config.reloadSignal) void reload();
@@ -196,7 +196,7 @@ function preventOrphanedChild(runner: Runner, compat: boolean): void {
 }
 
 /** Writes the PID file, and returns a function that removes it. */
-function openPidFile(path: string | undefined): () => void {
+function writePidFile(path: string | undefined): () => void {
 	if (path === undefined) return () => {};
 	try {
 		writeFileSync(path, `${process.pid}\n`, { mode: 0o644 });

@@ -73,12 +73,12 @@ export async function waitUntilReady(
 function probeTcp(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: probe.host, port: probe.port, timeout: timeoutMs });
-		const end = (ready: boolean) => {
+		const finish = (ready: boolean) => {
 			socket.destroy();
 			resolve(ready);
 		};
-		socket.once("connect", () => end(true)).once("timeout", () => end(false));
-		socket.on("error", () => end(false));
+		socket.once("connect", () => finish(true)).once("timeout", () => finish(false));
+		socket.on("error", () => finish(false));
 	});
 }
 
@@ -91,12 +91,12 @@ async function probeHttp(probe: ReadyProbe, timeoutMs: number): Promise<boolean>
 
 	return new Promise((resolve) => {
 		const timer = setTimeout(() => request.destroy(new Error("timeout")), timeoutMs);
-		const end = (ready: boolean) => {
+		const finish = (ready: boolean) => {
 			clearTimeout(timer);
 			request.destroy();
 			resolve(ready);
 		};
-		request.once("response", ({ statusCode = 0 }) => end(statusCode >= 200 && statusCode < 300));
-		request.on("error", () => end(false));
+		request.once("response", ({ statusCode = 0 }) => finish(statusCode >= 200 && statusCode < 300));
+		request.on("error", () => finish(false));
 	});
 }

@@ -7,9 +7,9 @@ import { sameVariables, type Variables } from "./environment.ts";
  * Error codes that only a different value can fix, so these errors are not retried. Other errors, such as a missing
  * program or a full disk, may clear up on their own.
  */
-const valueErrors: ReadonlySet<string | undefined> = new Set(["VARIABLE_UNUSABLE", "VARIABLE_NOT_WRITABLE"]);
+const permanentErrorCodes: ReadonlySet<string | undefined> = new Set(["VARIABLE_UNUSABLE", "VARIABLE_NOT_WRITABLE"]);
 
-interface RefusedChange {
+interface RejectedChange {
 	readonly variables: Variables;
 	readonly reason: string;
 	readonly attempts: CommandAttempts;
@@ -19,9 +19,9 @@ interface RefusedChange {
  * Remembers the last change that could not be applied on this machine, for example because the file could not be
  * written. The status reports its reason, and it is retried with the same backoff as a failed command.
  */
-export class Refusal {
+export class RejectionTracker {
 	readonly #clock: Clock;
-	#refused: RefusedChange | undefined;
+	#rejected: RejectedChange | undefined;
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock) {
@@ -30,7 +30,7 @@ export class Refusal {
 
 	/** Returns why these variables were not applied, or undefined if they were not rejected. */
 	reasonFor(variables: Variables | undefined): string | undefined {
-		return this.#matching(variables)?.reason;
+		return this.#findRejected(variables)?.reason;
 	}
 
 	/**
@@ -38,24 +38,24 @@ export class Refusal {
 	 * if `retries` is false or the error is permanent.
 	 */
 	async record(variables: Variables, error: unknown, retries: boolean, retry: () => void): Promise<void> {
-		const attempts = this.#matching(variables)?.attempts ?? new CommandAttempts({ clock: this.#clock, retries });
-		const refused = { variables, reason: errorMessage(error), attempts };
+		const attempts = this.#findRejected(variables)?.attempts ?? new CommandAttempts({ clock: this.#clock, retries });
+		const rejected = { variables, reason: errorMessage(error), attempts };
 		this.clear();
-		this.#refused = refused;
+		this.#rejected = rejected;
 
-		const pauseMs = valueErrors.has(errorCode(error)) ? undefined : await attempts.end("failed");
+		const pauseMs = permanentErrorCodes.has(errorCode(error)) ? undefined : await attempts.end("failed");
 		// A newer rejection or a `clear` during the `await` makes this retry obsolete.
-		if (pauseMs !== undefined && this.#refused === refused) this.#timer = this.#clock.after(pauseMs, retry);
+		if (pauseMs !== undefined && this.#rejected === rejected) this.#timer = this.#clock.after(pauseMs, retry);
 	}
 
 	clear(): void {
 		this.#timer?.cancel();
-		this.#refused = undefined;
+		this.#rejected = undefined;
 	}
 
 	/** Returns the rejected change if it has exactly these variables. */
-	#matching(variables: Variables | undefined): RefusedChange | undefined {
-		const refused = this.#refused;
-		return refused && variables && sameVariables(refused.variables, variables) ? refused : undefined;
+	#findRejected(variables: Variables | undefined): RejectedChange | undefined {
+		const rejected = this.#rejected;
+		return rejected && variables && sameVariables(rejected.variables, variables) ? rejected : undefined;
 	}
 }

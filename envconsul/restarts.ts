@@ -24,17 +24,17 @@ export interface RestartTurn {
 }
 
 /** Coordinates restarts with other disco-env processes, if a restart lock is configured. */
-export interface Restarts {
+export interface RestartCoordinator {
 	/**
 	 * Waits for this process's turn. Returns immediately if no lock is configured. If `deadline` is aborted first,
 	 * returns a turn without the lock.
 	 */
-	turn(config: Config, due: AbortSignal): Promise<RestartTurn>;
+	waitForTurn(config: Config, deadline: AbortSignal): Promise<RestartTurn>;
 	/**
 	 * Resolves once the readiness check in progress, if any, has finished and recorded its result for the other
 	 * processes.
 	 */
-	settling(): Promise<void>;
+	waitForReadinessCheck(): Promise<void>;
 	/**
 	 * Stops waiting for the lock, and waits for the current turn to end. Takes at most `closeTimeoutMs`, and is safe to
 	 * call more than once.
@@ -51,15 +51,15 @@ const uncoordinatedTurn: RestartTurn = {
 	end: async () => {},
 };
 
-export function createRestarts(clock: Clock, logger: Logger): Restarts {
+export function createRestartCoordinator(clock: Clock, logger: Logger): RestartCoordinator {
 	const closing = new AbortController();
 	let turnEnded: Promise<void> = Promise.resolve();
-	let settled: Promise<void> = Promise.resolve();
+	let readinessCheck: Promise<void> = Promise.resolve();
 
 	const takeRollingTurn = async (
 		config: Config,
 		rolling: NonNullable<Config["rolling"]>,
-		due: AbortSignal,
+		deadline: AbortSignal,
 	): Promise<RestartTurn> => {
 		let resolveTurnEnded: () => void = () => {};
 		turnEnded = new Promise((resolve) => {
@@ -69,27 +69,27 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 		const client = createClient({ ...config.client, timeoutMs: 10_000 });
 		const waiting = new AbortController();
 		const stopWaiting = () => waiting.abort();
-		for (const signal of [closing.signal, due]) {
+		for (const signal of [closing.signal, deadline]) {
 			if (signal.aborted) stopWaiting();
 			signal.addEventListener("abort", stopWaiting);
 		}
 
-		// `turn` is undefined if the wait was aborted before the lock was acquired.
+		// `waitForTurn` is undefined if the wait was aborted before the lock was acquired.
 		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
-		due.removeEventListener("abort", stopWaiting);
+		deadline.removeEventListener("abort", stopWaiting);
 		closing.signal.removeEventListener("abort", stopWaiting);
-		if (turn === undefined && due.aborted) {
+		if (turn === undefined && deadline.aborted) {
 			logger.warn(`restart-lock ${rolling.lock}: restarting without the lock because a secret is about to expire`);
 		}
 
-		const recordFailure = async (version: string, what: string) => {
+		const recordFailure = async (version: string, problem: string) => {
 			if (turn === undefined) return;
 			try {
 				const failedCount = await turn.recordFailure(version);
 				const consequence = failedCount >= rolling.abortAfter ? "; no other program will restart with them" : "";
-				logger.error(`${what} (failed restarts with these variables: ${failedCount})${consequence}`);
+				logger.error(`${problem} (failed restarts with these variables: ${failedCount})${consequence}`);
 			} catch (error) {
-				logger.error(`${what}; failed to record this for the other programs: ${errorMessage(error)}`);
+				logger.error(`${problem}; failed to record this for the other programs: ${errorMessage(error)}`);
 			}
 		};
 
@@ -98,12 +98,12 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			if (turn === undefined || probe === undefined) return;
 
 			// Stop probing when the child exits or disco-env is closing.
-			const ended = new AbortController();
-			const abort = () => ended.abort();
+			const probing = new AbortController();
+			const abort = () => probing.abort();
 			void child?.ended.then(abort);
 			closing.signal.addEventListener("abort", abort, { once: true });
 
-			const signal = ended.signal;
+			const signal = probing.signal;
 			const isReady = await waitUntilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
 			closing.signal.removeEventListener("abort", abort);
 
@@ -121,8 +121,8 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 				}
 			},
 			awaitReady(version, child) {
-				settled = awaitReadiness(version, child);
-				return settled;
+				readinessCheck = awaitReadiness(version, child);
+				return readinessCheck;
 			},
 			recordFailure: (version) => recordFailure(version, "the -on-change command failed"),
 			async end() {
@@ -134,9 +134,9 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 	};
 
 	return {
-		turn: async ({ rolling, ...config }, due) =>
-			rolling === undefined ? uncoordinatedTurn : takeRollingTurn({ ...config, rolling }, rolling, due),
-		settling: () => settled,
+		waitForTurn: async ({ rolling, ...config }, deadline) =>
+			rolling === undefined ? uncoordinatedTurn : takeRollingTurn({ ...config, rolling }, rolling, deadline),
+		waitForReadinessCheck: () => readinessCheck,
 		async close() {
 			closing.abort();
 			const timeout = new AbortController();

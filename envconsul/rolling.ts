@@ -33,12 +33,12 @@ export interface Turn {
 
 const retryMs = 2_000;
 /** Maximum number of versions whose failures are remembered. */
-const wavesMax = 16;
+const rolloutsMax = 16;
 /** Maximum number of check-and-set attempts to record a failure while other processes are writing too. */
-const casTriesMax = 20;
+const casAttemptsMax = 20;
 
 /** The rollout of one version of the variables, with its number of failed restarts. */
-interface Wave {
+interface Rollout {
 	readonly id: string;
 	readonly failed: number;
 }
@@ -77,23 +77,23 @@ export async function takeTurn(options: {
 
 function createTurn(held: HeldLock, client: Client, lock: string, abortAfter: number): Turn {
 	const key = `${lock}/.waves`;
-	const read = async (): Promise<{ readonly waves: readonly Wave[]; readonly cas: number }> => {
+	const readRollouts = async (): Promise<{ readonly rollouts: readonly Rollout[]; readonly cas: number }> => {
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;
-		return { waves: parseWaves(pair?.Value ?? null), cas: pair?.ModifyIndex ?? 0 };
+		return { rollouts: parseRollouts(pair?.Value ?? null), cas: pair?.ModifyIndex ?? 0 };
 	};
 
 	return {
 		async isAborted(version) {
-			const id = await waveId(version);
-			const wave = (await read()).waves.find((each) => each.id === id);
-			return wave !== undefined && wave.failed >= abortAfter;
+			const id = await rolloutId(version);
+			const rollout = (await readRollouts()).rollouts.find((each) => each.id === id);
+			return rollout !== undefined && rollout.failed >= abortAfter;
 		},
 		async recordFailure(version) {
-			const id = await waveId(version);
-			for (let tries = 0; tries < casTriesMax; tries++) {
-				const { waves, cas } = await read();
-				const failed = (waves.find((each) => each.id === id)?.failed ?? 0) + 1;
-				const next = [...waves.filter((each) => each.id !== id), { id, failed }].slice(-wavesMax);
+			const id = await rolloutId(version);
+			for (let attempt = 0; attempt < casAttemptsMax; attempt++) {
+				const { rollouts, cas } = await readRollouts();
+				const failed = (rollouts.find((each) => each.id === id)?.failed ?? 0) + 1;
+				const next = [...rollouts.filter((each) => each.id !== id), { id, failed }].slice(-rolloutsMax);
 				if (await client.kv.put(key, JSON.stringify(next), { cas })) return failed;
 			}
 			throw new DiscoError("WAVE_NOT_WRITTEN", `failed to write ${key}, because other programs keep changing it`);
@@ -103,17 +103,17 @@ function createTurn(held: HeldLock, client: Client, lock: string, abortAfter: nu
 }
 
 /** Returns a short ID for a version. It is the same for all processes that received the same responses. */
-async function waveId(version: string): Promise<string> {
+async function rolloutId(version: string): Promise<string> {
 	const { createHash } = await import("node:crypto");
 	return createHash("sha256").update(version).digest("hex").slice(0, 32);
 }
 
 /** Decodes the stored list. An invalid value counts as empty, so that a corrupt key does not prevent restarts. */
-function parseWaves(base64: string | null): readonly Wave[] {
+function parseRollouts(base64: string | null): readonly Rollout[] {
 	try {
-		const waves = JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8")) as unknown;
-		if (!Array.isArray(waves)) return [];
-		return waves.filter((wave): wave is Wave => typeof wave?.id === "string" && typeof wave?.failed === "number");
+		const rollouts = JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8")) as unknown;
+		if (!Array.isArray(rollouts)) return [];
+		return rollouts.filter((rollout): rollout is Rollout => typeof rollout?.id === "string" && typeof rollout?.failed === "number");
 	} catch {
 		return [];
 	}

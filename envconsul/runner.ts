@@ -12,14 +12,14 @@ import { exitCode, exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
-import { Refusal } from "./refusal.ts";
-import { createRestarts, type Restarts, type RestartTurn } from "./restarts.ts";
+import { RejectionTracker } from "./refusal.ts";
+import { createRestartCoordinator, type RestartCoordinator, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
-import { type ComputeWanted, createComputeWanted, type WantedVariables } from "./wanted.ts";
+import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./wanted.ts";
 
 export interface RunnerOptions {
 	/** The environment that disco-env was started with. */
-	readonly own: Variables;
+	readonly inheritedVariables: Variables;
 	/** disco-env's own PATH, which is used to look up commands. */
 	readonly path: string | undefined;
 	readonly clock: Clock;
@@ -63,12 +63,12 @@ export function startRunner(config: Config, options: RunnerOptions): Runner {
 class ChildRunner implements Runner {
 	readonly finished: Promise<number>;
 	readonly #options: RunnerOptions;
-	readonly #computeWanted: ComputeWanted;
+	readonly #computeDesired: ComputeDesired;
 	readonly #outputs: Outputs;
-	readonly #restarts: Restarts;
+	readonly #restarts: RestartCoordinator;
 	readonly #changeCommand: ChangeCommand;
-	readonly #deadline: LeaseDeadline;
-	readonly #refusal: Refusal;
+	readonly #leaseDeadline: LeaseDeadline;
+	readonly #rejections: RejectionTracker;
 	readonly #variables = new AppliedVariables();
 	readonly #counts = { starts: 0, notifications: 0, refused: 0 };
 	#config: Config;
@@ -89,14 +89,14 @@ class ChildRunner implements Runner {
 		this.#options = options;
 		this.#config = config;
 
-		this.#computeWanted = createComputeWanted(options.own, logger);
+		this.#computeDesired = createComputeDesired(options.inheritedVariables, logger);
 		this.#outputs = new Outputs(logger, options.print);
-		this.#restarts = createRestarts(clock, logger);
+		this.#restarts = createRestartCoordinator(clock, logger);
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
-		this.#refusal = new Refusal(clock);
-		this.#deadline = new LeaseDeadline(clock, () => {
+		this.#rejections = new RejectionTracker(clock);
+		this.#leaseDeadline = new LeaseDeadline(clock, () => {
 			// A secret is about to expire, so even variables that were rejected are now worth another try.
-			this.#variables.reconsider();
+			this.#variables.clearRejection();
 			void this.#update();
 		});
 
@@ -110,17 +110,17 @@ class ChildRunner implements Runner {
 	/** Starts watching the sources of a configuration, and stops watching the previous ones. */
 	#watchSources(config: Config): void {
 		const { clock, random, logger, secrets } = this.#options;
-		secrets.keepToken();
+		secrets.startTokenRenewal();
 
 		const session = openSession({
 			secrets,
-			onReplaced: (endMs) => this.#deadline.endsAt(endMs),
+			onSecretReplaced: (endMs) => this.#leaseDeadline.recordExpiry(endMs),
 			config,
 			clock,
 			random,
 			logger,
 			needsUpdate: () => this.#isOutdated(),
-			hasFallback: () => this.#wanted() !== undefined,
+			hasFallback: () => this.#desiredVariables() !== undefined,
 			problem: () => this.#problem(),
 			onChange: () => void this.#update(),
 			onFailure: (error) => this.#fail(error),
@@ -131,18 +131,18 @@ class ChildRunner implements Runner {
 		this.#config = config;
 	}
 
-	#wanted(): WantedVariables | undefined {
-		return this.#computeWanted(this.#session, this.#config);
+	#desiredVariables(): DesiredVariables | undefined {
+		return this.#computeDesired(this.#session, this.#config);
 	}
 
 	/** Returns whether the current variables are known and must be applied. */
 	#isOutdated(): boolean {
-		return this.#variables.differFrom(this.#wanted());
+		return this.#variables.needsApplying(this.#desiredVariables());
 	}
 
 	/** Applies the current variables, and then any that arrive in the meantime. */
 	async #update(): Promise<void> {
-		this.#changeCommand.dataArrived();
+		this.#changeCommand.onNewData();
 		if (this.#isUpdating) return;
 
 		this.#isUpdating = true;
@@ -150,7 +150,7 @@ class ChildRunner implements Runner {
 			while (this.#exitCode === undefined && this.#isOutdated()) {
 				if (!(await this.#applyNext())) break;
 			}
-			if (this.#deadline.signal.aborted) this.#deadline.clear();
+			if (this.#leaseDeadline.signal.aborted) this.#leaseDeadline.clear();
 		} catch (error) {
 			this.#fail(error);
 		} finally {
@@ -165,16 +165,16 @@ class ChildRunner implements Runner {
 		if (config.command !== undefined || config.onChange.kind !== "exec") return this.#begin();
 
 		// There is no child to start, so the changes are applied only by the `-on-change` command.
-		const next = this.#wanted();
+		const next = this.#desiredVariables();
 		if (next === undefined) return false;
 
 		// At startup, skip the command if an earlier run has already applied the same file.
 		const isFirst = this.#variables.last === undefined && !this.#changeCommand.hasFailed;
-		const file = isFirst ? await this.#outputs.compare(next, config) : "outdated";
-		if (file === "current") return this.#begin();
+		const fileState = isFirst ? await this.#outputs.compare(next, config) : "outdated";
+		if (fileState === "current") return this.#begin();
 
 		// Like the first start of a child, the first write of the file does not wait for the lock.
-		if (file === "missing") await this.#runChangeCommand(config.onChange.command, next);
+		if (fileState === "missing") await this.#runChangeCommand(config.onChange.command, next);
 		else await this.#applyChange(undefined);
 
 		if (config.once) this.#finish(this.#variables.last === undefined ? exitCode.runner : 0);
@@ -183,13 +183,13 @@ class ChildRunner implements Runner {
 
 	/** Writes the file and starts the child, if they are configured. Returns false if the update loop should stop. */
 	async #begin(): Promise<boolean> {
-		const next = this.#wanted();
+		const next = this.#desiredVariables();
 		if (next === undefined) return false;
 
-		this.#variables.force(false);
+		this.#variables.setForced(false);
 		// A failure of the first write is fatal. Later failures only reject the change.
 		if (this.#variables.last === undefined) await this.#outputs.write(next, this.#config);
-		else if (!(await this.#rewrite(next))) return true;
+		else if (!(await this.#tryWriteOutputs(next))) return true;
 
 		return this.#activate(next, this.#config);
 	}
@@ -198,13 +198,13 @@ class ChildRunner implements Runner {
 	 * Starts the replacement for a stopped child, with the newest variables if they are usable. Otherwise it falls back
 	 * to `checked`, which has passed all checks under `config` and has already been written to the files.
 	 */
-	async #resume(checked: WantedVariables, config: Config): Promise<void> {
+	async #startReplacement(checked: DesiredVariables, config: Config): Promise<void> {
 		// Include changes that arrived while the old process was stopping, unless the command cannot be started with them.
-		const newest = this.#wanted();
-		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
+		const newest = this.#desiredVariables();
+		const isUsable = newest !== undefined && this.#checkStartOrReject(newest, undefined) && (await this.#tryWriteOutputs(newest));
 
 		// If the configuration was reloaded meanwhile and the fallback is used, the reload still has to be applied.
-		if (isUsable || config === this.#config) this.#variables.force(false);
+		if (isUsable || config === this.#config) this.#variables.setForced(false);
 
 		// If the newer variables were rejected, the next pass of the update loop checks them again and reports them in the
 		// status.
@@ -212,13 +212,13 @@ class ChildRunner implements Runner {
 	}
 
 	/** Starts the child with variables that are already in the files. Returns false if the update loop should stop. */
-	async #activate(next: WantedVariables, config: Config): Promise<boolean> {
+	async #activate(next: DesiredVariables, config: Config): Promise<boolean> {
 		this.#variables.apply(next);
-		this.#refusal.clear();
-		this.#deadline.clear();
+		this.#rejections.clear();
+		this.#leaseDeadline.clear();
 
 		if (this.#exitCode !== undefined) return false;
-		if (config.command !== undefined) await this.#start(config.command, next.child);
+		if (config.command !== undefined) await this.#startChild(config.command, next.child);
 		else if (config.once) this.#finish(0);
 
 		// With -once, stop waiting for the sources if the cache or the defaults had to be used, because nothing restarts.
@@ -227,7 +227,7 @@ class ChildRunner implements Runner {
 		return true;
 	}
 
-	async #start(command: Command, variables: Variables): Promise<void> {
+	async #startChild(command: Command, variables: Variables): Promise<void> {
 		const { path, clock, logger } = this.#options;
 		const { compat, once } = this.#config;
 		// Stopping the child normally stops everything that it started. With -once, its daemons are left running.
@@ -240,15 +240,15 @@ class ChildRunner implements Runner {
 		logger.info(`started ${programName(command)}`, { pid: child.program.pid });
 
 		// If the child exits on its own, disco-env exits too, once a failed restart has been recorded for the others.
-		void child.ended.then(async (end) => {
+		void child.ended.then(async (exit) => {
 			if (this.#isRestarting || this.#exitCode !== undefined) return;
-			await this.#restarts.settling();
+			await this.#restarts.waitForReadinessCheck();
 			if (this.#exitCode !== undefined) return;
 
 			// Forget the child, so that daemons it deliberately left running survive `killChild`.
 			this.#child = undefined;
-			logger.info(`exiting because ${programName(command)} exited with ${end.signal ?? `status ${end.code}`}`);
-			this.#finish(exitCodeForChild(end, compat));
+			logger.info(`exiting because ${programName(command)} exited with ${exit.signal ?? `status ${exit.code}`}`);
+			this.#finish(exitCodeForChild(exit, compat));
 		});
 
 		// disco-env may have been told to stop while the child was starting.
@@ -261,20 +261,20 @@ class ChildRunner implements Runner {
 	 */
 	async #applyChange(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
-		const due = this.#deadline.signal;
+		const deadline = this.#leaseDeadline.signal;
 		if (await this.#isShuttingDown(child)) return false;
 
-		const turn = await this.#restarts.turn(this.#config, due);
+		const turn = await this.#restarts.waitForTurn(this.#config, deadline);
 		try {
 			if (await this.#isShuttingDown(child)) return false;
 
 			// There is nothing to do if the change was reverted while this process waited for its turn.
-			const next = this.#wanted();
-			if (!variables.differFrom(next)) return true;
+			const next = this.#desiredVariables();
+			if (!variables.needsApplying(next)) return true;
 
 			// An aborted rollout is ignored after a configuration reload, and when a secret is about to expire.
-			if (!variables.isForced && (await turn.isAborted(next.version)) && !due.aborted) {
-				variables.refuse(next);
+			if (!variables.isForced && (await turn.isAborted(next.version)) && !deadline.aborted) {
+				variables.reject(next);
 				this.#options.logger.error(
 					"not restarted because other programs did not become ready with these variables; waiting for the next change",
 				);
@@ -292,16 +292,16 @@ class ChildRunner implements Runner {
 			const config = this.#config;
 			const reason = variables.reasonFor(next);
 			const needsRestart = variables.isForced || onChange.kind === "restart";
-			if (needsRestart && !this.#canStart(next, child)) return true;
-			if (!(await this.#rewrite(next))) return true;
+			if (needsRestart && !this.#checkStartOrReject(next, child)) return true;
+			if (!(await this.#tryWriteOutputs(next))) return true;
 
 			if (needsRestart) {
 				if (!(await this.#stopForRestart(child, reason))) return false;
-				await this.#resume(next, config);
+				await this.#startReplacement(next, config);
 			} else {
 				variables.apply(next);
-				this.#refusal.clear();
-				this.#deadline.clear();
+				this.#rejections.clear();
+				this.#leaseDeadline.clear();
 				if (onChange.kind === "signal") await this.#notify(child, onChange.signal, reason);
 			}
 
@@ -319,7 +319,7 @@ class ChildRunner implements Runner {
 	 */
 	async #isShuttingDown(child: Child | undefined): Promise<boolean> {
 		const program = child?.program;
-		const hasExited = this.#config.compat ? program?.hasExited === true : (await program?.continues()) === false;
+		const hasExited = this.#config.compat ? program?.hasExited === true : (await program?.survivesForwardedSignal()) === false;
 		return hasExited || this.#isTerminating || this.#exitCode !== undefined;
 	}
 
@@ -327,13 +327,13 @@ class ChildRunner implements Runner {
 	 * Returns whether the child can be started with these variables, and rejects them if not. Compat mode skips the
 	 * check, because envconsul has none.
 	 */
-	#canStart(next: WantedVariables, running: Child | undefined): boolean {
+	#checkStartOrReject(next: DesiredVariables, running: Child | undefined): boolean {
 		const { command, compat } = this.#config;
 		try {
 			if (command !== undefined && !compat) checkStart(command, next.child, this.#options.path, running);
 			return true;
 		} catch (error) {
-			this.#refuse(next, error);
+			this.#reject(next, error);
 			return false;
 		}
 	}
@@ -342,51 +342,51 @@ class ChildRunner implements Runner {
 	 * Applies the variables by running the `-on-change` command. The turn is held through all retries, so that a bad
 	 * value affects only one machine.
 	 */
-	async #runChangeCommand(line: string, next: WantedVariables, turn?: RestartTurn): Promise<void> {
+	async #runChangeCommand(line: string, next: DesiredVariables, turn?: RestartTurn): Promise<void> {
 		const variables = this.#variables;
 		this.#options.logger.info(`running the -on-change command because ${variables.reasonFor(next)}`);
 		this.#counts.notifications++;
-		variables.force(false);
+		variables.setForced(false);
 
 		const isSuperseded = () =>
-			variables.isForced || this.#isTerminating || !sameVariables(next.child, (this.#wanted() ?? next).child);
+			variables.isForced || this.#isTerminating || !sameVariables(next.child, (this.#desiredVariables() ?? next).child);
 		const outcome = await this.#changeCommand
 			.apply({ line, next, config: this.#config, isSuperseded })
 			.catch((error: unknown) => {
 				// If no variables have ever been applied, there is nothing to fall back to, so the error is fatal.
 				if (variables.last === undefined) throw error;
-				this.#refuse(next, error);
+				this.#reject(next, error);
 			});
 
 		// `outcome` is undefined if the change was rejected above.
 		if (this.#changeCommand.hasFailed && outcome !== undefined) variables.invalidate();
 		if (outcome === "applied") {
 			variables.apply(next);
-			this.#refusal.clear();
-			this.#deadline.clear();
+			this.#rejections.clear();
+			this.#leaseDeadline.clear();
 			await turn?.awaitReady(next.version, this.#child);
 		} else if (outcome === "failed") {
-			variables.refuse(next);
+			variables.reject(next);
 			this.#counts.refused++;
 			await turn?.recordFailure(next.version);
 		}
 	}
 
 	/** Keeps the old variables in use after an error, reports the error, and schedules a retry. */
-	#refuse(next: WantedVariables, error: unknown): void {
+	#reject(next: DesiredVariables, error: unknown): void {
 		const variables = this.#variables;
 		const wasForced = variables.isForced;
-		variables.refuse(next);
+		variables.reject(next);
 
 		// Report the error only once, not on every retry.
-		if (this.#refusal.reasonFor(next.child) !== errorMessage(error)) {
+		if (this.#rejections.reasonFor(next.child) !== errorMessage(error)) {
 			this.#counts.refused++;
 			this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
 		}
 
-		void this.#refusal.record(next.child, error, this.#config.retriesCommands, () => {
-			if (wasForced) variables.force(true);
-			variables.reconsider();
+		void this.#rejections.record(next.child, error, this.#config.retriesCommands, () => {
+			if (wasForced) variables.setForced(true);
+			variables.clearRejection();
 			void this.#update();
 		});
 	}
@@ -395,7 +395,7 @@ class ChildRunner implements Runner {
 	#problem(): string | undefined {
 		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see disco-env's log";
 
-		const reason = this.#refusal.reasonFor(this.#wanted()?.child);
+		const reason = this.#rejections.reasonFor(this.#desiredVariables()?.child);
 		return reason && this.#options.secrets.redactor.redact(reason);
 	}
 
@@ -403,12 +403,12 @@ class ChildRunner implements Runner {
 	 * Writes the files after a change. Returns false if that fails; the child then keeps running with its old variables,
 	 * and the next change is attempted as usual.
 	 */
-	async #rewrite(next: WantedVariables): Promise<boolean> {
+	async #tryWriteOutputs(next: DesiredVariables): Promise<boolean> {
 		try {
 			await this.#outputs.write(next, this.#config);
 			return true;
 		} catch (error) {
-			this.#refuse(next, error);
+			this.#reject(next, error);
 			return false;
 		}
 	}
@@ -424,7 +424,7 @@ class ChildRunner implements Runner {
 		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
 
 		this.#isRestarting = true;
-		this.#changeCommand.forgetFailure();
+		this.#changeCommand.clearFailure();
 		await child.program.stop();
 		await child.ended;
 		this.#isRestarting = false;
@@ -472,7 +472,7 @@ class ChildRunner implements Runner {
 		if (this.#exitCode !== undefined) return;
 		this.#options.secrets.configure(config.secrets);
 		this.#watchSources(config);
-		this.#variables.force(true);
+		this.#variables.setForced(true);
 	}
 
 	status(): EnvStatus {
@@ -524,8 +524,8 @@ class ChildRunner implements Runner {
 	#finish(code: number): void {
 		this.#exitCode ??= code;
 		this.#session?.close();
-		this.#deadline.clear();
-		this.#refusal.clear();
+		this.#leaseDeadline.clear();
+		this.#rejections.clear();
 		// Release the restart lock before exiting, because other processes are waiting for it.
 		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}

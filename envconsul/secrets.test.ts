@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { FakeClock } from "../lib/env/testing/fake-clock.ts";
 import { parseExactJson } from "../lib/secrets/exact-json.ts";
 import type { Secret } from "../lib/secrets/request.ts";
-import { environmentFrom } from "./environment.ts";
+import { buildVariables } from "./environment.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import { parseSecret } from "./source.ts";
 
-function variables(block: Parameters<typeof parseSecret>[0], json: string, textsOnly = false) {
+function variables(block: Parameters<typeof parseSecret>[0], json: string, skipsNonStrings = false) {
 	const secret = { Data: parseExactJson(json) } as Secret;
 	const response = { kind: "secret", source: parseSecret(block, { STAGE: "prod" }), secret, version: "" } as const;
-	return Object.fromEntries(environmentFrom([response], { sanitize: false, upcase: false, textsOnly }));
+	return Object.fromEntries(buildVariables([response], { sanitize: false, upcase: false, skipsNonStrings }));
 }
 
 test("values that are not strings become their JSON text, except with -compat", () => {
@@ -37,8 +37,8 @@ test("key blocks select and rename before the path is added, unless the block ha
 test("a restart is due after half of the time that the first of the old secrets has left", () => {
 	const clock = new FakeClock();
 	const deadline = new LeaseDeadline(clock, () => {});
-	deadline.endsAt(10_000);
-	deadline.endsAt(60_000);
+	deadline.recordExpiry(10_000);
+	deadline.recordExpiry(60_000);
 	clock.advance(4_999);
 	expect(deadline.signal.aborted).toBe(false);
 	clock.advance(1);

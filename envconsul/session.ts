@@ -2,7 +2,7 @@ import { type Client, createClient, refuseHiddenReads } from "../client/index.ts
 import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
-import { hiddenEntriesLog } from "../lib/tools/hidden-entries.ts";
+import { createHiddenEntriesWarner } from "../lib/tools/hidden-entries.ts";
 import { announcedState, describeSource } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { orderedResponses, type SourceResponse } from "./environment.ts";
@@ -37,7 +37,7 @@ export function openSession(options: {
 	readonly logger: Logger;
 	readonly secrets: ProcessSecrets;
 	/** Called when Vault has replaced a secret, with the monotonic time at which the previous one expires. */
-	readonly onReplaced: (previousEndMs: number) => void;
+	readonly onSecretReplaced: (previousEndMs: number) => void;
 	/** Returns whether the current variables differ from the applied ones. */
 	readonly needsUpdate: () => boolean;
 	/** Returns why the current variables could not be applied, if there was a failure. */
@@ -60,11 +60,11 @@ export function openSession(options: {
 	};
 
 	const responses = new Map<string, SourceResponse>();
-	let latest: { readonly atMs: number; readonly cause: string } | undefined;
+	let lastChange: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
 		version: async () => (await import("../lib/version.ts")).version,
-		state: () => announcedState(config, responses, latest, options.problem()),
+		state: () => announcedState(config, responses, lastChange, options.problem()),
 	};
 
 	// Only a long-running disco-env announces its state to the agent, which shows it in the web UI.
@@ -72,7 +72,7 @@ export function openSession(options: {
 	const client: Client = createClient({
 		...config.client,
 		quickReads: true,
-		onAllHidden: hiddenEntriesLog(options.logger),
+		onAllHidden: createHiddenEntriesWarner(options.logger),
 		...announcement,
 	});
 
@@ -96,12 +96,12 @@ export function openSession(options: {
 
 	const onResponse = (id: string, response: SourceResponse) => {
 		responses.set(id, response);
-		latest = { atMs: options.clock.nowMs(), cause: describeSource(response.source) };
+		lastChange = { atMs: options.clock.nowMs(), cause: describeSource(response.source) };
 		scheduleUpdateIfNeeded();
 	};
 
 	// The first failure during startup makes the fallback available, so check whether the command can start now.
-	const onTrouble = () => {
+	const onTransientError = () => {
 		if (hasFailedRead || allResponses() !== undefined) return;
 		hasFailedRead = true;
 		scheduleUpdateIfNeeded();
@@ -112,10 +112,10 @@ export function openSession(options: {
 		config,
 		secrets: options.secrets,
 		onResponse(response, previousEndMs) {
-			if (previousEndMs !== undefined) options.onReplaced(previousEndMs);
+			if (previousEndMs !== undefined) options.onSecretReplaced(previousEndMs);
 			onResponse(response.source.id, response);
 		},
-		onTrouble,
+		onTransientError,
 		onFailure,
 	});
 
@@ -126,7 +126,7 @@ export function openSession(options: {
 		random: options.random,
 		logger: options.logger,
 		onResponse,
-		onTrouble,
+		onTransientError,
 		onFailure,
 	});
 

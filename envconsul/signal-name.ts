@@ -21,10 +21,10 @@ export const forwardedSignals = [
  * Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, whose message names the option
  * or key `origin`.
  */
-export function parseSignal(text: string, what: string): NodeJS.Signals {
+export function parseSignal(text: string, origin: string): NodeJS.Signals {
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
-	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; use a name such as SIGTERM`);
+	throw new DiscoError("SIGNAL_UNKNOWN", `${origin}: "${text}" is not a signal; use a name such as SIGTERM`);
 }
 
 /** Returns a signal's number. Shells report 128 plus this number for a process that the signal killed. */

@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import { readRequest, type SecretRequest } from "../lib/secrets/request.ts";
+import { parseReadRequest, type SecretRequest } from "../lib/secrets/request.ts";
 import { fillTemplate } from "./template-text.ts";
 
 /** A KV tree whose keys become variables. */
@@ -101,7 +101,7 @@ export function parseSecret(
 		},
 	});
 
-	const request = readRequest(path, block.optional ?? false);
+	const request = parseReadRequest(path, block.optional ?? false);
 	return {
 		kind: "secret",
 		id: request.id,

@@ -36,10 +36,10 @@ function evaluate(expression: string, scope: TemplateScope): string {
 		const args = rest.map((part) => partValue(part, expression, scope));
 		if (piped !== undefined) args.push(piped);
 
-		const found = head.name === undefined ? undefined : lookup(head.name, expression, scope);
-		if (typeof found === "function") piped = found(...args);
+		const definition = head.name === undefined ? undefined : lookup(head.name, expression, scope);
+		if (typeof definition === "function") piped = definition(...args);
 		else if (args.length > 0) throw templateError(expression, `${head.name ?? "a string"} does not accept an argument`);
-		else piped = found ?? head.text ?? "";
+		else piped = definition ?? head.text ?? "";
 	}
 
 	return piped ?? "";
@@ -60,10 +60,10 @@ function parseSteps(expression: string): Part[][] {
 		const match = tokenPattern.exec(expression);
 		if (match === null) throw templateError(expression, "expected a name, a quoted string or |");
 
-		const [, name, quoted, raw, bar] = match;
-		if (bar !== undefined) parsed.push([]);
+		const [, name, quoted, backquoted, pipe] = match;
+		if (pipe !== undefined) parsed.push([]);
 		else if (name !== undefined) parsed.at(-1)?.push({ name });
-		else parsed.at(-1)?.push({ text: raw ?? (quoted ?? "").replace(/\\(.)/g, "$1") });
+		else parsed.at(-1)?.push({ text: backquoted ?? (quoted ?? "").replace(/\\(.)/g, "$1") });
 	}
 
 	return parsed;
@@ -71,18 +71,18 @@ function parseSteps(expression: string): Part[][] {
 
 function partValue(part: Part, expression: string, scope: TemplateScope): string {
 	if (part.name === undefined) return part.text ?? "";
-	const found = lookup(part.name, expression, scope);
-	if (typeof found === "function")
+	const definition = lookup(part.name, expression, scope);
+	if (typeof definition === "function")
 		throw templateError(expression, `${part.name} is a function; put it first, or after |`);
-	return found;
+	return definition;
 }
 
 function lookup(name: string, expression: string, scope: TemplateScope): TemplateScope[string] {
-	const found = Object.hasOwn(scope, name) ? scope[name] : undefined;
-	if (found === undefined) {
+	const definition = Object.hasOwn(scope, name) ? scope[name] : undefined;
+	if (definition === undefined) {
 		throw templateError(expression, `unknown name ${name}; known names are ${Object.keys(scope).join(", ")}`);
 	}
-	return found;
+	return definition;
 }
 
 function templateError(expression: string, reason: string): DiscoError {

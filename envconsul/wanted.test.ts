@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
-import { configFrom } from "./config.ts";
+import { buildConfig } from "./config.ts";
 import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
-import { createComputeWanted } from "./wanted.ts";
+import { createComputeDesired } from "./wanted.ts";
 
 const args = ["-prefix", "app", "env"];
 const configWith = (compat: boolean) =>
-	configFrom(parseCommandLine(args, compat).layer, { environment: {}, client: {}, once: false, compat });
+	buildConfig(parseCommandLine(args, compat).layer, { environment: {}, client: {}, once: false, compat });
 
 function sessionWith(keys: readonly string[], compat: boolean): Session {
 	const source = configWith(compat).sources[0];
@@ -22,7 +22,7 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 test("a key with an equals sign does not become another variable, and is logged once", () => {
 	const lines: string[] = [];
 	const logger = createLogger({ level: "warn", clock: nodeClock, write: (line) => void lines.push(line) });
-	const wanted = createComputeWanted(new Map([["HOME", "/h"]]), logger);
+	const wanted = createComputeDesired(new Map([["HOME", "/h"]]), logger);
 	const session = sessionWith(["a=b", "c"], false);
 	for (const _ of [1, 2]) {
 		const found = wanted(session, configWith(false));

@@ -16,33 +16,33 @@ interface Options {
 	 */
 	readonly onResponse: (response: SecretResponse, previousEndMs: number | undefined) => void;
 	/** Called when Vault is not responding and the cache may have the secrets. */
-	readonly onTrouble: () => void;
+	readonly onTransientError: () => void;
 	readonly onFailure: (error: DiscoError) => void;
 }
 
 /** Watches the sources that are in Vault. */
 export function watchSecrets(options: Options): SourceWatcher {
-	const stops = options.config.sources.flatMap((source) =>
+	const controllers = options.config.sources.flatMap((source) =>
 		source.kind === "secret" ? watchSecret(source, options) : [],
 	);
 	return {
 		close() {
-			for (const stop of stops) stop.abort("closed");
+			for (const stop of controllers) stop.abort("closed");
 		},
 	};
 }
 
 function watchSecret(
 	source: SecretSource,
-	{ config, secrets, onResponse, onTrouble, onFailure }: Options,
+	{ config, secrets, onResponse, onTransientError, onFailure }: Options,
 ): AbortController {
 	const stop = new AbortController();
-	let last: Secret | null | undefined;
-	let changes = 0;
+	let previousSecret: Secret | null | undefined;
+	let changeCount = 0;
 
 	// The cache stands in for Vault only while Vault is not responding. It must not hide a missing permission or secret.
-	const reportTrouble = (error: DiscoError) => {
-		if (config.cachesSecrets && error.retryable) onTrouble();
+	const reportIfUnavailable = (error: DiscoError) => {
+		if (config.cachesSecrets && error.retryable) onTransientError();
 	};
 
 	const onValue = (value: unknown, previousEndMs: number | undefined) => {
@@ -50,19 +50,19 @@ function watchSecret(
 		// The version must be the same in all disco-env processes, because rolling restarts compare it. Each process has
 		// its own leases, so only changes to static secrets are counted.
 		const isStatic = previousEndMs === undefined;
-		if (last !== undefined && isStatic && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
-		last = secret;
+		if (previousSecret !== undefined && isStatic && !isDeepStrictEqual(previousSecret?.Data, secret?.Data)) changeCount++;
+		previousSecret = secret;
 
 		// Prefer Vault's own version number, which only KV version 2 has.
-		const version = (secret && versionedData(secret)?.version) ?? changes;
+		const version = (secret && versionedData(secret)?.version) ?? changeCount;
 		onResponse({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
 	};
 
 	const reportFailure = (error: DiscoError) => {
-		reportTrouble(error);
+		reportIfUnavailable(error);
 		onFailure(error);
 	};
 
-	secrets.follow(source.request, { onValue, onTrouble: reportTrouble, onFailure: reportFailure }, stop.signal);
+	secrets.follow(source.request, { onValue, onTransientError: reportIfUnavailable, onFailure: reportFailure }, stop.signal);
 	return stop;
 }

@@ -3,7 +3,7 @@ import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { createRefusals } from "../lib/tools/refusals.ts";
+import { createDenialTracker } from "../lib/tools/refusals.ts";
 import type { Config } from "./config.ts";
 import type { Pair, SourceResponse } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";
@@ -29,12 +29,12 @@ export function watchSources(options: {
 	readonly logger: Logger;
 	readonly onResponse: (id: string, response: SourceResponse) => void;
 	/** Called after each failed read that will be retried. */
-	readonly onTrouble: () => void;
+	readonly onTransientError: () => void;
 	readonly onFailure: (error: DiscoError) => void;
 }): SourceWatcher {
 	const { config, logger, clock, random } = options;
 	const closing = new AbortController();
-	const refusals = createRefusals();
+	const denials = createDenialTracker();
 
 	const watchSource = async (source: AgentSource) => {
 		let hasResponded = false;
@@ -58,12 +58,12 @@ export function watchSources(options: {
 				const isDenied = error.code === "READ_DENIED";
 				// The cache and the defaults stand in for an agent that is not responding. They must not hide a missing
 				// permission.
-				if (!isDenied) options.onTrouble();
+				if (!isDenied) options.onTransientError();
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
 
 				// A denial that has already been logged is repeated only at the debug level.
 				const severity = isDenied && !isOptional(source) ? "error" : "warn";
-				const level = refusals.isNews(source.id, error) ? severity : "debug";
+				const level = denials.shouldLog(source.id, error) ? severity : "debug";
 				logger[level](`${error.message}; retrying`, {
 					source: source.id,
 					attempt,
@@ -74,7 +74,7 @@ export function watchSources(options: {
 		});
 
 		for await (const { value } of responses) {
-			refusals.answered(source.id);
+			denials.answered(source.id);
 
 			let response: SourceResponse;
 			if (value.kind === "entries") {
@@ -118,8 +118,8 @@ function isOptional(source: AgentSource): source is PrefixSource & { readonly op
 }
 
 function emptyPrefixWarning({ prefix, datacenter }: PrefixSource): string {
-	const place = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
-	return `the prefix ${JSON.stringify(prefix)} has no keys${place}, so it sets no variables; check its spelling, or use -optional-prefix if it may be empty`;
+	const location = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
+	return `the prefix ${JSON.stringify(prefix)} has no keys${location}, so it sets no variables; check its spelling, or use -optional-prefix if it may be empty`;
 }
 
 /**

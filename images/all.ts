@@ -23,10 +23,10 @@ const owner = "all-in-one";
  * because root owns the Docker socket.
  */
 export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: Environment): Image {
-	const server = ["-server", "-bootstrap", "-data-dir=/data", `-node=${env["DISCO_NODE"] ?? "docker"}`];
+	const serverArgs = ["-server", "-bootstrap", "-data-dir=/data", `-node=${env["DISCO_NODE"] ?? "docker"}`];
 	const agent = childProgram(
 		"agent",
-		["disco", "agent", ...server, "-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...args],
+		["disco", "agent", ...serverArgs, "-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...args],
 		{
 			env: { ...sharedVariables(env, args), DISCO_NOTIFY, DISCO_CONTAINER_OWNER: owner },
 			user: lookUpUser("disco"),
@@ -35,9 +35,9 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 
 	// HAProxy serves every registered service on the public port, so only containers with a SERVICE_NAME are registered
 	// (-explicit).
-	const options = ["-internal", "-explicit", "-cleanup", `-owner=${owner}`, `-labels=${env["DISCO_LABELS"] ?? ""}`];
+	const registratorArgs = ["-internal", "-explicit", "-cleanup", `-owner=${owner}`, `-labels=${env["DISCO_LABELS"] ?? ""}`];
 	const tools = [
-		childProgram("registrator", ["disco-registrator", ...options, `consul://${agentAddress}`], {
+		childProgram("registrator", ["disco-registrator", ...registratorArgs, `consul://${agentAddress}`], {
 			env: { ...sharedVariables(env), ...waitingForDocker },
 		}),
 		childProgram("balancer", ["by-name.sh", "balancer", "-by-name", "-data-dir=/data/balancer"], {

@@ -49,9 +49,9 @@ export function startChild(
 	const [command, script] = file?.endsWith(".sh") ? ["sh", file] : [process.execPath, `${file}.js`];
 	const needsLowPorts = user !== undefined && file === "disco" && mayUseLowPorts(args, env);
 	const launcher = needsLowPorts ? lowPortsLauncher(user) : [];
-	const [program = "", ...words] = [...launcher, command, ...nodeOptions, `/opt/disco/${script}`, ...args];
+	const [program = "", ...programArgs] = [...launcher, command, ...nodeOptions, `/opt/disco/${script}`, ...args];
 
-	return spawn(program, words, {
+	return spawn(program, programArgs, {
 		// The launcher must start as root, and switches to the user itself.
 		...(launcher.length === 0 && user),
 		stdio,
@@ -109,15 +109,15 @@ export function lookUpUser(name: string): User {
 }
 
 export function isAgentListening(): Promise<boolean> {
-	return accepts({ port: agentPort, host: "127.0.0.1" });
+	return acceptsConnections({ port: agentPort, host: "127.0.0.1" });
 }
 
 /** Returns whether something accepts connections at this address. */
-export async function accepts(address: NetConnectOpts): Promise<boolean> {
+export async function acceptsConnections(address: NetConnectOpts): Promise<boolean> {
 	const socket = connect(address);
-	const listens = await new Promise<boolean>((resolve) => {
+	const isListening = await new Promise<boolean>((resolve) => {
 		socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
 	});
 	socket.destroy();
-	return listens;
+	return isListening;
 }

@@ -3,7 +3,7 @@ import { EventEmitter } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { ContainerService, LocalContainers } from "../lib/catalog/container-instances.ts";
 import type { FromBalancer, ToBalancer } from "../lib/process/edge-start.ts";
-import type { WantedEntry } from "../registrator/reconcile/types.ts";
+import type { ClaimedService } from "../registrator/reconcile/types.ts";
 
 /**
  * Sends the list of this machine's containers to the balancer. It uses IPC rather than a file, so that the list arrives
@@ -41,29 +41,29 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 
 	/** Sends the lists to a balancer as it requests them, until it exits. */
 	connect(balancer: ChildProcess, send: (message: ToBalancer) => void): void {
-		let sent: LocalContainers | undefined;
-		let isWaiting = false;
-		const offer = () => {
-			if (!isWaiting) return;
-			isWaiting = false;
-			sent = this.#containers;
-			send({ kind: "containers", containers: sent });
+		let lastSent: LocalContainers | undefined;
+		let isBalancerWaiting = false;
+		const sendIfRequested = () => {
+			if (!isBalancerWaiting) return;
+			isBalancerWaiting = false;
+			lastSent = this.#containers;
+			send({ kind: "containers", containers: lastSent });
 		};
 
 		// Run before the other listeners, so that their work does not delay the balancer.
-		this.prependListener("change", offer);
-		balancer.once("exit", () => this.off("change", offer));
+		this.prependListener("change", sendIfRequested);
+		balancer.once("exit", () => this.off("change", sendIfRequested));
 		balancer.on("message", ({ kind }: FromBalancer) => {
 			if (kind !== "next-containers") return;
-			isWaiting = true;
-			if (sent === this.#containers) this.emit("confirmed");
-			else offer();
+			isBalancerWaiting = true;
+			if (lastSent === this.#containers) this.emit("confirmed");
+			else sendIfRequested();
 		});
 	}
 }
 
 /** Converts one of the registrator's entries to the form that the balancer expects. */
-export function toContainerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
+export function toContainerService({ service, drainingUntilMs }: ClaimedService): ContainerService {
 	const { id, name, meta, tags, tagOverride, health, check } = service;
 	const { address, port } = service.local ?? service;
 

@@ -18,7 +18,7 @@ export function hasIdentity(): boolean {
 	return existsSync(identityFile);
 }
 
-export function nodeName(): string {
+export function readNodeName(): string {
 	return (JSON.parse(readFileSync(identityFile, "utf8")) as { readonly node: string }).node;
 }
 
@@ -26,9 +26,9 @@ export function nodeName(): string {
  * Returns the address at which other agents reach this one, or undefined until the agent responds and recognizes the
  * tools' tokens.
  */
-export async function ownAddress(): Promise<string | undefined> {
+export async function fetchAgentAddress(): Promise<string | undefined> {
 	const members = await queryAgent((client, signal) => client.agent.members({ signal }));
-	const name = members && nodeName();
+	const name = members && readNodeName();
 	return members?.find(({ Name }) => Name === name)?.Addr;
 }
 
@@ -37,7 +37,7 @@ export async function hasLeader(): Promise<boolean> {
 }
 
 /** Returns the internal names that the cluster's balancers serve. The set is empty while the agent is not ready. */
-export async function internalNames(): Promise<ReadonlySet<string>> {
+export async function fetchInternalNames(): Promise<ReadonlySet<string>> {
 	const tools = await queryAgent((client, signal) => client.consumers.tools({ signal }), "balancer.token");
 	const routes = mergeRoutes(findBalancers(tools ?? []));
 	return new Set(routes.flatMap(({ Address }) => /[\w.-]+\.internal(?![\w.-])/.exec(Address) ?? []));

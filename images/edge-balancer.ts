@@ -54,11 +54,11 @@ export function balancerCommand(dir: string): readonly string[] {
  * balancer's child, and keeps serving no matter how the balancer exits.
  */
 export function edgeBalancer(settings: Settings): Program {
-	return { name: "balancer", run: (stop) => run(settings, stop) };
+	return { name: "balancer", run: (stop) => runBalancer(settings, stop) };
 }
 
 /** Runs the balancer once, and resolves with the reason why it exited. */
-async function run(settings: Settings, stop: AbortSignal): Promise<string> {
+async function runBalancer(settings: Settings, stop: AbortSignal): Promise<string> {
 	const { haproxies, containers, fence, log } = settings;
 	const start = await settings.start();
 	if (stop.aborted) return "stopped";
@@ -69,9 +69,9 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 		child.send(message, (error) => error && log(`failed to send "${message.kind}" to the balancer: ${error.message}`));
 	};
 
-	let failure: string | undefined;
+	let killReason: string | undefined;
 	const kill = (reason: string) => {
-		failure ??= reason;
+		killReason ??= reason;
 		child.kill("SIGKILL");
 	};
 
@@ -88,19 +88,19 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	};
 
 	let starting: Promise<void> | undefined;
-	let hasRoutes = false;
+	let hasLoggedRoutes = false;
 	containers.connect(child, send);
 	child.on("message", (message: FromBalancer) => {
 		if (message.kind === "start-haproxy" && !stop.aborted) {
 			starting = startHaproxy(message.command, message.ports).catch((error: unknown) => kill(errorMessage(error)));
 		} else if (message.kind === "routes") {
-			for (const line of formatRoutesLog(message.lines, !hasRoutes)) log(line);
-			hasRoutes = true;
+			for (const line of formatRoutesLog(message.lines, !hasLoggedRoutes)) log(line);
+			hasLoggedRoutes = true;
 		}
 	});
 
-	const askToExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
-	const reason = await waitForExit(child, stop, askToExit);
+	const requestExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
+	const reason = await waitForExit(child, stop, requestExit);
 	child.removeAllListeners("message");
 	if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 
@@ -108,7 +108,7 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	await starting;
 	fence.balancerExited();
 	await haproxies.retire();
-	return failure ?? reason;
+	return killReason ?? reason;
 }
 
 /**

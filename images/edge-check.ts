@@ -17,8 +17,8 @@ const timeoutMs = 30_000;
  * `DOCKER_UNREACHABLE`.
  */
 export async function checkEdge(
-	{ given, env, agentCommand, agentEnv }: EdgeSettings,
-	scratch: string,
+	{ containerEnv, env, agentCommand, agentEnv }: EdgeSettings,
+	scratchDir: string,
 	previousId: string | undefined,
 	log: (line: string) => void,
 ): Promise<void> {
@@ -29,7 +29,7 @@ export async function checkEdge(
 	await docker.ping();
 
 	const previous = (previousId && (await docker.inspect(previousId))) as { Config?: { Env?: string[] } } | undefined;
-	const dropped = checkDroppedVariables(previous?.Config?.Env ?? [], given);
+	const dropped = checkDroppedVariables(previous?.Config?.Env ?? [], containerEnv);
 	if (dropped.length > 0)
 		log(`warning: this container is missing variables that the previous one had: ${dropped.join(", ")}`);
 
@@ -37,17 +37,17 @@ export async function checkEdge(
 	// remaining checks, because `-prepare` would create an identity.
 	if (!hasIdentity()) return;
 
-	mkdirSync(scratch, { recursive: true, mode: 0o700 });
+	mkdirSync(scratchDir, { recursive: true, mode: 0o700 });
 	try {
-		const saved = `${balancerDir}/routes.json`;
-		const hasRoutes = existsSync(saved);
-		if (hasRoutes) copyFileSync(saved, `${scratch}/routes.json`);
+		const savedRoutesFile = `${balancerDir}/routes.json`;
+		const hasRoutes = existsSync(savedRoutesFile);
+		if (hasRoutes) copyFileSync(savedRoutesFile, `${scratchDir}/routes.json`);
 
 		// With saved routes, the balancer renders its configuration once. Without them, it can only parse its options.
 		const dryRunArgs = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
 		const problems = await Promise.all([
 			runCheck("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: lookUpUser("disco") }),
-			runCheck("balancer", [...balancerCommand(scratch), ...dryRunArgs], {
+			runCheck("balancer", [...balancerCommand(scratchDir), ...dryRunArgs], {
 				env: { ...env, DISCO_METRICS_SOCKETS: undefined },
 			}),
 		]);
@@ -55,15 +55,15 @@ export async function checkEdge(
 		const problem = problems.find((each) => each !== undefined);
 		if (problem !== undefined) throw new DiscoError("OPTION_INVALID", problem);
 	} finally {
-		rmSync(scratch, { recursive: true, force: true });
+		rmSync(scratchDir, { recursive: true, force: true });
 	}
 }
 
 /** Runs a program that only checks its options, and returns the problem, if any. */
 async function runCheck(name: string, command: readonly string[], options: ChildOptions): Promise<string | undefined> {
 	const child = startChild(command, { ...options, stdio: ["ignore", "ignore", "inherit"] });
-	const limit = AbortSignal.timeout(timeoutMs);
-	await waitForExit(child, limit, () => child.kill("SIGKILL"));
-	if (limit.aborted) return `the ${name} did not finish checking its options within ${timeoutMs / 1000} s`;
+	const timeout = AbortSignal.timeout(timeoutMs);
+	await waitForExit(child, timeout, () => child.kill("SIGKILL"));
+	if (timeout.aborted) return `the ${name} did not finish checking its options within ${timeoutMs / 1000} s`;
 	return child.exitCode === 0 ? undefined : `the ${name} rejected its options`;
 }

@@ -3,14 +3,14 @@ import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { type EdgeStart, handedChecksFile } from "../lib/process/edge-start.ts";
+import { type EdgeStart, checkHandoverFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
-import { accepts, type Environment, isAgentListening } from "./child.ts";
+import { acceptsConnections, type Environment, isAgentListening } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentDir } from "./edge-agent.ts";
 import { checkEdge } from "./edge-check.ts";
-import { edgeSettings, storeMode } from "./edge-settings.ts";
+import { parseEdgeSettings, storeMode } from "./edge-settings.ts";
 import { containerId } from "./handover/history.ts";
 import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
@@ -19,14 +19,14 @@ import { nodeHaproxySystem } from "./haproxy/system.ts";
 import { exitedProgramsProbe, probeAgent, probeHaproxy, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
-const dir = "/data/handover";
+const handoverDir = "/data/handover";
 /**
  * The socket for Docker's health check; the Dockerfile uses the same path. It is in /dev because each container has its
  * own /dev, which is writable even with --read-only.
  */
 const healthSocket = "/dev/disco-health.sock";
 /** A new container abandons the upgrade if its HAProxy is not listening after this time. */
-const trialMs = 60_000;
+const upgradeTimeoutMs = 60_000;
 /**
  * Maximum wait for requests to finish when the container restarts itself. It is short because the ports are closed
  * meanwhile, and because Docker enforces no timeout in this case.
@@ -46,7 +46,7 @@ export class EdgeContainer {
 	readonly #env: Environment;
 	readonly #log: (line: string) => void;
 	readonly #id = containerId(readFileSync("/proc/self/mountinfo", "utf8"));
-	readonly #haproxies = new HaproxyProcesses(`${dir}/master-${this.#id}`, {
+	readonly #haproxies = new HaproxyProcesses(`${handoverDir}/master-${this.#id}`, {
 		client: nodeHaproxyClient,
 		system: nodeHaproxySystem,
 		log: (line) => this.#log(line),
@@ -68,9 +68,9 @@ export class EdgeContainer {
 		const turns = new Turns({
 			id: this.#id,
 			network: readlinkSync("/proc/self/ns/net"),
-			dir,
+			dir: handoverDir,
 			haproxies: this.#haproxies,
-			check: (previous) => this.#check(previous),
+			check: (previousId) => this.#checkOptions(previousId),
 			serve: (turn) => this.#serve(turn),
 			clock: nodeClock,
 			log: this.#log,
@@ -82,8 +82,8 @@ export class EdgeContainer {
 		await turns.run().finally(() => this.#haproxies.drain());
 	}
 
-	async #check(previous?: string): Promise<void> {
-		await checkEdge(edgeSettings(this.#args, this.#env), `${dir}/check-${this.#id}`, previous, this.#log);
+	async #checkOptions(previousId?: string): Promise<void> {
+		await checkEdge(parseEdgeSettings(this.#args, this.#env), `${handoverDir}/check-${this.#id}`, previousId, this.#log);
 	}
 
 	/** Runs the programs until the turn ends. Fails with `HANDOVER_FAILED` if an upgrade does not succeed. */
@@ -92,13 +92,13 @@ export class EdgeContainer {
 		await this.#awaitOlderRelease(turn.stop);
 		if (turn.stop.aborted) return;
 
-		const settings = edgeSettings(this.#args, this.#env);
+		const settings = parseEdgeSettings(this.#args, this.#env);
 		const role = settings.mode === "single" ? "on a single machine" : "in a cluster";
 		log(`version ${version} ${role}; the data is in the volume at /data`);
 
 		let hasListened = false;
-		const start = async (): Promise<EdgeStart> => {
-			const isHaproxyServing = this.#haproxies.isListening || (await accepts({ path: haproxySocket }));
+		const currentStartMode = async (): Promise<EdgeStart> => {
+			const isHaproxyServing = this.#haproxies.isListening || (await acceptsConnections({ path: haproxySocket }));
 			if (!isHaproxyServing) return "fresh";
 			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
@@ -106,7 +106,7 @@ export class EdgeContainer {
 		const failures = new Map<string, string>();
 		// Called once this container is responsible for serving: immediately, or in an upgrade when its HAProxy is
 		// listening. The mode is not stored earlier, because the old container needs the previous mode if this one fails.
-		const takeCharge = () => {
+		const becomeActive = () => {
 			this.#probes = [exitedProgramsProbe(failures), probeAgent, () => probeHaproxy(haproxySocket)];
 			return storeMode(settings.mode);
 		};
@@ -114,12 +114,12 @@ export class EdgeContainer {
 		const onListening = async () => {
 			hasListened = true;
 			await turn.onListening();
-			await takeCharge();
+			await becomeActive();
 		};
 
-		if ((await start()) !== "upgrade") await takeCharge();
+		if ((await currentStartMode()) !== "upgrade") await becomeActive();
 		// On a fresh start, such as after a reboot, the saved check statuses are outdated, so the agent must not use them.
-		if ((await start()) === "fresh") rmSync(`${agentDir}/${handedChecksFile}`, { force: true });
+		if ((await currentStartMode()) === "fresh") rmSync(`${agentDir}/${checkHandoverFile}`, { force: true });
 
 		const fence = new Fence({
 			clock: nodeClock,
@@ -131,16 +131,16 @@ export class EdgeContainer {
 
 		const haproxies = this.#haproxies;
 		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
-		const programs = edgePrograms(settings, { start, fence, haproxies, selfRestart, onListening, log });
+		const programs = edgePrograms(settings, { start: currentStartMode, fence, haproxies, selfRestart, onListening, log });
 
-		const giveUp = new AbortController();
-		const stop = AbortSignal.any([turn.stop, giveUp.signal]);
-		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
-		const failure = await watchUpgrade(start, failures, stop);
+		const abandonUpgrade = new AbortController();
+		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
+		const supervision = supervise(programs, { clock: nodeClock, log, stop, failures });
+		const failure = await watchUpgrade(currentStartMode, failures, stop);
 		// Stop the programs as in a handover, without deregistering anything, because the old container resumes.
-		if (failure !== undefined) giveUp.abort(handoverReason);
+		if (failure !== undefined) abandonUpgrade.abort(handoverReason);
 
-		await ended;
+		await supervision;
 		fence.close();
 		this.#probes = waitingProbes;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
@@ -177,7 +177,7 @@ export class EdgeContainer {
 			// The agent of a killed container may outlive its process 1 for a moment, so poll a few times before concluding
 			// that an older release is running.
 			if (attempt === 3) {
-				await this.#check();
+				await this.#checkOptions();
 				this.#log(
 					"the volume is in use by disco-edge 0.3.0, which cannot hand over; waiting until you stop that container, which interrupts the sites for a few seconds",
 				);
@@ -192,21 +192,21 @@ export class EdgeContainer {
  * stopped, or no upgrade is in progress.
  */
 async function watchUpgrade(
-	start: () => Promise<EdgeStart>,
+	currentStartMode: () => Promise<EdgeStart>,
 	failures: ReadonlyMap<string, string>,
 	stop: AbortSignal,
 ): Promise<string | undefined> {
-	const endMs = nodeClock.monotonicMs() + trialMs;
+	const endMs = nodeClock.monotonicMs() + upgradeTimeoutMs;
 
 	// Returns undefined while the upgrade is still in progress.
-	const outcome = async () => {
-		if ((await start()) !== "upgrade") return { failure: undefined };
-		const name = ["agent", "balancer"].find((each) => failures.has(each));
-		if (name !== undefined) return { failure: `the ${name} exited (${failures.get(name)})` };
+	const pollOutcome = async () => {
+		if ((await currentStartMode()) !== "upgrade") return { failure: undefined };
+		const failedProgram = ["agent", "balancer"].find((each) => failures.has(each));
+		if (failedProgram !== undefined) return { failure: `the ${failedProgram} exited (${failures.get(failedProgram)})` };
 
 		return nodeClock.monotonicMs() > endMs
-			? { failure: `HAProxy did not start within ${trialMs / 1000} s` }
+			? { failure: `HAProxy did not start within ${upgradeTimeoutMs / 1000} s` }
 			: undefined;
 	};
-	return (await waitFor(outcome, nodeClock, stop))?.failure;
+	return (await waitFor(pollOutcome, nodeClock, stop))?.failure;
 }

@@ -22,7 +22,7 @@ export function isQuiet(level: LogLevel): boolean {
 	return level === "warn" || level === "error";
 }
 
-const routineLines = [
+const routineLinePatterns = [
 	/^\[NOTICE\]/,
 	/^\[WARNING\].* : (?:Proxy \S+ stopped|Exiting Master|All workers exited|\w+ worker .* code 0 )/,
 	/^\[WARNING\].* : Server \S+ (?:is UP\/READY|is going DOWN for maintenance|enters drain state)/,
@@ -33,10 +33,10 @@ const routineLines = [
  * Copies HAProxy's log to standard error, omitting the routine lines of a start, change, reload or stop. HAProxy's own
  * -q option is not used, because it would hide errors too.
  */
-export function copyUnlessRoutine(input: Readable | null): void {
+export function forwardHaproxyLog(input: Readable | null): void {
 	if (input === null) return;
 	createInterface({ input }).on("line", (line) => {
-		if (!routineLines.some((pattern) => pattern.test(line))) process.stderr.write(`${line}\n`);
+		if (!routineLinePatterns.some((pattern) => pattern.test(line))) process.stderr.write(`${line}\n`);
 	});
 }
 

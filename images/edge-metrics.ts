@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../lib/errors.ts";
 import { buildMetricFamilies, type MetricFamily, type MetricTable, processMetrics } from "../lib/metrics/index.ts";
-import { metricsSocket, readMetrics } from "../lib/metrics/socket.ts";
+import { metricsSocketPath, readMetrics } from "../lib/metrics/socket.ts";
 import { plainPage, serveStatus } from "../lib/tools/status-server.ts";
 
 export const edgeMetrics = {
@@ -26,13 +26,13 @@ interface Settings {
 
 /** Serves the combined metrics of the agent, the registrator and the balancer until `stop` is aborted. */
 export async function serveMetrics({ host, port, prefix, log }: Settings, stop: AbortSignal): Promise<string> {
-	let reading: Promise<readonly MetricFamily[]> | undefined;
+	let pendingRead: Promise<readonly MetricFamily[]> | undefined;
 	// Concurrent requests share one read.
 	const metrics = () => {
-		reading ??= readAll(prefix).finally(() => {
-			reading = undefined;
+		pendingRead ??= readAllMetrics(prefix).finally(() => {
+			pendingRead = undefined;
 		});
-		return reading;
+		return pendingRead;
 	};
 
 	// Remove sockets that previous containers may have left behind.
@@ -57,14 +57,14 @@ export async function serveMetrics({ host, port, prefix, log }: Settings, stop: 
  * Reads and merges the metrics of all programs. They all report the same process metrics (CPU, memory and so on), so
  * those get a `program` label to tell them apart.
  */
-async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
+async function readAllMetrics(prefix: string): Promise<readonly MetricFamily[]> {
 	const results = await Promise.allSettled(
-		Object.values(programs).map((name) => readMetrics(metricsSocket(prefix, name))),
+		Object.values(programs).map((name) => readMetrics(metricsSocketPath(prefix, name))),
 	);
 
 	const merged = new Map<string, MetricFamily>();
-	const up = Object.keys(programs).map((program, at) => {
-		const result = results[at];
+	const upPoints = Object.keys(programs).map((program, index) => {
+		const result = results[index];
 		for (const family of result?.status === "fulfilled" ? result.value : []) {
 			const programLabel = Object.hasOwn(processMetrics, family.name) && { program };
 			const points = family.points.map(({ labels, value }) => ({ labels: { ...labels, ...programLabel }, value }));
@@ -73,5 +73,5 @@ async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
 		return { labels: { program }, value: Number(result?.status === "fulfilled") };
 	});
 
-	return [...merged.values(), ...buildMetricFamilies(edgeMetrics, { disco_edge_program_up: up })];
+	return [...merged.values(), ...buildMetricFamilies(edgeMetrics, { disco_edge_program_up: upPoints })];
 }

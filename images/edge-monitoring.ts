@@ -11,7 +11,7 @@ import { type Environment, lookUpUser } from "./child.ts";
 import type { Program } from "./supervisor.ts";
 
 /** Exists while the web UI's route may be registered, so that the route is removed after `DISCO_UI` is unset. */
-const uiFile = "/data/edge-ui";
+const uiMarkerFile = "/data/edge-ui";
 const socketsDir = "/data/metrics";
 /** The maximum length of a service's metadata value, in which the allowlist is stored. */
 const metaLengthMax = 512;
@@ -33,13 +33,13 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 	// Only validate the receivers here. The agent parses them again.
 	parseReceivers(DISCO_NOTIFY);
 	const ui = parseUiAddress(env["DISCO_UI"]);
-	const allowed = allowedClients(env["DISCO_UI_ALLOW"]);
-	const metrics = metricsAddress(env);
+	const allowlist = parseAllowlist(env["DISCO_UI_ALLOW"]);
+	const metrics = parseMetricsAddress(env);
 
 	// The service metadata that defines the web UI's route. The header marks its requests as coming from outside.
 	const meta = ui && {
 		route: routeAddressText(ui),
-		route_allow: allowed,
+		route_allow: allowlist,
 		[`route_request_header_${outsideHeader.replaceAll("-", "_")}`]: "1",
 	};
 
@@ -52,10 +52,10 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 		agentArgs: ui === undefined ? [] : [`-hcl=http_config { allowed_hosts = ["${ui.host}"] }`],
 		tools(log) {
 			const tools: Program[] = [];
-			if (meta !== undefined || existsSync(uiFile)) {
+			if (meta !== undefined || existsSync(uiMarkerFile)) {
 				tools.push({
 					name: "web UI route",
-					run: async (stop) => (await import("./edge-ui.ts")).keepUiRoute(meta, uiFile, stop),
+					run: async (stop) => (await import("./edge-ui.ts")).keepUiRoute(meta, uiMarkerFile, stop),
 				});
 			}
 
@@ -83,7 +83,7 @@ function createSocketsDir(): void {
 }
 
 /** Validates `DISCO_UI_ALLOW` and returns it as a comma-separated list. The default is `lan`. */
-function allowedClients(text = ""): string {
+function parseAllowlist(text = ""): string {
 	const names: readonly string[] = text.match(/[^\s,]+/g) ?? ["lan"];
 	const invalidName = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
 	if (invalidName !== undefined)
@@ -96,7 +96,7 @@ function allowedClients(text = ""): string {
 	return names.join();
 }
 
-function metricsAddress(env: Environment): ReturnType<typeof tryParseListenAddress> {
+function parseMetricsAddress(env: Environment): ReturnType<typeof tryParseListenAddress> {
 	const text = env["DISCO_METRICS"]?.trim() ?? "";
 	if (text === "") return undefined;
 
@@ -105,8 +105,8 @@ function metricsAddress(env: Environment): ReturnType<typeof tryParseListenAddre
 	if (address === undefined || address.port <= 1 || isIP(address.host) === 0)
 		throw optionError(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
 
-	const taken = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
-	if (taken.includes(address.port))
+	const reservedPorts = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
+	if (reservedPorts.includes(address.port))
 		throw optionError(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another one, such as 9480`);
 	return address;
 }

@@ -63,9 +63,9 @@ export function edgePlan(
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
 
 	const hasAddress = options.some((word) => /^--?(bind|advertise)(=|$)/.test(word));
-	const bind = hasAddress ? [] : [`-bind=${mode === "single" ? "127.0.0.1" : clusterAddress(interfaces, lastAddress)}`];
-	const start = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
-	return { mode, agentArgs: [...start, ...bind, ...options], joinToken };
+	const bindArgs = hasAddress ? [] : [`-bind=${mode === "single" ? "127.0.0.1" : chooseClusterAddress(interfaces, lastAddress)}`];
+	const subcommand = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
+	return { mode, agentArgs: [...subcommand, ...bindArgs, ...options], joinToken };
 }
 
 /**
@@ -82,12 +82,12 @@ export function keepsAddress(last: string, agentArgs: readonly string[], interfa
  * Returns the machine's first private IPv4 address, or else its only public one. A member keeps its previous address as
  * long as the machine still has it, because a new VPN or bridge may be listed first after a reboot.
  */
-function clusterAddress(interfaces: Interfaces, last: string | undefined): string {
+function chooseClusterAddress(interfaces: Interfaces, last: string | undefined): string {
 	const all = machineAddresses(interfaces);
 	if (last !== undefined && !last.startsWith("127.") && all.includes(last)) return last;
 
-	const [found] = privateAddresses(interfaces);
-	if (found !== undefined) return found;
+	const [privateAddress] = privateAddresses(interfaces);
+	if (privateAddress !== undefined) return privateAddress;
 
 	const advice =
 		"add -bind=ADDRESS with the address at which the other machines reach it, or -advertise=ADDRESS if it is behind NAT";

@@ -12,7 +12,7 @@ import { Callers } from "../registrator/sync/callers.ts";
 import type { Embedding } from "../registrator/sync/sync.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
 import { type ContainerFeed, toContainerService } from "./container-feed.ts";
-import { clusterFile, hasIdentity, nodeName, ownAddress } from "./edge-agent.ts";
+import { clusterFile, hasIdentity, readNodeName, fetchAgentAddress } from "./edge-agent.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
@@ -44,30 +44,30 @@ interface Settings {
  * already has root access to the Docker socket. It starts watching Docker for the balancer before the agent is ready.
  */
 export function edgeRegistrator(settings: Settings): Program {
-	return whenReady({ name: "registrator", run: (stop) => run(settings, stop) }, async () => hasIdentity(), nodeClock);
+	return whenReady({ name: "registrator", run: (stop) => runEmbeddedRegistrator(settings, stop) }, async () => hasIdentity(), nodeClock);
 }
 
 /** Runs the registrator once, and resolves with the reason why it stopped. */
-async function run(
+async function runEmbeddedRegistrator(
 	{ isSingle, agentCommand, labels, level, env, containers, selfRestart, onListed, log }: Settings,
 	stop: AbortSignal,
 ): Promise<string> {
-	const owner = nodeName();
+	const owner = readNodeName();
 	const ended = new AbortController();
 	const signal = AbortSignal.any([stop, ended.signal]);
 
 	// Start with the stored address if it is still valid, so that Docker can be watched before the agent is ready.
-	const agentAddressReady = waitFor(ownAddress, nodeClock, signal);
-	const address = isSingle ? "127.0.0.1" : (storedAddress(agentCommand) ?? (await agentAddressReady));
+	const agentAddressReady = waitFor(fetchAgentAddress, nodeClock, signal);
+	const address = isSingle ? "127.0.0.1" : (usableStoredAddress(agentCommand) ?? (await agentAddressReady));
 	if (address === undefined) return "stopped";
 
 	// The registry is ready once the agent reports its address. If that differs from the stored address that we started
 	// with, stop, so that the supervisor restarts the registrator with the right one.
-	const registryReady = agentAddressReady.then(async (current) => {
-		if (isSingle || current === undefined) return;
-		if (current !== address) ended.abort(`the agent's address is now ${current}`);
-		if (current === lastAddress()) return;
-		await writeFileAtomic(addressFile, `${current}\n`, { mode: 0o600 }).catch((error: unknown) =>
+	const registryReady = agentAddressReady.then(async (currentAddress) => {
+		if (isSingle || currentAddress === undefined) return;
+		if (currentAddress !== address) ended.abort(`the agent's address is now ${currentAddress}`);
+		if (currentAddress === readLastAddress()) return;
+		await writeFileAtomic(addressFile, `${currentAddress}\n`, { mode: 0o600 }).catch((error: unknown) =>
 			log(`failed to write ${addressFile}: ${errorMessage(error)}`),
 		);
 	});
@@ -83,7 +83,7 @@ async function run(
 
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
-	let existing: readonly string[] | undefined;
+	let existingContainerNames: readonly string[] | undefined;
 	let gateway = env["DISCO_GATEWAY"];
 	const hooks: Embedding = {
 		registryReady,
@@ -91,15 +91,15 @@ async function run(
 		hasLink,
 		isBridged,
 		adapt: (source) => callers.recording(hasLink ? withHiddenAddresses(source, address, isBridged) : source),
-		onChange: ({ wanted, overview }) =>
+		onChange: ({ claimedServices, overview }) =>
 			containers.updateSoon(() => {
 				gateway ||= gatewayAddress();
-				const services = wanted().map(toContainerService);
-				return { node: owner, services, callers: callers.among(overview().containers), existing, gateway };
+				const services = claimedServices().map(toContainerService);
+				return { node: owner, services, callers: callers.retainRunning(overview().containers), existing: existingContainerNames, gateway };
 			}),
 		onListed,
 		onExisting: (names) => {
-			existing = names;
+			existingContainerNames = names;
 		},
 	};
 
@@ -114,13 +114,13 @@ async function run(
 }
 
 /** Returns the agent's last address in a cluster, or undefined if none is stored. */
-export function lastAddress(): string | undefined {
+export function readLastAddress(): string | undefined {
 	return existsSync(addressFile) ? readFileSync(addressFile, "utf8").trim() : undefined;
 }
 
 /** Returns the stored address if this machine still has it. */
-function storedAddress(agentCommand: readonly string[]): string | undefined {
-	const stored = lastAddress();
+function usableStoredAddress(agentCommand: readonly string[]): string | undefined {
+	const stored = readLastAddress();
 	return stored !== undefined && keepsAddress(stored, agentCommand, networkInterfaces()) ? stored : undefined;
 }
 

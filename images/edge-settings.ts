@@ -10,29 +10,29 @@ import { withLinkPort } from "./edge-link.ts";
 import { edgeLogLevel, isQuiet } from "./edge-log.ts";
 import { edgeMonitoring } from "./edge-monitoring.ts";
 import { type EdgeMode, edgePlan } from "./edge-plan.ts";
-import { lastAddress } from "./edge-registrator.ts";
+import { readLastAddress } from "./edge-registrator.ts";
 import { sharedVariables } from "./variables.ts";
 
 const modeFile = "/data/edge-mode";
 
-export type EdgeSettings = ReturnType<typeof edgeSettings>;
+export type EdgeSettings = ReturnType<typeof parseEdgeSettings>;
 
 /** Parses the container's arguments and environment, without side effects. Errors: `USAGE`, `OPTION_INVALID`. */
-export function edgeSettings(args: readonly string[], given: Environment) {
-	const labels = parseDialects(given["DISCO_LABELS"] ?? "").join(",");
-	const level = edgeLogLevel(given);
+export function parseEdgeSettings(args: readonly string[], containerEnv: Environment) {
+	const labels = parseDialects(containerEnv["DISCO_LABELS"] ?? "").join(",");
+	const level = edgeLogLevel(containerEnv);
 	// Only validate DISCO_FOR_CONTAINERS here. The agent reads it itself, but an invalid value must be caught before a
 	// handover.
-	readForContainers(given);
+	readForContainers(containerEnv);
 
 	const isNew = !hasIdentity();
 	const { mode, agentArgs, joinToken } = edgePlan(
 		args,
-		isNew ? undefined : storedMode(),
+		isNew ? undefined : readStoredMode(),
 		networkInterfaces(),
-		isNew ? undefined : lastAddress(),
+		isNew ? undefined : readLastAddress(),
 	);
-	const { env, ...monitoring } = edgeMonitoring(withLinkPort(given, mode === "single"));
+	const { env, ...monitoring } = edgeMonitoring(withLinkPort(containerEnv, mode === "single"));
 
 	// Do not pass -log-level if the user has passed it, or has configuration files whose level it would override.
 	const mayHaveLevel = agentArgs.some((arg) => /^--?(log-level|config-file|config-dir)/.test(arg));
@@ -51,14 +51,14 @@ export function edgeSettings(args: readonly string[], given: Environment) {
 		[edgeQuietVariable]: isQuiet(level) ? mode : undefined,
 	};
 
-	return { given, env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
+	return { containerEnv, env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
 }
 
-function storedMode(): EdgeMode | undefined {
+function readStoredMode(): EdgeMode | undefined {
 	const text = existsSync(modeFile) ? readFileSync(modeFile, "utf8").trim() : "";
 	return (["single", "init", "join"] as const).find((mode) => mode === text);
 }
 
 export async function storeMode(mode: EdgeMode): Promise<void> {
-	if (mode !== storedMode()) await writeFileAtomic(modeFile, `${mode}\n`, { mode: 0o600 });
+	if (mode !== readStoredMode()) await writeFileAtomic(modeFile, `${mode}\n`, { mode: 0o600 });
 }

@@ -5,10 +5,10 @@ import { createClient } from "../client/index.ts";
 import { pause } from "../lib/env/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { agentAddress } from "./child.ts";
-import { clusterFile, ownAddress } from "./edge-agent.ts";
+import { clusterFile, fetchAgentAddress } from "./edge-agent.ts";
 import { waitFor } from "./supervisor.ts";
 
-const service = "disco-ui";
+const serviceName = "disco-ui";
 const refreshMs = 30_000;
 
 type Meta = Readonly<Record<string, string>>;
@@ -18,14 +18,14 @@ type Meta = Readonly<Record<string, string>>;
  * `stop` is aborted. `markerFile` exists as long as the service may be registered, so that a later start knows to
  * deregister it.
  */
-export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop: AbortSignal): Promise<string> {
-	if (meta !== undefined) writeFileSync(markFile, "", { mode: 0o600 });
+export async function keepUiRoute(meta: Meta | undefined, markerFile: string, stop: AbortSignal): Promise<string> {
+	if (meta !== undefined) writeFileSync(markerFile, "", { mode: 0o600 });
 
 	// The agent reports its address once it is ready.
-	while (await waitFor(ownAddress, nodeClock, stop)) {
-		await register(meta, stop);
+	while (await waitFor(fetchAgentAddress, nodeClock, stop)) {
+		await syncRegistration(meta, stop);
 		if (meta === undefined) {
-			rmSync(markFile, { force: true });
+			rmSync(markerFile, { force: true });
 			break;
 		}
 		await pause(refreshMs, nodeClock, stop);
@@ -40,15 +40,15 @@ export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop
  * Registers, updates or deregisters the service so that it matches `Meta`. The service has a loopback address, so each
  * balancer in the cluster sends the requests to the agent on its own machine.
  */
-async function register(Meta: Meta | undefined, signal: AbortSignal): Promise<void> {
+async function syncRegistration(Meta: Meta | undefined, signal: AbortSignal): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile("registrator.token") });
 	const [Address = "", port] = agentAddress.split(":");
 
 	try {
-		const current = (await client.agent.services({ signal }))[service];
+		const current = (await client.agent.services({ signal }))[serviceName];
 		if (isDeepStrictEqual(current && { ...current.Meta }, Meta)) return;
-		if (Meta === undefined) await client.agent.deregisterService(service, { signal });
-		else await client.agent.registerService({ Name: service, Address, Port: Number(port), Meta }, { signal });
+		if (Meta === undefined) await client.agent.deregisterService(serviceName, { signal });
+		else await client.agent.registerService({ Name: serviceName, Address, Port: Number(port), Meta }, { signal });
 	} finally {
 		client.close();
 	}

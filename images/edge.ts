@@ -6,7 +6,7 @@ import type { SelfRestart } from "../registrator/outage/index.ts";
 import { childProgram, isAgentListening, lookUpUser, lowMemoryNodeFlags } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFileWriter } from "./containers-file.ts";
-import { agentDir, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";
+import { agentDir, hasIdentity, hasLeader, readNodeName, fetchAgentAddress } from "./edge-agent.ts";
 import { balancerDir, edgeBalancer } from "./edge-balancer.ts";
 import { edgeRegistrator } from "./edge-registrator.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
@@ -46,11 +46,11 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 
 	mkdirSync(balancerDir, { recursive: true, mode: 0o700 });
 	// A new agent has no node name yet. An empty owner is fine, because the agent has no registered containers either.
-	const owner = isNew ? "" : nodeName();
+	const owner = isNew ? "" : readNodeName();
 	const containers = new ContainerFeed(owner)
 		.on("change", ({ services }) => fence.containersChanged(services))
 		.on("change", containersFileWriter(`${balancerDir}/${localContainersFile}`, log))
-		.on("confirmed", () => fence.confirmed());
+		.on("confirmed", () => fence.balancerConfirmed());
 
 	const agent: Program = {
 		name: "agent",
@@ -61,26 +61,26 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 		},
 	};
 
-	let isListed = false;
+	let areContainersListed = false;
 	const onListed = () => {
-		isListed = true;
+		areContainersListed = true;
 	};
 
 	// Decides whether the balancer can start, after it has waited for `waitedMs`.
-	const isBalancerDue = async (waitedMs: number) => {
+	const canStartBalancer = async (waitedMs: number) => {
 		if (!hasIdentity()) return false;
 
-		const kind = await start();
+		const startMode = await start();
 		// Nothing is serving. A volume that was used before has saved routes, so start immediately and bring the sites back
 		// before the agent is ready. A new volume has to wait for the agent.
-		if (kind === "fresh") return !isNew || (await ownAddress()) !== undefined;
+		if (startMode === "fresh") return !isNew || (await fetchAgentAddress()) !== undefined;
 
 		// The previous HAProxy is still serving, so the new one can afford to wait for complete data. After the wait for a
 		// leader has timed out, an upgrade still requires the containers and a listening agent, but a resume does not.
-		const isLate = waitedMs > leaderWaitMs;
-		if (isLate && kind === "resume") return true;
-		if (!isListed || !(await isAgentListening())) return false;
-		return isLate || ((await hasLeader()) && (await ownAddress()) !== undefined);
+		const hasTimedOut = waitedMs > leaderWaitMs;
+		if (hasTimedOut && startMode === "resume") return true;
+		if (!areContainersListed || !(await isAgentListening())) return false;
+		return hasTimedOut || ((await hasLeader()) && (await fetchAgentAddress()) !== undefined);
 	};
 
 	return {
@@ -97,7 +97,7 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 				onListed,
 				log,
 			}),
-			whenReady(edgeBalancer({ ...deps, containers, env, level }), isBalancerDue, nodeClock),
+			whenReady(edgeBalancer({ ...deps, containers, env, level }), canStartBalancer, nodeClock),
 			...settings.monitoring.tools(log),
 		],
 	};

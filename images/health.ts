@@ -16,8 +16,8 @@ const timeoutMs = 2_500;
  */
 export function serveHealth(path: string, probes: () => readonly Probe[], log: (line: string) => void): Server {
 	const checks = new HeldChecks(async () => {
-		const found = await Promise.all(probes().map((probe) => probe().catch(errorMessage)));
-		return found.filter((problem) => problem !== undefined).join("\n");
+		const results = await Promise.all(probes().map((probe) => probe().catch(errorMessage)));
+		return results.filter((problem) => problem !== undefined).join("\n");
 	}, nodeClock);
 
 	rmSync(path, { force: true });

@@ -25,7 +25,7 @@ export interface HealthClient {
 export class HeldChecks {
 	readonly #findProblems: () => Promise<string>;
 	readonly #clock: Clock;
-	#passes = 0;
+	#consecutivePasses = 0;
 	#lastEndMs = -Infinity;
 	#isHolding = false;
 	/** Whether Docker waits for a held check to complete. Undefined until the first held check shows whether it does. */
@@ -44,10 +44,10 @@ export class HeldChecks {
 		const isRegular = gapMs >= intervalMs && gapMs <= intervalMs + startMsMax;
 
 		let problems = await this.#findProblems();
-		const mayHold = isRegular && this.#passes >= passesMin && !this.#isHolding && this.#dockerWaits !== false;
+		const mayHold = isRegular && this.#consecutivePasses >= passesMin && !this.#isHolding && this.#dockerWaits !== false;
 		if (problems === "" && mayHold) problems = await this.#hold(client);
 
-		this.#passes = problems === "" && isRegular ? this.#passes + 1 : 0;
+		this.#consecutivePasses = problems === "" && isRegular ? this.#consecutivePasses + 1 : 0;
 		this.#lastEndMs = this.#clock.monotonicMs();
 		return problems;
 	}

@@ -4,7 +4,7 @@ import { nodeClock } from "../lib/node/index.ts";
 import { MissingHosts } from "../registrator/mapping/missing-hosts.ts";
 import type { Overview } from "../registrator/reconcile/types.ts";
 import type { Embedding } from "../registrator/sync/sync.ts";
-import { internalNames } from "./edge-agent.ts";
+import { fetchInternalNames } from "./edge-agent.ts";
 
 const intervalMs = 10_000;
 
@@ -14,22 +14,22 @@ const intervalMs = 10_000;
  */
 export function withHostWarnings(embedding: Embedding, log: (line: string) => void, stop: AbortSignal): Embedding {
 	const missing = new MissingHosts();
-	let overview: (() => Overview) | undefined;
+	let getOverview: (() => Overview) | undefined;
 
-	async function report(): Promise<void> {
+	async function warnPeriodically(): Promise<void> {
 		while (!stop.aborted) {
-			const runningIds = overview?.().containers.map(({ id }) => id) ?? [];
-			for (const warning of await missing.newWarnings(runningIds, internalNames)) log(`warning: ${warning}`);
+			const runningIds = getOverview?.().containers.map(({ id }) => id) ?? [];
+			for (const warning of await missing.newWarnings(runningIds, fetchInternalNames)) log(`warning: ${warning}`);
 			await pause(intervalMs, nodeClock, stop);
 		}
 	}
-	report().catch((error: unknown) => log(`failed to check the containers' extra_hosts: ${errorMessage(error)}`));
+	warnPeriodically().catch((error: unknown) => log(`failed to check the containers' extra_hosts: ${errorMessage(error)}`));
 
 	return {
 		...embedding,
 		adapt: (source) => missing.recording(embedding.adapt?.(source) ?? source),
 		onChange(state) {
-			overview = state.overview;
+			getOverview = state.overview;
 			embedding.onChange?.(state);
 		},
 	};

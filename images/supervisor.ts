@@ -52,7 +52,7 @@ export async function supervise(
 	{ agent, tools }: Programs,
 	{ clock, log, stop, failures }: Dependencies,
 ): Promise<void> {
-	const superviseProgram = (program: Program, end: AbortSignal) => {
+	const superviseProgram = (program: Program, programStop: AbortSignal) => {
 		const backoff = new Backoff(restartDelay);
 		// Skip the shortest delay. The backoff returns to it only after a program has been running stably.
 		backoff.nextMs();
@@ -63,15 +63,15 @@ export async function supervise(
 		};
 		const recovery = { afterMs: recoveredMs, onRecovered: () => failures.delete(program.name) };
 
-		const run = () => program.run(end).catch(errorMessage);
+		const run = () => program.run(programStop).catch(errorMessage);
 		return keepRunning({ run, onFailure, backoff, stableMs: restartDelay.maxMs, recovery }, clock, stop);
 	};
 
-	const agentEnd = new AbortController();
-	const agentEnded = superviseProgram(agent, agentEnd.signal);
+	const agentStop = new AbortController();
+	const agentStopped = superviseProgram(agent, agentStop.signal);
 	await Promise.all(tools.map((tool) => superviseProgram(tool, stop)));
-	agentEnd.abort(stop.reason);
-	await agentEnded;
+	agentStop.abort(stop.reason);
+	await agentStopped;
 }
 
 /** Returns a program that starts only when `isReady` returns true. */
@@ -80,8 +80,8 @@ export function whenReady(program: Program, isReady: (waitedMs: number) => Promi
 		name: program.name,
 		async run(stop) {
 			const startedAtMs = clock.monotonicMs();
-			const isDue = await waitFor(() => isReady(clock.monotonicMs() - startedAtMs), clock, stop);
-			return isDue ? program.run(stop) : "stopped";
+			const canStart = await waitFor(() => isReady(clock.monotonicMs() - startedAtMs), clock, stop);
+			return canStart ? program.run(stop) : "stopped";
 		},
 	};
 }

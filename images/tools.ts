@@ -5,19 +5,19 @@ import { encodeTar, tarFrame } from "../lib/formats/tar.ts";
 import { version } from "../lib/version.ts";
 
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
-const library = "lib/disco";
-const installLine = "docker run --rm disco-edge tools | sudo tar -x -C /usr/local";
+const libraryDir = "lib/disco";
+const installCommand = "docker run --rm disco-edge tools | sudo tar -x -C /usr/local";
 
 /**
  * Writes a tar archive of the four programs and their Node binary to standard output, in the same layout as
  * `npm run package`. Error: `USAGE`.
  */
 export async function writeTools(args: readonly string[], stop: AbortSignal): Promise<void> {
-	if (args.length > 0) throw new DiscoError("USAGE", `the tools command takes no arguments; run: ${installLine}`);
+	if (args.length > 0) throw new DiscoError("USAGE", `the tools command takes no arguments; run: ${installCommand}`);
 	if (process.stdout.isTTY)
 		throw new DiscoError(
 			"USAGE",
-			`the tools command writes a tar archive, which a terminal would corrupt; run it without -t: ${installLine}`,
+			`the tools command writes a tar archive, which a terminal would corrupt; run it without -t: ${installCommand}`,
 		);
 
 	await pipeline(archive(), process.stdout, { signal: stop });
@@ -30,15 +30,15 @@ export async function writeTools(args: readonly string[], stop: AbortSignal): Pr
 async function* archive(): AsyncGenerator<Uint8Array> {
 	const builtMs = statSync("/opt/disco/disco.js").mtimeMs;
 
-	yield tarFrame(`${library}/`, 0, builtMs, 0o755).before;
-	yield* copyEntries(process.execPath, `${library}/node`);
-	yield* copyEntries("/opt/disco", `${library}/dist`);
+	yield tarFrame(`${libraryDir}/`, 0, builtMs, 0o755).before;
+	yield* copyEntries(process.execPath, `${libraryDir}/node`);
+	yield* copyEntries("/opt/disco", `${libraryDir}/dist`);
 	for (const name of ["examples", "LICENSE", "LICENSE.node"]) {
-		if (existsSync(`/opt/${name}`)) yield* copyEntries(`/opt/${name}`, `${library}/${name}`);
+		if (existsSync(`/opt/${name}`)) yield* copyEntries(`/opt/${name}`, `${libraryDir}/${name}`);
 	}
 
 	const manifest = JSON.stringify({ name: "disco", version, type: "module" });
-	yield* textEntry(`${library}/package.json`, `${manifest}\n`, builtMs, 0o644);
+	yield* textEntry(`${libraryDir}/package.json`, `${manifest}\n`, builtMs, 0o644);
 
 	// The launchers come last, so that an interrupted installation puts nothing on the PATH.
 	for (const program of programs) yield* textEntry(`bin/${program}`, launcherScript(program), builtMs, 0o755);
@@ -48,7 +48,7 @@ async function* archive(): AsyncGenerator<Uint8Array> {
 
 function launcherScript(program: string): string {
 	return `#!/bin/sh
-disco_library="$(dirname "$(readlink -f "$0")")/../${library}"
+disco_library="$(dirname "$(readlink -f "$0")")/../${libraryDir}"
 exec "$disco_library/node" "$disco_library/dist/${program}.js" "$@"
 `;
 }

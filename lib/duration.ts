@@ -37,12 +37,12 @@ export function tryParseDurationMs(text: string): number | undefined {
 /**
  * Like `tryParseDurationMs`, but throws `DURATION_INVALID`. `origin` is the name of the field or flag, for the message.
  */
-export function parseDurationMs(text: string, what: string): number {
+export function parseDurationMs(text: string, origin: string): number {
 	const parsedMs = tryParseDurationMs(text);
 	if (parsedMs === undefined) {
 		throw new DiscoError(
 			"DURATION_INVALID",
-			`${what}: "${text}" is not a duration; use a value such as 10s, 1m30s or 500ms`,
+			`${origin}: "${text}" is not a duration; use a value such as 10s, 1m30s or 500ms`,
 		);
 	}
 	return parsedMs;

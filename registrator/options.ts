@@ -14,7 +14,7 @@ import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";
 import type { DeregistrationPolicy } from "./sync/deregistration.ts";
 
-export const specs = {
+export const flagSpecs = {
 	ip: { kind: "string", usage: "Address to register for all services with published ports" },
 	internal: {
 		kind: "bool",
@@ -125,7 +125,7 @@ export const specs = {
 	compat: { kind: "bool", usage: "Behave exactly like the original registrator (same as DISCO_COMPAT=1)" },
 } as const satisfies FlagSpecs;
 
-const helpGroups: FlagGroups<typeof specs> = {
+const helpGroups: FlagGroups<typeof flagSpecs> = {
 	"Common options": ["ip", "internal", "explicit", "labels", "tags", "token-file", "once", "dry"],
 	"Source options": ["docker", "source", "only", "exclude", "prefix"],
 	"Network options": ["network", "join-networks", "useIpFromLabel"],
@@ -205,7 +205,7 @@ Registry URIs:
 DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the current Docker context).
 With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, the registrator waits for an engine that is unavailable at startup instead of exiting.
 
-${groupedFlagsHelp(specs, helpGroups)}
+${groupedFlagsHelp(flagSpecs, helpGroups)}
 `;
 }
 
@@ -223,7 +223,7 @@ export function parseCommandLine(
 	if (argsWithoutCompat.length === 1 && argsWithoutCompat[0] === "--version") return { kind: "version" };
 
 	const isDiff = args[0] === "diff";
-	const { values, rest, help } = parseFlags(isDiff ? args.slice(1) : args, specs);
+	const { values, rest, help } = parseFlags(isDiff ? args.slice(1) : args, flagSpecs);
 	if (help) return { kind: "help" };
 
 	const [uri] = rest;
@@ -243,7 +243,7 @@ export function parseCommandLine(
 	const compat = values.compat ?? environment["DISCO_COMPAT"] === "1";
 	const once = values.once ?? false;
 	if (once && /^zookeeper:/i.test(uri)) {
-		throw invalid(
+		throw invalidOptionError(
 			"-once cannot be used with zookeeper://, whose entries last only while the registrator runs; remove -once",
 		);
 	}
@@ -252,7 +252,7 @@ export function parseCommandLine(
 	const isOneEngine = (values.source ?? "docker") === "docker" && (values.docker ?? []).length < 2;
 	const hasConflictingMode = compat || once || isDiff || values.dry === true;
 	if (joinsNetworks && (values.internal !== true || !isOneEngine || hasConflictingMode)) {
-		throw invalid(
+		throw invalidOptionError(
 			"-join-networks needs -internal and one Docker host, and does not work with -compat, -once, -dry or diff",
 		);
 	}
@@ -280,22 +280,22 @@ export function parseCommandLine(
 			only: (values.only ?? []).map((text) => parsePattern("only", text)),
 			exclude: (values.exclude ?? []).map((text) => parsePattern("exclude", text)),
 			tags: values.tags ?? "",
-			deregistration: deregistrationPolicy(values.deregister ?? "always"),
+			deregistration: parseDeregistrationPolicy(values.deregister ?? "always"),
 			cleanup: values.cleanup ?? false,
 			// The original registrator treats a negative value as 0.
-			resyncMs: notNegative("resync", compat ? Math.max(0, values.resync ?? 0) : (values.resync ?? 0)) * 1000,
+			resyncMs: requireNonNegative("resync", compat ? Math.max(0, values.resync ?? 0) : (values.resync ?? 0)) * 1000,
 			ttlSeconds,
 			ttlRefreshMs: ttlRefreshSeconds * 1000,
 			retry: {
 				attempts: values["retry-attempts"] ?? (compat || once || isDiff ? 0 : -1),
-				intervalMs: positive("retry-interval", values["retry-interval"] ?? 2000),
+				intervalMs: requirePositive("retry-interval", values["retry-interval"] ?? 2000),
 			},
-			drainMs: notNegative("drain", values.drain ?? (compat ? 0 : drainMsDefault)),
+			drainMs: requireNonNegative("drain", values.drain ?? (compat ? 0 : drainMsDefault)),
 			once,
 			dry: values.dry ?? false,
 			tokenFile: values["token-file"] ?? "",
-			http: statusAddress(values.http ?? ""),
-			owner: ownerName(values.owner ?? ""),
+			http: validateStatusAddress(values.http ?? ""),
+			owner: validateOwner(values.owner ?? ""),
 			logLevel: parseLogLevelOption(values["log-level"] ?? "info"),
 			logFormat: parseLogFormat(values["log-format"] ?? "text", "-log-format"),
 		}),
@@ -303,7 +303,7 @@ export function parseCommandLine(
 }
 
 /** Returns a warning for each option that is accepted, as in the original registrator, but has no effect. */
-export function unusedOptions({ compat, uri, ttlSeconds, tokenFile }: Options): readonly string[] {
+export function ignoredOptionWarnings({ compat, uri, ttlSeconds, tokenFile }: Options): readonly string[] {
 	if (compat) return [];
 
 	const warnings: string[] = [];
@@ -317,7 +317,7 @@ export function unusedOptions({ compat, uri, ttlSeconds, tokenFile }: Options): 
 function checkTtl(ttlSeconds: number, refreshSeconds: number): void {
 	if (ttlSeconds === 0 && refreshSeconds === 0) return;
 	if (ttlSeconds > refreshSeconds && refreshSeconds > 0) return;
-	throw invalid(
+	throw invalidOptionError(
 		`invalid combination of -ttl ${ttlSeconds} and -ttl-refresh ${refreshSeconds}: both must be set, and -ttl must be greater than -ttl-refresh`,
 	);
 }
@@ -329,9 +329,9 @@ function validateDockerHosts(values: {
 }): readonly string[] {
 	const { docker = [], source = "docker", ip = "" } = values;
 	if (docker.length > 0 && source !== "docker")
-		throw invalid(`-docker cannot be used with -source ${source}; use only one of them`);
+		throw invalidOptionError(`-docker cannot be used with -source ${source}; use only one of them`);
 	if (docker.length > 1 && ip !== "") {
-		throw invalid(
+		throw invalidOptionError(
 			`-ip ${ip} cannot be used with ${docker.length} -docker options, because each Docker host has its own address; remove -ip`,
 		);
 	}
@@ -340,23 +340,23 @@ function validateDockerHosts(values: {
 
 function parseLabelsOption(text: string, compat: boolean): readonly LabelDialect[] {
 	if (compat && text !== "")
-		throw invalid(
+		throw invalidOptionError(
 			"-labels cannot be used with -compat, because the original registrator has no routes; remove -compat",
 		);
 	return parseDialects(text);
 }
 
-function deregistrationPolicy(text: string): DeregistrationPolicy {
+function parseDeregistrationPolicy(text: string): DeregistrationPolicy {
 	if (text === "always" || text === "on-success") return text;
-	throw invalid(`-deregister: invalid value "${text}"; expected always or on-success`);
+	throw invalidOptionError(`-deregister: invalid value "${text}"; expected always or on-success`);
 }
 
-function ownerName(text: string): string {
+function validateOwner(text: string): string {
 	if (!text.includes(":")) return text;
-	throw invalid(`-owner: "${text}" must not contain a colon, which separates the parts of a service ID`);
+	throw invalidOptionError(`-owner: "${text}" must not contain a colon, which separates the parts of a service ID`);
 }
 
-function statusAddress(text: string): string {
+function validateStatusAddress(text: string): string {
 	if (text !== "") parseStatusAddress(text);
 	return text;
 }
@@ -364,21 +364,21 @@ function statusAddress(text: string): string {
 function parseLogLevelOption(text: string): LogLevel {
 	const level = parseLogLevel(text);
 	if (level === undefined)
-		throw invalid(`-log-level: invalid value "${text}"; expected one of ${logLevels.join(", ")}`);
+		throw invalidOptionError(`-log-level: invalid value "${text}"; expected one of ${logLevels.join(", ")}`);
 	return level;
 }
 
-function positive(name: string, value: number): number {
+function requirePositive(name: string, value: number): number {
 	if (value > 0) return value;
-	throw invalid(`-${name}: must be greater than 0 (got ${value})`);
+	throw invalidOptionError(`-${name}: must be greater than 0 (got ${value})`);
 }
 
-function notNegative(name: string, value: number): number {
+function requireNonNegative(name: string, value: number): number {
 	if (value >= 0) return value;
-	throw invalid(`-${name}: must not be negative (got ${value})`);
+	throw invalidOptionError(`-${name}: must not be negative (got ${value})`);
 }
 
-function invalid(message: string): DiscoError {
+function invalidOptionError(message: string): DiscoError {
 	return new DiscoError("OPTION_INVALID", message);
 }
 

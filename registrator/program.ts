@@ -9,17 +9,17 @@ import { createDryRunBackend } from "./backends/dry-run.ts";
 import { openBackend } from "./backends/open.ts";
 import { isOff } from "./mapping/metadata.ts";
 import { createServiceSource, type ForcedTags } from "./mapping/service-source.ts";
-import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
+import { helpText, type Options, parseCommandLine, ignoredOptionWarnings } from "./options.ts";
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
-import { type AnnouncedSource, announcedState } from "./report/announcement.ts";
+import { type AnnouncedSource, buildAnnouncedState } from "./report/announcement.ts";
 import { ContainerTimes } from "./report/container-times.ts";
 import { createStatus } from "./report/status.ts";
 import { openSites, type Site } from "./sites.ts";
 import { withContainerMark } from "./sync/container-mark.ts";
 import { JoinedNetworks } from "./sync/join-networks.ts";
 import { computeDifference, runOnce } from "./sync/once.ts";
-import { type Embedding, reachDocker, reachRegistry, runSync, type SyncOptions } from "./sync/sync.ts";
+import { type Embedding, waitUntilDockerResponds, waitUntilRegistryResponds, runSync, type SyncOptions } from "./sync/sync.ts";
 
 const alwaysReachable = async () => true;
 
@@ -85,13 +85,13 @@ async function start(
 		write: (line) => process.stderr.write(line),
 		module: "registrator",
 	});
-	for (const warning of unusedOptions(options)) logger.warn(warning);
+	for (const warning of ignoredOptionWarnings(options)) logger.warn(warning);
 
 	// For each site (a source of containers, such as a Docker host), a function that summarizes its sync loop.
 	const overviews = new Map<unknown, () => Overview>();
 	const isLongRunning = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
-	const announced: AnnouncedSource[] = [];
+	const announcedSources: AnnouncedSource[] = [];
 	const activity = new Activity(nodeClock);
 	// Every registration and failure is logged, so a log line signals that the state may have changed.
 	logger.tap?.({ level: "info", json: false }, () => activity.notify());
@@ -101,10 +101,10 @@ async function start(
 		activity,
 		name: "disco-registrator",
 		version: async () => version,
-		state: () => ({ ...announcedState(announced), Changes: times.log.changes }),
+		state: () => ({ ...buildAnnouncedState(announcedSources), Changes: times.log.changes }),
 	};
-	const opened = openBackend(options.uri, environment, { ...options, ...(isLongRunning ? { tool } : {}) });
-	const backend = options.dry ? createDryRunBackend(opened) : opened;
+	const realBackend = openBackend(options.uri, environment, { ...options, ...(isLongRunning ? { tool } : {}) });
+	const backend = options.dry ? createDryRunBackend(realBackend) : realBackend;
 
 	// `selfRestart` exits with an error, so that Docker restarts this container with a new Docker socket mounted.
 	const exit = new AbortController();
@@ -117,10 +117,10 @@ async function start(
 
 	const sources = sites.map((site) => {
 		const { owner, status } = site;
-		const { address, answers } = site.docker;
-		return { owner, address, status, answers: answers ?? alwaysReachable, overview: () => overviews.get(site)?.() };
+		const { address, isResponding } = site.docker;
+		return { owner, address, status, isResponding: isResponding ?? alwaysReachable, overview: () => overviews.get(site)?.() };
 	});
-	announced.push(...sources);
+	announcedSources.push(...sources);
 
 	const server =
 		options.http === ""
@@ -148,13 +148,13 @@ async function start(
 		// That requires a registrator that keeps running and notices the agent's restart.
 		const marksContainers = isLongRunning && options.source.kind === "docker" && backend.watch !== undefined;
 		const createSiteSource = (site: Site) => {
-			const plain = createServiceSource(tags, {
+			const unmarked = createServiceSource(tags, {
 				...options,
 				...site,
 				hasLink: embedding?.hasLink === true,
 				isBridged: embedding?.isBridged,
 			});
-			const marked = marksContainers ? withContainerMark(plain, site.owner) : plain;
+			const marked = marksContainers ? withContainerMark(unmarked, site.owner) : unmarked;
 			return embedding?.adapt?.(marked) ?? marked;
 		};
 
@@ -166,7 +166,7 @@ async function start(
 				...(isLongRunning ? { times, activity } : {}),
 				clock: nodeClock,
 				logger,
-				servicesOf: site.recording(createSiteSource(site)),
+				mapServices: site.recording(createSiteSource(site)),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				// Consul's entries do not expire, so they need no refresh.
@@ -211,16 +211,16 @@ async function runWithJoinedNetworks(sync: SyncOptions, signal: AbortSignal): Pr
 	// Contact the registry while still waiting for Docker. The registrator announces its state only to an agent that has
 	// responded before, so without this, the agent would not learn that Docker is unreachable.
 	sync.embedding?.registryReady
-		.then(() => reachRegistry(sync, signal))
+		.then(() => waitUntilRegistryResponds(sync, signal))
 		.catch((error: unknown) => sync.logger.warn(errorMessage(error)));
 
-	await reachDocker(sync, signal);
+	await waitUntilDockerResponds(sync, signal);
 	if (signal.aborted) return;
 
 	const ownAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 	const networks = await JoinedNetworks.open(sync.docker, ownAddresses, sync.logger);
 	try {
-		await runSync({ ...sync, docker: networks.docker, servicesOf: networks.joining(sync.servicesOf) }, signal);
+		await runSync({ ...sync, docker: networks.docker, mapServices: networks.withNetworkJoins(sync.mapServices) }, signal);
 	} finally {
 		await networks.close();
 	}

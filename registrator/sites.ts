@@ -87,8 +87,8 @@ function logMacAdvice({ internal, network, ip }: Options, address: string, logge
 
 async function openSource({ source }: Options, environment: Readonly<Record<string, string | undefined>>) {
 	if (source.kind === "docker") throw new Error("Docker cannot be opened as a polled source");
-	const { polledSource, createSourceReader } = await import("./sources/index.ts");
-	return polledSource(describeSource(source), createSourceReader(source, environment), nodeClock);
+	const { createPolledSource, createSourceReader } = await import("./sources/index.ts");
+	return createPolledSource(describeSource(source), createSourceReader(source, environment), nodeClock);
 }
 
 /** Returns a source's name for messages. */

@@ -6,7 +6,7 @@ import { validateFragments } from "../agent/config/load-config.ts";
 import { createConfigReader } from "../agent/config/sources.ts";
 import { checkDefinitions } from "../agent/runtime/definitions.ts";
 import { parseCommandLine as parseEnvOptions } from "../envconsul/command-line.ts";
-import { configFrom, mergeLayers } from "../envconsul/config.ts";
+import { buildConfig, mergeLayers } from "../envconsul/config.ts";
 import { configSchema } from "../envconsul/config-schema.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
 import { decodeObject, parseConfig } from "../lib/hcl/index.ts";
@@ -83,7 +83,7 @@ const programs: readonly Program[] = [
 		parse: envLayer,
 		load(hcl) {
 			const base = { prefix: [{ path: "app" }], exec: { command: ["true"] }, file: "file" };
-			return configFrom(mergeLayers([base, envLayer(hcl)]), {
+			return buildConfig(mergeLayers([base, envLayer(hcl)]), {
 				environment: {},
 				client: {},
 				once: false,

@@ -29,9 +29,9 @@ const report = await runLargePool({
 	nodeCount: Number(values.nodes),
 	lossRate: Number(values.loss),
 	steps: steps as readonly LargePoolStep[],
-	onStep: ({ of, untilMs, packetsEach, bytesEach }) => {
+	onStep: ({ description, untilMs, packetsEach, bytesEach }) => {
 		console.log(
-			`| ${of} | ${untilMs.map(seconds).join(" | ")} | ${packetsEach.toFixed(0)} | ${bytesEach.toFixed(0)} |`,
+			`| ${description} | ${untilMs.map(seconds).join(" | ")} | ${packetsEach.toFixed(0)} | ${bytesEach.toFixed(0)} |`,
 		);
 	},
 });

@@ -54,7 +54,7 @@ async function jams(nodeCount: number): Promise<void> {
 		const without = await measureFalseDeaths({ ...base, jamMs, lifeguard: false });
 		const pair = (a: number, b: number) => `${a.toFixed(2)}, ${b.toFixed(2)}`;
 		console.log(
-			`| 5 % | ${jamMs / 1000} s, then free for ${base.freeMs / 1000} s | ${pair(withLifeguard.byAnybody, without.byAnybody)} | ${pair(withLifeguard.byOthers, without.byOthers)} |`,
+			`| 5 % | ${jamMs / 1000} s, then free for ${base.freeMs / 1000} s | ${pair(withLifeguard.byAnyMember, without.byAnyMember)} | ${pair(withLifeguard.byHealthyMembers, without.byHealthyMembers)} |`,
 		);
 	}
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { usage as envHelp, specs as envSpecs } from "../envconsul/command-line.ts";
 import type { FlagSpecs } from "../lib/options/flags.ts";
-import { helpText as registratorHelp, specs as registratorSpecs } from "../registrator/options.ts";
+import { helpText as registratorHelp, flagSpecs as registratorSpecs } from "../registrator/options.ts";
 import { balancerFlags, helpText as balancerHelp } from "../template/balancer/command.ts";
 import { helpText as templateHelp, optionSpecs as templateSpecs } from "../template/config/flags.ts";
 

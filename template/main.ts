@@ -4,7 +4,7 @@ import { runProgram } from "./program/program.ts";
 // As PID 1 of a container, the program needs a parent that reaps orphaned processes. This applies only when the first
 // argument is a flag, because subcommands such as `balancer` leave no orphans. The reaper may forward a SIGINT that the
 // terminal has already delivered, which is harmless because a second SIGINT does not speed up shutdown.
-if (process.argv[2]?.startsWith("-") === true) becomeReaper("disco-template", { repeatsInterrupt: true });
+if (process.argv[2]?.startsWith("-") === true) becomeReaper("disco-template", { forwardsInterrupt: true });
 
 // When `runProgram` resolves, all work is done. Exit explicitly, because an idle keep-alive connection would keep the
 // process running.

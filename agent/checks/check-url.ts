@@ -8,7 +8,7 @@ export class CheckUrlError extends Error {}
  * Matches whitespace and invisible characters such as a byte-order mark. They are trimmed because a URL that was copied
  * from a web page or an editor often begins or ends with one.
  */
-const invisible = /[\s\u200b\u2060\ufeff]/;
+const invisibleCharacter = /[\s\u200b\u2060\ufeff]/;
 
 /**
  * Parses the URL of an HTTP check. Throws a `CheckUrlError` that describes the mistake, because `URL` itself silently
@@ -16,7 +16,7 @@ const invisible = /[\s\u200b\u2060\ufeff]/;
  * (`http://:8080/`) refers to this machine.
  */
 export function parseCheckUrl(input: string): URL {
-	const text = trimMatching(input, invisible);
+	const text = trimMatching(input, invisibleCharacter);
 	const [, scheme] = /^([a-z][a-z0-9+.-]*):/i.exec(text) ?? [];
 	const isHttp = scheme !== undefined && /^https?$/i.test(scheme);
 	if (!isHttp) {

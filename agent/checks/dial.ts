@@ -11,7 +11,7 @@ import type { Target } from "./target.ts";
 export function dial(
 	plan: Pick<ProbePlan, "tls" | "timeoutMs">,
 	{ host, port }: Target,
-	limit: AbortSignal,
+	timeoutSignal: AbortSignal,
 	agentTls: AgentTls | undefined,
 	protocols?: readonly string[],
 ): Promise<Socket> {
@@ -39,7 +39,7 @@ export function dial(
 		socket.on("close", () => reject(new Error("the connection was closed")));
 
 		const abort = () => socket.destroy(new Error("aborted"));
-		if (limit.aborted) abort();
-		else limit.addEventListener("abort", abort, { once: true });
+		if (timeoutSignal.aborted) abort();
+		else timeoutSignal.addEventListener("abort", abort, { once: true });
 	});
 }

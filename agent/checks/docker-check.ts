@@ -18,16 +18,16 @@ import { createTailBuffer, formatCapturedOutput } from "./tail-buffer.ts";
 export const dockerCheck: Probe = async (plan, signal) => {
 	const containerId = plan.docker?.containerId ?? "";
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
-	const { signal: limit, end } = createTimeoutSignal(signal, timeoutMs);
+	const { signal: timeoutSignal, end } = createTimeoutSignal(signal, timeoutMs);
 
 	try {
-		const engine = await connectEngine();
+		const engine = await createDockerClient();
 		const container = engine.getContainer(containerId);
 		return plan.args === undefined
-			? await readContainerHealth(container, limit)
-			: await runInContainer(plan, plan.args, engine, container, limit);
+			? await readContainerHealth(container, timeoutSignal)
+			: await runInContainer(plan, plan.args, engine, container, timeoutSignal);
 	} catch (error) {
-		if (limit.aborted) return critical(`Timed out (${formatDuration(timeoutMs)}) running check`);
+		if (timeoutSignal.aborted) return critical(`Timed out (${formatDuration(timeoutMs)}) running check`);
 		const { statusCode } = error as { readonly statusCode?: number };
 		if (statusCode === 404) return critical(`create exec failed for unknown container ${containerId}`);
 		return critical(`failed to query Docker for container ${containerId}: ${errorMessage(error)}`);
@@ -40,7 +40,7 @@ export const dockerCheck: Probe = async (plan, signal) => {
  * Creates a Docker client. Each probe gets a new one, which is cheap because a client holds no connection. dockerode is
  * imported lazily because it is large.
  */
-async function connectEngine(): Promise<Docker> {
+async function createDockerClient(): Promise<Docker> {
 	const { default: Dockerode } = await import("dockerode");
 	return new Dockerode();
 }
@@ -50,34 +50,34 @@ async function runInContainer(
 	args: readonly string[],
 	engine: Docker,
 	container: Docker.Container,
-	limit: AbortSignal,
+	timeoutSignal: AbortSignal,
 ): Promise<Outcome> {
 	const exec = await container.exec({
 		Cmd: [...args],
 		AttachStdout: true,
 		AttachStderr: true,
-		abortSignal: limit,
+		abortSignal: timeoutSignal,
 	});
 
 	// With `hijack`, the engine uses the connection as a raw stream and closes it when the command exits.
-	const stream = await exec.start({ hijack: true, stdin: false, abortSignal: limit });
+	const stream = await exec.start({ hijack: true, stdin: false, abortSignal: timeoutSignal });
 	// An error after the last read would have no other listener and would crash the process.
 	stream.on("error", () => {});
 
 	const tail = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	const output = createExecOutputDecoder((chunk) => tail.write(chunk));
 	const stop = () => stream.destroy();
-	limit.addEventListener("abort", stop, { once: true });
+	timeoutSignal.addEventListener("abort", stop, { once: true });
 
 	try {
 		for await (const chunk of stream) output.write(chunk as Buffer);
 	} finally {
-		limit.removeEventListener("abort", stop);
+		timeoutSignal.removeEventListener("abort", stop);
 		stream.destroy();
 	}
-	limit.throwIfAborted();
+	timeoutSignal.throwIfAborted();
 
-	const { ExitCode: exitCode } = await engine.getExec(exec.id).inspect({ abortSignal: limit });
+	const { ExitCode: exitCode } = await engine.getExec(exec.id).inspect({ abortSignal: timeoutSignal });
 	return {
 		status: exitCode === 0 ? "passing" : exitCode === 1 ? "warning" : "critical",
 		output: formatCapturedOutput(tail),
@@ -85,8 +85,8 @@ async function runInContainer(
 }
 
 /** Reads the result of Docker's most recent health check, without running a new one. */
-async function readContainerHealth(container: Docker.Container, limit: AbortSignal): Promise<Outcome> {
-	const { State: state } = await container.inspect({ abortSignal: limit });
+async function readContainerHealth(container: Docker.Container, timeoutSignal: AbortSignal): Promise<Outcome> {
+	const { State: state } = await container.inspect({ abortSignal: timeoutSignal });
 	if (!state.Running) return critical(`the container is not running: ${state.Status}`);
 
 	const health = state.Health;
@@ -94,8 +94,8 @@ async function readContainerHealth(container: Docker.Container, limit: AbortSign
 		return critical("the container has no HEALTHCHECK; set Args to run a command in it");
 	}
 
-	const last = health.Log?.at(-1)?.Output.trim() ?? "";
-	const output = `${health.Status}: ${last}`.replace(/: $/, "").slice(0, outputSizeBytesDefault);
+	const lastOutput = health.Log?.at(-1)?.Output.trim() ?? "";
+	const output = `${health.Status}: ${lastOutput}`.replace(/: $/, "").slice(0, outputSizeBytesDefault);
 	return {
 		status: health.Status === "healthy" ? "passing" : health.Status === "starting" ? "warning" : "critical",
 		output,

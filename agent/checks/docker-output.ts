@@ -19,9 +19,9 @@ export function createExecOutputDecoder(write: (chunk: Buffer) => void): { write
 			while (rest.length > 0) {
 				// Between frames, collect the next header, which may be split across chunks.
 				if (remainingBytes === 0) {
-					const missing = headerBytes - header.length;
-					header = Buffer.concat([header, rest.subarray(0, missing)]);
-					rest = rest.subarray(missing);
+					const missingBytes = headerBytes - header.length;
+					header = Buffer.concat([header, rest.subarray(0, missingBytes)]);
+					rest = rest.subarray(missingBytes);
 					if (header.length < headerBytes) return;
 
 					isStdout = header[0] === 1;

@@ -18,8 +18,8 @@ export function formatDialError(network: "tcp" | "udp", target: string, error: u
 	const code = errorCode(error);
 
 	// An `AggregateError` means that every address of the host was tried. The first error is the most useful one.
-	const first = error instanceof AggregateError ? (error.errors[0] as unknown) : undefined;
-	if (first !== undefined) return formatDialError(network, target, first);
+	const firstError = error instanceof AggregateError ? (error.errors[0] as unknown) : undefined;
+	if (firstError !== undefined) return formatDialError(network, target, firstError);
 
 	if (code === "ENOTFOUND" || code === "EAI_AGAIN") {
 		const host = (error as { readonly hostname?: string }).hostname ?? target;

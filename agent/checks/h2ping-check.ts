@@ -17,37 +17,37 @@ export const h2pingCheck: TlsProbe = async (plan, signal, agentTls) => {
 	}
 
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
-	const { signal: limit, end } = createTimeoutSignal(signal, timeoutMs);
+	const { signal: timeoutSignal, end } = createTimeoutSignal(signal, timeoutMs);
 	let socket: Socket | undefined;
 	try {
-		socket = await dial(plan, address, limit, agentTls, ["h2"]);
+		socket = await dial(plan, address, timeoutSignal, agentTls, ["h2"]);
 	} catch (error) {
 		end();
 		return critical(
-			`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : formatDialError("tcp", target, error)}`,
+			`Failed to dial to ${target}: ${timeoutSignal.aborted ? "i/o timeout" : formatDialError("tcp", target, error)}`,
 		);
 	}
 
 	try {
-		await ping(socket, limit);
+		await ping(socket, timeoutSignal);
 		return { status: "passing", output: "HTTP2 ping was successful" };
 	} catch (error) {
-		return critical(`HTTP2 ping failed: ${limit.aborted ? "context deadline exceeded" : errorMessage(error)}`);
+		return critical(`HTTP2 ping failed: ${timeoutSignal.aborted ? "context deadline exceeded" : errorMessage(error)}`);
 	} finally {
 		end();
 		socket.destroy();
 	}
 };
 
-async function ping(socket: Socket, limit: AbortSignal): Promise<void> {
+async function ping(socket: Socket, timeoutSignal: AbortSignal): Promise<void> {
 	const { connect } = await import("node:http2");
 	let session: ClientHttp2Session | undefined;
 
 	try {
 		await new Promise<void>((resolve, reject) => {
 			const stop = () => reject(new Error("aborted"));
-			if (limit.aborted) stop();
-			limit.addEventListener("abort", stop, { once: true });
+			if (timeoutSignal.aborted) stop();
+			timeoutSignal.addEventListener("abort", stop, { once: true });
 
 			session = connect("http://localhost", { createConnection: () => socket });
 			session.on("error", reject);

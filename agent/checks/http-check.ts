@@ -51,7 +51,7 @@ export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 	if (http === undefined) return { status: "critical", output: "the check has no URL" };
 
 	const method = http.method === "" ? "GET" : http.method;
-	const { signal: limit, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
+	const { signal: timeoutSignal, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
 	/** The URL of the last request, for the error message. */
 	let lastUrl: URL | undefined;
 
@@ -59,8 +59,8 @@ export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			lastUrl = hop.url;
-			const result = await send(hop, http, { signal: limit, ...connectOptions(plan) }, agentTls);
-			const next = http.disableRedirects ? undefined : followRedirect(hop, result.response);
+			const result = await send(hop, http, { signal: timeoutSignal, ...connectOptions(plan) }, agentTls);
+			const next = http.disableRedirects ? undefined : redirectRequest(hop, result.response);
 			if (next === undefined) return await readOutcome(plan, method, result);
 
 			result.response.resume();
@@ -71,7 +71,7 @@ export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 		const redactedUrl = hideAddressSecrets(http.url);
 		return {
 			status: "critical",
-			output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, limit, error)}`,
+			output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, timeoutSignal, error)}`,
 		};
 	} finally {
 		end();
@@ -83,8 +83,8 @@ function capitalizeMethod(method: string): string {
 	return method.slice(0, 1).toUpperCase() + method.slice(1).toLowerCase();
 }
 
-function formatRequestError(url: URL | undefined, limit: AbortSignal, error: unknown): string {
-	if (limit.aborted) return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
+function formatRequestError(url: URL | undefined, timeoutSignal: AbortSignal, error: unknown): string {
+	if (timeoutSignal.aborted) return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
 	if (url === undefined || error instanceof CheckUrlError) return errorMessage(error);
 
 	const { host, hostname, port, protocol } = url;
@@ -96,7 +96,7 @@ function formatRequestError(url: URL | undefined, limit: AbortSignal, error: unk
 function send(
 	hop: Hop,
 	http: NonNullable<ProbePlan["http"]>,
-	limits: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
+	connectionOptions: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
 	agentTls: AgentTls | undefined,
 ): Promise<HopResult> {
 	const headers: Record<string, string | string[]> = {
@@ -112,7 +112,7 @@ function send(
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
 
 	// Each probe opens a new connection, because it has to prove that one can be made.
-	const requestOptions = { method: hop.method, headers, agent: false, ...limits, ...lenientParser };
+	const requestOptions = { method: hop.method, headers, agent: false, ...connectionOptions, ...lenientParser };
 	return new Promise((resolve, reject) => {
 		const request =
 			hop.url.protocol === "https:"
@@ -131,12 +131,12 @@ function send(
 		});
 
 		// Node reports a 101 response, or a response to CONNECT, only through these two events.
-		const withoutBody = (response: IncomingMessage, socket: Duplex) => {
+		const resolveWithoutBody = (response: IncomingMessage, socket: Duplex) => {
 			socket.on("error", () => {}).destroy();
 			resolve({ response, body: [] });
 		};
-		request.on("upgrade", withoutBody);
-		request.on("connect", withoutBody);
+		request.on("upgrade", resolveWithoutBody);
+		request.on("connect", resolveWithoutBody);
 
 		request.on("error", reject);
 		request.on("close", () => reject(new Error("EOF")));
@@ -148,7 +148,7 @@ function send(
  * Returns the next request of a redirect, or undefined if the response is not a redirect. 307 and 308 keep the method
  * and the body; the others become a GET.
  */
-function followRedirect(hop: Hop, response: IncomingMessage): Hop | undefined {
+function redirectRequest(hop: Hop, response: IncomingMessage): Hop | undefined {
 	const location = response.headers.location;
 	const status = response.statusCode ?? 0;
 	if (location === undefined || ![301, 302, 303, 307, 308].includes(status)) return undefined;

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { errorCode } from "../../lib/errors.ts";
-import { processTurns } from "../../lib/process/turns.ts";
+import { processStartQueue } from "../../lib/process/turns.ts";
 import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
 
 /**
@@ -45,7 +45,7 @@ async function runCommand(
 	signal: AbortSignal,
 ): Promise<CommandResult> {
 	// Wait in the queue that limits how many processes the agent starts at the same time.
-	const release = await processTurns.next();
+	const release = await processStartQueue.acquire();
 
 	return new Promise<CommandResult>((resolve) => {
 		execFile(

@@ -1,5 +1,5 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
-import { attemptMs } from "../../lib/start/connect-attempts.ts";
+import { connectAttemptMs } from "../../lib/start/connect-attempts.ts";
 import type { TlsFiles } from "../../lib/tls/index.ts";
 import type { ProbePlan } from "../util/probe-plan.ts";
 
@@ -30,5 +30,5 @@ export const timeoutMsDefault = 10_000;
  * timeout can try a second address.
  */
 export function connectOptions({ timeoutMs }: Partial<Pick<ProbePlan, "timeoutMs">>) {
-	return { autoSelectFamilyAttemptTimeout: Math.min(attemptMs, Math.ceil((timeoutMs || timeoutMsDefault) / 2)) };
+	return { autoSelectFamilyAttemptTimeout: Math.min(connectAttemptMs, Math.ceil((timeoutMs || timeoutMsDefault) / 2)) };
 }

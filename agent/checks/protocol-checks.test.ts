@@ -31,7 +31,7 @@ const cert = Buffer.from(
 			publicKey,
 			days: 2,
 			nowMs: Date.now(),
-			authority: { permittedDomains: [] },
+			caConstraints: { permittedDomains: [] },
 		},
 		privateKey,
 	),

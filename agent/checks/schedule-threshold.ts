@@ -9,7 +9,7 @@ import type { Outcome, ProbePlan } from "./plan.ts";
  * `failures_before_warning` (default: the same number). Until then the filter returns undefined, and the check keeps
  * its status.
  */
-export function createThreshold(
+export function createThresholdFilter(
 	plan: Pick<ProbePlan, "successBeforePassing" | "failuresBeforeWarning" | "failuresBeforeCritical">,
 ): (outcome: Outcome) => Outcome | undefined {
 	const warningAfter = plan.failuresBeforeWarning > 0 ? plan.failuresBeforeWarning : plan.failuresBeforeCritical;

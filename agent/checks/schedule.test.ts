@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Outcome, Probe, ProbePlan } from "./plan.ts";
 import { createCheckSchedule } from "./schedule.ts";
-import { createThreshold } from "./schedule-threshold.ts";
+import { createThresholdFilter } from "./schedule-threshold.ts";
 import { probePlan } from "./testing/probe-plan.ts";
 
 const passing: Outcome = { status: "passing", output: "ok" };
@@ -294,7 +294,7 @@ describe("thresholds", () => {
 		[0, 1, 3, "pcccp", "pwwcp"],
 		[0, 2, 3, "pcccpcc", "p-wcp-w"],
 	])("success %d, warning %d, critical %d: %s counts as %s", (successes, warnings, failures, outcomes, counted) => {
-		const threshold = createThreshold({
+		const threshold = createThresholdFilter({
 			successBeforePassing: successes,
 			failuresBeforeWarning: warnings,
 			failuresBeforeCritical: failures,

@@ -5,7 +5,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
-import { createThreshold } from "./schedule-threshold.ts";
+import { createThresholdFilter } from "./schedule-threshold.ts";
 
 export interface CheckScheduleOptions {
 	readonly clock: Clock;
@@ -124,12 +124,12 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 	// Probes a check repeatedly until it is stopped, and reports the outcomes.
 	function startProbes(check: RunningCheck, plan: ProbePlan, probe: Probe, restored: boolean): void {
 		const intervalMs = Math.max(intervalMsMin, plan.intervalMs);
-		const threshold = createThreshold(plan);
-		const eager = options.eagerStart && !restored;
+		const applyThresholds = createThresholdFilter(plan);
+		const isEager = options.eagerStart && !restored;
 		// A check that does not start eagerly already begins at a random time, so it needs no more staggering.
-		let isStaggered = !eager;
+		let isStaggered = !isEager;
 		let eagerBackoff =
-			eager && plan.content.status === "critical"
+			isEager && plan.content.status === "critical"
 				? new Backoff({ firstMs: eagerDelayMsFirst, maxMs: intervalMs })
 				: undefined;
 
@@ -141,9 +141,9 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			check.probe = undefined;
 			if (outcome === undefined || check.isStopped) return;
 
-			const counted = threshold(outcome);
-			if (counted !== undefined) report(plan.content.checkId, counted.status, counted.output);
-			if (counted?.status === "passing") eagerBackoff = undefined;
+			const reportable = applyThresholds(outcome);
+			if (reportable !== undefined) report(plan.content.checkId, reportable.status, reportable.output);
+			if (reportable?.status === "passing") eagerBackoff = undefined;
 
 			const pauseMs = eagerBackoff?.nextMs() ?? intervalMs;
 			// Shorten the first regular delay by a random amount. Otherwise checks that were registered together would always
@@ -165,10 +165,10 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			});
 		};
 
-		scheduleNext(eager ? 0 : random.next() * intervalMs);
+		scheduleNext(isEager ? 0 : random.next() * intervalMs);
 	}
 
-	function armTtl(check: RunningCheck, checkId: string, ttlMs: number, lastOutput: string): void {
+	function startTtlTimer(check: RunningCheck, checkId: string, ttlMs: number, lastOutput: string): void {
 		check.timer?.cancel();
 		check.timer = clock.after(ttlMs, () => {
 			// These are Consul's messages. They include the last output, so that users can see what happened before the check
@@ -198,7 +198,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 
 			const check: RunningCheck = { timer: undefined, isStopped: false, slowFailures: 0, probe: undefined };
 			const probe = probes[plan.kind];
-			if (plan.kind === "ttl") armTtl(check, checkId, plan.ttlMs, "");
+			if (plan.kind === "ttl") startTtlTimer(check, checkId, plan.ttlMs, "");
 			else if (probe !== undefined) startProbes(check, plan, probe, restored);
 			else return;
 			running.set(checkId, check);
@@ -206,7 +206,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 		stop,
 		renew(checkId, ttlMs, output) {
 			const check = running.get(checkId);
-			if (check !== undefined) armTtl(check, checkId, ttlMs, output);
+			if (check !== undefined) startTtlTimer(check, checkId, ttlMs, output);
 		},
 		close() {
 			for (const checkId of [...running.keys()]) stop(checkId);

@@ -2,7 +2,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { signalGroup } from "../../lib/process/group.ts";
 import { startScript } from "../../lib/process/start-script.ts";
-import { processTurns } from "../../lib/process/turns.ts";
+import { processStartQueue } from "../../lib/process/turns.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { createTailBuffer, formatCapturedOutput } from "./tail-buffer.ts";
 
@@ -31,7 +31,7 @@ export const scriptCheck: Probe = async (plan, signal) => {
 	if (command === undefined) return { status: "critical", output: "the check has no command" };
 	if (command === "") return { status: "critical", output: "exec: no command; the first element of Args is empty" };
 
-	const release = await processTurns.next();
+	const release = await processStartQueue.acquire();
 	try {
 		return signal.aborted ? { status: "critical", output: "" } : await runScript(plan, command, args, signal);
 	} catch (error) {
@@ -56,7 +56,7 @@ async function runScript(
 		const killGroup = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 		};
-		const end = (outcome: Outcome) => {
+		const finish = (outcome: Outcome) => {
 			clearTimeout(timer);
 			signal.removeEventListener("abort", abort);
 			resolve(outcome);
@@ -66,12 +66,12 @@ async function runScript(
 			killGroup();
 			const captured = output.text();
 			const text = `Timed out (${formatDuration(timeoutMs)}) running check`;
-			end({ status: "critical", output: captured === "" ? text : `${text}\n\n${captured}` });
+			finish({ status: "critical", output: captured === "" ? text : `${text}\n\n${captured}` });
 		}, timeoutMs);
 
 		const abort = () => {
 			killGroup();
-			end({ status: "critical", output: "" });
+			finish({ status: "critical", output: "" });
 		};
 		signal.addEventListener("abort", abort, { once: true });
 		if (signal.aborted) abort();
@@ -87,7 +87,7 @@ async function runScript(
 
 		void closed.then(({ code }) => {
 			const status = code === 0 ? "passing" : code === 1 ? "warning" : "critical";
-			end({ status, output: formatCapturedOutput(output) });
+			finish({ status, output: formatCapturedOutput(output) });
 		});
 	});
 }

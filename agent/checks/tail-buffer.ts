@@ -10,7 +10,7 @@ export interface TailBuffer {
 }
 
 export function createTailBuffer(sizeBytesMax: number): TailBuffer {
-	let kept = Buffer.alloc(0);
+	let tail = Buffer.alloc(0);
 	let writtenBytes = 0;
 
 	return {
@@ -19,10 +19,10 @@ export function createTailBuffer(sizeBytesMax: number): TailBuffer {
 		},
 		write(chunk) {
 			writtenBytes += chunk.length;
-			const joined = chunk.length >= sizeBytesMax ? Buffer.from(chunk) : Buffer.concat([kept, chunk]);
-			kept = joined.length > sizeBytesMax ? joined.subarray(joined.length - sizeBytesMax) : joined;
+			const joined = chunk.length >= sizeBytesMax ? Buffer.from(chunk) : Buffer.concat([tail, chunk]);
+			tail = joined.length > sizeBytesMax ? joined.subarray(joined.length - sizeBytesMax) : joined;
 		},
-		text: () => kept.toString("utf8"),
+		text: () => tail.toString("utf8"),
 	};
 }
 
@@ -31,7 +31,7 @@ export function createTailBuffer(sizeBytesMax: number): TailBuffer {
  * Consul.
  */
 export function formatCapturedOutput(buffer: TailBuffer): string {
-	const kept = buffer.text();
-	const keptBytes = Buffer.byteLength(kept);
-	return buffer.writtenBytes > keptBytes ? `Captured ${keptBytes} of ${buffer.writtenBytes} bytes\n...\n${kept}` : kept;
+	const tail = buffer.text();
+	const keptBytes = Buffer.byteLength(tail);
+	return buffer.writtenBytes > keptBytes ? `Captured ${keptBytes} of ${buffer.writtenBytes} bytes\n...\n${tail}` : tail;
 }

@@ -31,18 +31,18 @@ export function describeInvalidTarget(network: "tcp" | "udp", target: string): s
 	if (target.startsWith("[") && !target.includes("]")) return `${prefix}address ${redacted}: missing ']' in address`;
 
 	const isIpv6WithoutPort = isIPv6(target.replace(/^\[|\]$/g, "")) && !/^[^[].*:\d+$/.test(target);
-	if (isIpv6WithoutPort) return missingPort(prefix, redacted);
+	if (isIpv6WithoutPort) return describeMissingPort(prefix, redacted);
 
 	const [host = "", port] = splitAtLastColon(target);
-	if (port === undefined) return missingPort(prefix, redacted);
+	if (port === undefined) return describeMissingPort(prefix, redacted);
 	if (!host.startsWith("[") && host.includes(":"))
 		return `${prefix}address ${redacted}: too many colons in address; put an IPv6 address in brackets: [${host}]:${port}`;
 	if (/^-?\d+$/.test(port)) return `${prefix}address ${port}: invalid port; the highest port is 65535`;
-	if (port === "") return missingPort(prefix, redacted);
+	if (port === "") return describeMissingPort(prefix, redacted);
 	return `${prefix}lookup ${network}/${port}: unknown port; use HOST:PORT with a numeric port`;
 }
 
-function missingPort(prefix: string, redacted: string): string {
+function describeMissingPort(prefix: string, redacted: string): string {
 	return `${prefix}address ${redacted}: missing port in address`;
 }
 

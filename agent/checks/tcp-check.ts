@@ -10,14 +10,14 @@ export const tcpCheck: TlsProbe = async (plan, signal, agentTls) => {
 	const address = splitHostPort(target);
 	if (address === undefined) return { status: "critical", output: describeInvalidTarget("tcp", target) };
 
-	const { signal: limit, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
+	const { signal: timeoutSignal, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
 	try {
-		const socket = await dial(plan, address, limit, agentTls);
+		const socket = await dial(plan, address, timeoutSignal, agentTls);
 		socket.destroy();
 		const kind = plan.tls === undefined ? "TCP" : "TCP+TLS";
 		return { status: "passing", output: `${kind} connect ${target}: Success` };
 	} catch (error) {
-		const output = limit.aborted ? `dial tcp ${target}: i/o timeout` : formatDialError("tcp", target, error);
+		const output = timeoutSignal.aborted ? `dial tcp ${target}: i/o timeout` : formatDialError("tcp", target, error);
 		return { status: "critical", output };
 	} finally {
 		end();

@@ -18,7 +18,7 @@ export const udpCheck: Probe = async (plan, signal) => {
 	}
 
 	try {
-		return await exchange(plan, signal, target, { host: await resolveHost(parsed.host), port: parsed.port });
+		return await sendEmptyDatagram(plan, signal, target, { host: await resolveHost(parsed.host), port: parsed.port });
 	} catch (error) {
 		return { status: "critical", output: formatDialError("udp", target, error) };
 	}
@@ -35,7 +35,7 @@ async function resolveHost(host: string): Promise<string> {
  * Sends an empty datagram and waits for a reply or a "port unreachable" error. Rejects if the socket cannot be
  * connected.
  */
-function exchange(
+function sendEmptyDatagram(
 	{ timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
 	signal: AbortSignal,
 	target: string,
@@ -44,19 +44,19 @@ function exchange(
 	const passing: Outcome = { status: "passing", output: `UDP connect ${target}: Success` };
 	const socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
 	let timer: NodeJS.Timeout | undefined;
-	let end: (outcome: Outcome) => void = () => {};
+	let finish: (outcome: Outcome) => void = () => {};
 	let isFinished = false;
 	// The outcome of an aborted probe is ignored, so its status does not matter.
-	const abort = () => end(passing);
+	const abort = () => finish(passing);
 
 	const result = new Promise<Outcome>((resolve, reject) => {
-		end = resolve;
-		let isOpen = false;
+		finish = resolve;
+		let isConnected = false;
 
 		// This listener stays until the socket is closed, because a late error without a listener would crash the process.
 		socket.on("error", (error) => {
 			// Once the socket is connected, an error means that the host rejected the datagram.
-			if (isOpen) resolve({ status: "critical", output: formatRefusedError(socket, target) });
+			if (isConnected) resolve({ status: "critical", output: formatRefusedError(socket, target) });
 			else reject(error);
 		});
 		socket.on("message", () => resolve(passing));
@@ -65,7 +65,7 @@ function exchange(
 			// Node passes an error to this callback, although its types do not say so.
 			if (error !== undefined && error !== null) return reject(error);
 			if (isFinished) return;
-			isOpen = true;
+			isConnected = true;
 			socket.send(new Uint8Array(), () => undefined);
 		});
 

@@ -17,13 +17,13 @@ export function parseAddresses(key: string, text: string): string[] {
 	if (addresses.length === 0)
 		throw new DiscoError("CONFIG_INVALID", `${key}: expected an address, found an empty string`);
 
-	return addresses.map((given) => {
-		const address = given.replace(/^\[(.*)\]$/, "$1");
+	return addresses.map((input) => {
+		const address = input.replace(/^\[(.*)\]$/, "$1");
 		if (address === "localhost") return "127.0.0.1";
 		if (isIP(address) === 0 && !address.startsWith("unix://")) {
 			throw new DiscoError(
 				"CONFIG_INVALID",
-				`${key}: ${JSON.stringify(given)} is not an IP address or unix:///path${addressAdvice(given)}`,
+				`${key}: ${JSON.stringify(input)} is not an IP address or unix:///path${addressAdvice(input)}`,
 			);
 		}
 		return address;
@@ -31,13 +31,13 @@ export function parseAddresses(key: string, text: string): string[] {
 }
 
 /** Returns a hint to append to the error if the address has a common mistake, or else an empty string. */
-function addressAdvice(given: string): string {
-	if (/[,;]$|,/.test(given)) return "; separate addresses with spaces";
-	if (/^\d+\.\d+\.\d+\.\d+:\d+$|^\]:\d+$/.test(given))
+function addressAdvice(input: string): string {
+	if (/[,;]$|,/.test(input)) return "; separate addresses with spaces";
+	if (/^\d+\.\d+\.\d+\.\d+:\d+$|^\]:\d+$/.test(input))
 		return "; set the port separately, for example with ports.http (-http-port)";
-	if (/\/\d+$/.test(given)) return "; remove the network prefix length";
-	if (/^[a-z][a-z0-9.-]*\d$/i.test(given))
-		return `; for the address of an interface, use {{ GetInterfaceIP "${given}" }}`;
+	if (/\/\d+$/.test(input)) return "; remove the network prefix length";
+	if (/^[a-z][a-z0-9.-]*\d$/i.test(input))
+		return `; for the address of an interface, use {{ GetInterfaceIP "${input}" }}`;
 	return "";
 }
 

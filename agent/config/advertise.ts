@@ -24,27 +24,27 @@ const validateOnlyKeys = ["serf_lan", "serf_wan"] as const;
  * first of `machineAddresses`. Fails with `CONFIG_INVALID`.
  */
 export function advertisedAddresses(
-	given: Fragment,
+	fragment: Fragment,
 	bindAddress: string,
 	machineAddresses: readonly string[] = hostAddresses(),
 ): AdvertisedAddresses {
 	for (const key of validateOnlyKeys) {
-		const text = given[key] ?? "";
+		const text = fragment[key] ?? "";
 		if (text !== "" && !isAnyAddress(text)) parseSingleAddress(key, text);
 	}
 
 	const lan =
-		parseReachableAddress("advertise_addr", given.advertise_addr) ??
+		parseReachableAddress("advertise_addr", fragment.advertise_addr) ??
 		defaultAdvertiseAddress(bindAddress, machineAddresses);
-	const wan = parseReachableAddress("advertise_addr_wan", given.advertise_addr_wan) ?? lan;
+	const wan = parseReachableAddress("advertise_addr_wan", fragment.advertise_addr_wan) ?? lan;
 
 	return {
 		advertiseAddress: lan,
 		advertiseWanAddress: wan,
 		taggedAddresses: {
-			...given.tagged_addresses,
-			...poolTaggedAddresses("lan", lan, given),
-			...poolTaggedAddresses("wan", wan, given),
+			...fragment.tagged_addresses,
+			...poolTaggedAddresses("lan", lan, fragment),
+			...poolTaggedAddresses("wan", wan, fragment),
 		},
 	};
 }
@@ -53,12 +53,12 @@ export function advertisedAddresses(
  * Returns the tagged addresses for the LAN or the WAN. For `lan`, these are `lan` itself, plus `lan_ipv4` and
  * `lan_ipv6` if the node has an address in that family.
  */
-function poolTaggedAddresses(pool: "lan" | "wan", address: string, given: Fragment): Record<string, string> {
+function poolTaggedAddresses(pool: "lan" | "wan", address: string, fragment: Fragment): Record<string, string> {
 	const prefix = pool === "lan" ? "advertise_addr" : "advertise_addr_wan";
 	const ipv4 =
-		parseFamilyAddress(`${prefix}_ipv4`, given[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
+		parseFamilyAddress(`${prefix}_ipv4`, fragment[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
 	const ipv6 =
-		parseFamilyAddress(`${prefix}_ipv6`, given[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
+		parseFamilyAddress(`${prefix}_ipv6`, fragment[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
 	return {
 		[pool]: address,
 		...(ipv4 === "" ? {} : { [`${pool}_ipv4`]: ipv4 }),

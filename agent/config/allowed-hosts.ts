@@ -5,8 +5,8 @@ import { DiscoError } from "../../lib/errors.ts";
  * Validates the names in `http_config.allowed_hosts` and returns them in lower case: `consul.example.com`,
  * `*.example.com`, or `*` for any host. Fails with `CONFIG_INVALID`.
  */
-export function allowedHosts(given: readonly string[]): readonly string[] {
-	return given.map((text) => {
+export function allowedHosts(entries: readonly string[]): readonly string[] {
+	return entries.map((text) => {
 		const name = text.trim().toLowerCase().replace(/\.$/, "");
 		const isHostPattern = /^(?:\*\.)?[\p{L}\p{N}_](?:[\p{L}\p{N}._-]*[\p{L}\p{N}_])?$/u.test(name);
 		if (name === "*" || isIP(name) !== 0 || isHostPattern) {

@@ -30,12 +30,12 @@ export function auditConfig({
 	const keyPrefix = `audit.sink.${sink.label}`;
 	if (path === "") throw invalid(`${keyPrefix}.path is missing; set it to the path of the log file`);
 
-	for (const [key, given, expected] of [
+	for (const [key, value, expected] of [
 		["type", type, "file"],
 		["format", format, "json"],
 		["delivery_guarantee", guarantee, "best-effort"],
 	] as const)
-		if (given !== expected) throw invalid(`${keyPrefix}.${key}: "${given}" is unknown; use "${expected}"`);
+		if (value !== expected) throw invalid(`${keyPrefix}.${key}: "${value}" is unknown; use "${expected}"`);
 
 	if (sizeBytesMax < 0)
 		throw invalid(`${keyPrefix}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);

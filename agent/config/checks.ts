@@ -14,15 +14,15 @@ type CheckSettings = Pick<
 >;
 
 /** Returns the settings for all checks of this agent. */
-export function checkSettings(given: Fragment): CheckSettings {
-	const scriptsEverywhere = given.enable_script_checks ?? false;
+export function checkSettings(fragment: Fragment): CheckSettings {
+	const allowsAllScripts = fragment.enable_script_checks ?? false;
 	return {
-		agentTlsForChecks: given.enable_agent_tls_for_checks ?? false,
-		scriptChecks: { api: scriptsEverywhere, file: scriptsEverywhere || (given.enable_local_script_checks ?? false) },
-		checkOutputSizeBytesMax: given.check_output_max_size ?? outputSizeBytesDefault,
-		discardCheckOutput: given.discard_check_output ?? false,
-		deregisterAfterMsMin: given.check_deregister_interval_min ?? 60_000,
-		checkUpdateIntervalMs: given.check_update_interval ?? 5 * 60_000,
+		agentTlsForChecks: fragment.enable_agent_tls_for_checks ?? false,
+		scriptChecks: { api: allowsAllScripts, file: allowsAllScripts || (fragment.enable_local_script_checks ?? false) },
+		checkOutputSizeBytesMax: fragment.check_output_max_size ?? outputSizeBytesDefault,
+		discardCheckOutput: fragment.discard_check_output ?? false,
+		deregisterAfterMsMin: fragment.check_deregister_interval_min ?? 60_000,
+		checkUpdateIntervalMs: fragment.check_update_interval ?? 5 * 60_000,
 	};
 }
 
@@ -30,11 +30,11 @@ export function checkSettings(given: Fragment): CheckSettings {
  * Warns about each check that uses the deprecated `script` key, and shows the equivalent `args`. With `-compat`, fails
  * with `CONFIG_INVALID` instead, because Consul 1.14 rejects the key.
  */
-export function checkDeprecatedScripts(given: Fragment, compat: boolean, warn: (text: string) => void): void {
-	const services = [...(given.service ?? []), ...(given.services ?? [])];
+export function checkDeprecatedScripts(fragment: Fragment, compat: boolean, warn: (text: string) => void): void {
+	const services = [...(fragment.service ?? []), ...(fragment.services ?? [])];
 	const checks = [
-		...(given.check ?? []),
-		...(given.checks ?? []),
+		...(fragment.check ?? []),
+		...(fragment.checks ?? []),
 		...services.flatMap(({ check, checks: more }) => [...(check ?? []), ...(more ?? [])]),
 	];
 

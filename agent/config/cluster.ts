@@ -40,15 +40,15 @@ export interface ClusterConfig {
 /** Consul's default, which makes the timeouts long enough for the smallest machines. */
 const raftMultiplierDefault = 5;
 
-export function clusterConfig(given: Fragment): ClusterConfig {
-	const { autopilot = {}, limits = {}, performance = {} } = given;
+export function clusterConfig(fragment: Fragment): ClusterConfig {
+	const { autopilot = {}, limits = {}, performance = {} } = fragment;
 
 	return {
 		// `non_voting_server` is the old name of `read_replica`.
-		readReplica: given.read_replica ?? given.non_voting_server ?? false,
+		readReplica: fragment.read_replica ?? fragment.non_voting_server ?? false,
 		raftMultiplier: performance.raft_multiplier ?? raftMultiplierDefault,
-		snapshotAfterEntries: given.raft_snapshot_threshold || undefined,
-		trailingEntries: given.raft_trailing_logs || undefined,
+		snapshotAfterEntries: fragment.raft_snapshot_threshold || undefined,
+		trailingEntries: fragment.raft_trailing_logs || undefined,
 		leaveDrainMs: performance.leave_drain_time ?? 5_000,
 		rpcHoldMs: performance.rpc_hold_timeout ?? 7_000,
 		serverPort: {
@@ -57,7 +57,7 @@ export function clusterConfig(given: Fragment): ClusterConfig {
 		},
 		stateBytesMax: limits.state_max_bytes || undefined,
 		// As in Consul, 0 selects the default.
-		sessionTtlMinMs: given.session_ttl_min || 10_000,
+		sessionTtlMinMs: fragment.session_ttl_min || 10_000,
 		autopilot: {
 			...(autopilot.cleanup_dead_servers === undefined ? {} : { cleanupDeadServers: autopilot.cleanup_dead_servers }),
 			...(autopilot.last_contact_threshold === undefined

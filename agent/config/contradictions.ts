@@ -7,36 +7,36 @@ import type { RuntimeConfig } from "./runtime-config.ts";
  * Rejects keys that contradict each other or have impossible values. Fails with `CONFIG_INVALID`, and names each key as
  * it is written in configuration files.
  */
-export function checkContradictions(given: Fragment): void {
-	const server = given.server ?? false;
-	if (given.auto_encrypt?.allow_tls === true && !server) {
+export function checkContradictions(fragment: Fragment): void {
+	const server = fragment.server ?? false;
+	if (fragment.auto_encrypt?.allow_tls === true && !server) {
 		throw invalid("auto_encrypt.allow_tls works only on servers; set server = true (-server), or remove it");
 	}
-	if (given.auto_encrypt?.tls === true && server) {
+	if (fragment.auto_encrypt?.tls === true && server) {
 		throw invalid("auto_encrypt.tls works only on clients; remove it from this server");
 	}
 
-	const { sidecar_min_port: sidecarMin = 0, sidecar_max_port: sidecarMax = 0 } = given.ports ?? {};
+	const { sidecar_min_port: sidecarMin = 0, sidecar_max_port: sidecarMax = 0 } = fragment.ports ?? {};
 	if (sidecarMax > 0 && sidecarMin >= sidecarMax) {
 		throw invalid(`ports.sidecar_min_port: ${sidecarMin} must be less than ports.sidecar_max_port (${sidecarMax})`);
 	}
 
 	for (const key of ["bind_addr", "serf_lan", "serf_wan", "advertise_addr"] as const) {
-		if (given[key]?.startsWith("unix:"))
+		if (fragment[key]?.startsWith("unix:"))
 			throw invalid(`${key}: agents do not connect through Unix sockets; use an IP address`);
 	}
 
-	checkNodeMeta(given.node_meta ?? {});
-	checkUi(given.ui_config ?? {});
+	checkNodeMeta(fragment.node_meta ?? {});
+	checkUi(fragment.ui_config ?? {});
 
-	const primary = given.primary_datacenter ?? "";
+	const primary = fragment.primary_datacenter ?? "";
 	if (primary !== "" && !/^[a-z0-9_-]+$/i.test(primary)) {
 		throw invalid(`primary_datacenter: "${primary}" may contain only letters, digits, hyphens and underscores`);
 	}
 
 	for (const { name = "", socket_path: path = "", port = 0, address = "" } of [
-		...(given.service ?? []),
-		...(given.services ?? []),
+		...(fragment.service ?? []),
+		...(fragment.services ?? []),
 	]) {
 		if (path !== "" && (port !== 0 || address !== "")) {
 			throw invalid(`service ${name}: socket_path cannot be combined with an address or port; remove one of them`);
@@ -51,7 +51,7 @@ export function checkContradictions(given: Fragment): void {
 export function checkPortConflicts(config: RuntimeConfig): void {
 	const { dnsListen, http, https, ports, bindAddress, server } = config;
 	const bindAddresses = [bindAddress];
-	const taken: { readonly name: string; readonly address: string; readonly port: number }[] = [];
+	const listeners: { readonly name: string; readonly address: string; readonly port: number }[] = [];
 
 	for (const [name, addresses, port] of [
 		["ports.dns", dnsListen.addresses, dnsListen.port],
@@ -64,17 +64,17 @@ export function checkPortConflicts(config: RuntimeConfig): void {
 		if (port <= 0) continue;
 
 		for (const address of addresses.filter((each) => !each.startsWith("unix:"))) {
-			const other = taken.find(
+			const conflicting = listeners.find(
 				(each) =>
 					each.name !== name &&
 					each.port === port &&
 					(each.address === address || isAnyAddress(each.address) || isAnyAddress(address)),
 			);
-			if (other !== undefined) {
-				throw invalid(`${name}: ${other.name} already uses port ${port} on ${address}; choose another port`);
+			if (conflicting !== undefined) {
+				throw invalid(`${name}: ${conflicting.name} already uses port ${port} on ${address}; choose another port`);
 			}
 
-			taken.push({ name, address, port });
+			listeners.push({ name, address, port });
 		}
 	}
 }

@@ -21,10 +21,10 @@ export function toServiceFields(definition: ServiceDefinition, path = ""): Servi
 	const hasChecks = definition.check !== undefined || definition.checks !== undefined;
 
 	return {
-		...(renameKeys(rest, serviceNames) as ServiceFields),
+		...(renameKeys(rest, serviceApiNames) as ServiceFields),
 		...(weights && { Weights: { Passing: weights.passing ?? 1, Warning: weights.warning ?? 1 } }),
-		...(ports && { Ports: ports.map((port) => renameKeys(port, serviceNames)) }),
-		...(locality && { Locality: renameKeys(locality, serviceNames) }),
+		...(ports && { Ports: ports.map((port) => renameKeys(port, serviceApiNames)) }),
+		...(locality && { Locality: renameKeys(locality, serviceApiNames) }),
 		...decodeFreeForm("TaggedAddresses", tagged_addresses, mapOf(addressFields), path),
 		...decodeFreeForm("Proxy", wrapSingleBlocks(proxy), proxyField, path),
 		...(connect && { Connect: connectFields(connect, `${path}Connect.`) }),
@@ -41,7 +41,7 @@ function connectFields({ native, sidecar_service: sidecar }: NonNullable<Service
 
 /** Converts a check from a configuration file, like `toServiceFields`. */
 export function toCheckFields({ header, ...rest }: CheckDefinition, path = ""): CheckFields {
-	return { ...(renameKeys(rest, checkNames) as CheckFields), ...decodeFreeForm("Header", header, headerField, path) };
+	return { ...(renameKeys(rest, checkApiNames) as CheckFields), ...decodeFreeForm("Header", header, headerField, path) };
 }
 
 /**
@@ -50,21 +50,21 @@ export function toCheckFields({ header, ...rest }: CheckDefinition, path = ""): 
  */
 function decodeFreeForm<Name extends string, Value>(
 	name: Name,
-	given: unknown,
+	input: unknown,
 	decode: Decoder<Value>,
 	path: string,
 ): { readonly [Each in Name]?: Value } {
-	if (given === undefined) return {};
-	return { [name]: decode(fromPlainData(given), `${path}${name}`) } as { readonly [Each in Name]: Value };
+	if (input === undefined) return {};
+	return { [name]: decode(fromPlainData(input), `${path}${name}`) } as { readonly [Each in Name]: Value };
 }
 
 /** Maps a check's keys in configuration files to their names in the API. */
-const checkNames: ReadonlyMap<string, string> = new Map(
+const checkApiNames: ReadonlyMap<string, string> = new Map(
 	Object.entries(checkOptions).flatMap(([name, option]) => ("key" in option ? [[option.key, name]] : [])),
 );
 
 /** Service keys whose name in the API is not simply the key in PascalCase. */
-const serviceNames: ReadonlyMap<string, string> = new Map([
+const serviceApiNames: ReadonlyMap<string, string> = new Map([
 	["id", "ID"],
 	["ai", "AI"],
 ]);

@@ -65,8 +65,8 @@ export interface DnsConfig {
 }
 
 /** Returns the settings of the DNS server. The defaults are Consul's (1.14). Fails with `CONFIG_INVALID`. */
-export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
-	const dns = given.dns_config ?? {};
+export function dnsConfig(fragment: Fragment, datacenter: string): DnsConfig {
+	const dns = fragment.dns_config ?? {};
 	for (const key of ["udp_answer_limit", "a_record_limit", "client_rate_limit", "stale_if_error"] as const) {
 		if ((dns[key] ?? 0) < 0) throw invalid(`dns_config.${key}: ${dns[key]} is negative; use 0 or more`);
 	}
@@ -76,7 +76,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 		throw invalid(`dns_config.recursor_strategy: "${strategy}" is unknown; use sequential or random`);
 	}
 
-	const altDomain = normalizeDomain(given.alt_domain ?? "");
+	const altDomain = normalizeDomain(fragment.alt_domain ?? "");
 	// These labels, and the datacenter's name, can precede the domain in a query, so an alternative domain that begins
 	// with one of them would make names ambiguous.
 	const firstLabel = altDomain.split(".")[0] ?? "";
@@ -87,7 +87,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 	}
 
 	return {
-		domain: normalizeDomain(given.domain ?? "consul"),
+		domain: normalizeDomain(fragment.domain ?? "consul"),
 		altDomain,
 		nodeTtlMs: dns.node_ttl ?? 0,
 		serviceTtlMs: Object.fromEntries(
@@ -107,13 +107,13 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 			expireSeconds: dns.soa?.expire ?? 86_400,
 			minTtlSeconds: dns.soa?.min_ttl ?? 0,
 		},
-		recursors: (given.recursors ?? []).filter((text) => text !== "").map(parseRecursor),
+		recursors: (fragment.recursors ?? []).filter((text) => text !== "").map(parseRecursor),
 		recursorStrategy: strategy === "random" ? "random" : "sequential",
 		recursorTimeoutMs: dns.recursor_timeout ?? 2000,
 		allowStale: dns.allow_stale ?? true,
 		// The default is 10 years, which is effectively no limit, because an outdated answer is better than none.
 		maxStaleMs: dns.max_stale ?? 87_600 * 3_600_000,
-		translateWanAddrs: given.translate_wan_addrs ?? false,
+		translateWanAddrs: fragment.translate_wan_addrs ?? false,
 		additionalNodeMetaTxt: dns.enable_additional_node_meta_txt ?? true,
 		weightedAnswers: dns.weighted_answers ?? false,
 		staleIfErrorMs: dns.stale_if_error ?? 0,

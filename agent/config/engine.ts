@@ -37,7 +37,7 @@ const valueBytesMax = 768 * 1024;
  * that may contain a password.
  */
 export function engineConfig(
-	given: Fragment,
+	fragment: Fragment,
 	context: {
 		readonly dev: boolean;
 		readonly datacenter: string;
@@ -49,27 +49,27 @@ export function engineConfig(
 		readonly warn: (text: string) => void;
 	},
 ): EtcdEngineConfig | undefined {
-	const address = (given.engine ?? "").trim();
-	if (usesRaft(given)) {
-		rejectEtcdKeys(given);
+	const address = (fragment.engine ?? "").trim();
+	if (usesRaft(fragment)) {
+		rejectEtcdKeys(fragment);
 		return undefined;
 	}
 
 	// This is only a warning, because agents often share a file, and `disco cluster init` may turn this agent into a
 	// server later.
-	if (given.server !== true) {
+	if (fragment.server !== true) {
 		context.warn("engine has no effect, because this agent is not a server; set server = true (-server), or remove it");
 		return undefined;
 	}
 
-	checkRole(given, context);
+	checkServerSettings(fragment, context);
 	const { endpoints, prefix } = parseAddress(address, context.datacenter);
-	const tls = engineTls(given.engine_tls);
-	const login = engineLogin(given);
+	const tls = engineTls(fragment.engine_tls);
+	const login = engineLogin(fragment);
 	if (login !== undefined && tls === undefined && endpoints.some(({ host }) => !isLoopback(host)))
 		context.warn("engine_user: the password is sent to etcd without encryption; set engine_tls");
 
-	return { endpoints, prefix, tls, login, leaseMs: validateLease(given.engine_lease) };
+	return { endpoints, prefix, tls, login, leaseMs: validateLease(fragment.engine_lease) };
 }
 
 /** Returns whether the configuration selects Raft, which is the default engine. */
@@ -87,20 +87,20 @@ export function checkEngineLimits({ kvValueBytesMax, txnBytesMax }: HttpSettings
 			throw invalid(`limits.${key}: ${bytes} is too large for the etcd engine; use at most ${valueBytesMax}`);
 }
 
-function rejectEtcdKeys(given: Fragment): void {
+function rejectEtcdKeys(fragment: Fragment): void {
 	for (const key of ["engine_tls", "engine_user", "engine_password_file", "engine_lease"] as const)
-		if (given[key] !== undefined)
+		if (fragment[key] !== undefined)
 			throw invalid(`${key} works only with the etcd engine; set engine = "etcd://HOST:2379", or remove ${key}`);
 }
 
 /** Rejects server settings that cannot work with etcd, and warns about those that have no effect with it. */
-function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1]): void {
+function checkServerSettings(fragment: Fragment, { dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1]): void {
 	if (dev) throw invalid("engine does not work with -dev, which keeps the state in memory; remove one of them");
-	if (given.read_replica === true || given.non_voting_server === true)
+	if (fragment.read_replica === true || fragment.non_voting_server === true)
 		throw invalid(
 			"engine and read_replica are both set; remove read_replica, because it has no meaning with the etcd engine",
 		);
-	if ((given.ports?.server ?? 0) < 0)
+	if ((fragment.ports?.server ?? 0) < 0)
 		throw invalid("ports.server is -1, but servers reach the leader through this port; set a port number");
 	if (isBootstrapSet)
 		warn(
@@ -144,14 +144,14 @@ function parseEndpoint(text: string): { readonly host: string; readonly port: nu
 	return /^[\w.-]+$/.test(name) ? { host: name, port } : undefined;
 }
 
-function engineTls(given: Fragment["engine_tls"]): EtcdEngineConfig["tls"] {
-	if (given === undefined) return undefined;
+function engineTls(fragment: Fragment["engine_tls"]): EtcdEngineConfig["tls"] {
+	if (fragment === undefined) return undefined;
 	const {
 		ca_file: caFile = "",
 		cert_file: certFile = "",
 		key_file: keyFile = "",
 		server_name: serverName = "",
-	} = given;
+	} = fragment;
 	if ((certFile === "") !== (keyFile === ""))
 		throw invalid("engine_tls.cert_file and engine_tls.key_file must be used together; set both, or remove both");
 

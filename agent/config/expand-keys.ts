@@ -24,7 +24,7 @@ const addressListKeys = ["recursors", "retry_join", "retry_join_wan", "start_joi
  * `onNoMatch` receives the error message.
  */
 export function withAddressesExpanded(
-	given: Fragment,
+	fragment: Fragment,
 	interfaces?: readonly InterfaceAddress[],
 	onNoMatch?: (text: string) => void,
 ): Fragment {
@@ -38,14 +38,14 @@ export function withAddressesExpanded(
 		}
 	};
 
-	const { addresses = {}, ...rest } = given;
+	const { addresses = {}, ...rest } = fragment;
 	const expanded: Record<string, unknown> = { ...rest };
-	for (const key of addressKeys) setOrDelete(expanded, key, given[key] && expand(key, given[key]));
+	for (const key of addressKeys) setOrDelete(expanded, key, fragment[key] && expand(key, fragment[key]));
 
 	for (const key of addressListKeys) {
 		// A template may select several addresses.
-		const all = given[key]?.flatMap((text) => (text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text]));
-		setOrDelete(expanded, key, all);
+		const expandedList = fragment[key]?.flatMap((text) => (text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text]));
+		setOrDelete(expanded, key, expandedList);
 	}
 
 	for (const [key, text] of Object.entries(addresses)) {

@@ -10,7 +10,7 @@ export interface GossipConfig {
 	/** Whether to encrypt sent packets. */
 	readonly verifyOutgoing: boolean;
 	/** Whether to store the keys in the data directory. */
-	readonly keepsKeyring: boolean;
+	readonly persistsKeyring: boolean;
 	/** Whether to join the previously known members again, even if this agent left the cluster. */
 	readonly rejoinAfterLeave: boolean;
 	/** The address that gossip within the datacenter (the LAN pool) binds to. */
@@ -45,21 +45,21 @@ export interface SwimOverrides {
 
 const reconnectTimeoutMsDefault = 72 * 3_600_000;
 
-export function gossipConfig(given: Fragment, bindAddress: string): GossipConfig {
+export function gossipConfig(fragment: Fragment, bindAddress: string): GossipConfig {
 	return {
-		key: given.encrypt ?? "",
-		verifyIncoming: given.encrypt_verify_incoming ?? true,
-		verifyOutgoing: given.encrypt_verify_outgoing ?? true,
-		keepsKeyring: !(given.disable_keyring_file ?? false),
-		rejoinAfterLeave: given.rejoin_after_leave ?? false,
-		bindAddress: given.serf_lan || bindAddress,
-		allowedNetworks: given.serf_lan_allowed_cidrs ?? [],
-		swim: swimOverrides("gossip_lan", given.gossip_lan ?? {}),
-		reconnectTimeoutMs: given.reconnect_timeout ?? reconnectTimeoutMsDefault,
-		wanBindAddress: given.serf_wan || bindAddress,
-		wanAllowedNetworks: given.serf_wan_allowed_cidrs ?? [],
-		wanSwim: swimOverrides("gossip_wan", given.gossip_wan ?? {}),
-		wanReconnectTimeoutMs: given.reconnect_timeout_wan ?? reconnectTimeoutMsDefault,
+		key: fragment.encrypt ?? "",
+		verifyIncoming: fragment.encrypt_verify_incoming ?? true,
+		verifyOutgoing: fragment.encrypt_verify_outgoing ?? true,
+		persistsKeyring: !(fragment.disable_keyring_file ?? false),
+		rejoinAfterLeave: fragment.rejoin_after_leave ?? false,
+		bindAddress: fragment.serf_lan || bindAddress,
+		allowedNetworks: fragment.serf_lan_allowed_cidrs ?? [],
+		swim: swimOverrides("gossip_lan", fragment.gossip_lan ?? {}),
+		reconnectTimeoutMs: fragment.reconnect_timeout ?? reconnectTimeoutMsDefault,
+		wanBindAddress: fragment.serf_wan || bindAddress,
+		wanAllowedNetworks: fragment.serf_wan_allowed_cidrs ?? [],
+		wanSwim: swimOverrides("gossip_wan", fragment.gossip_wan ?? {}),
+		wanReconnectTimeoutMs: fragment.reconnect_timeout_wan ?? reconnectTimeoutMsDefault,
 	};
 }
 
@@ -75,13 +75,13 @@ export function checkGossipKey(key: string): void {
 }
 
 /** Returns the settings that `gossip_lan` or `gossip_wan` overrides. Fails with `CONFIG_INVALID`. */
-function swimOverrides(block: string, given: NonNullable<Fragment["gossip_lan"]>): SwimOverrides {
-	for (const [key, value] of Object.entries(given)) {
+function swimOverrides(block: string, fragment: NonNullable<Fragment["gossip_lan"]>): SwimOverrides {
+	for (const [key, value] of Object.entries(fragment)) {
 		if (value <= 0)
 			throw new DiscoError("CONFIG_INVALID", `${block}.${key}: ${value} is too small; use a number greater than 0`);
 	}
 
-	const { gossip_interval, gossip_nodes, probe_interval, probe_timeout, retransmit_mult, suspicion_mult } = given;
+	const { gossip_interval, gossip_nodes, probe_interval, probe_timeout, retransmit_mult, suspicion_mult } = fragment;
 	return {
 		...(gossip_interval === undefined ? {} : { gossipIntervalMs: gossip_interval }),
 		...(gossip_nodes === undefined ? {} : { gossipNodes: gossip_nodes }),

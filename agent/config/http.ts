@@ -58,23 +58,23 @@ export interface HttpTimeLimits {
 	/** Time allowed for receiving the whole request. */
 	readonly requestMs?: number | undefined;
 	/** Time allowed between two chunks of a response while the client is not reading. */
-	readonly answerMs?: number | undefined;
+	readonly responseMs?: number | undefined;
 	/** Time allowed between two requests on one connection. */
 	readonly keepAliveMs?: number | undefined;
 }
 
 /** Go's HTTP server accepts this many bytes more than `max_header_bytes`, so disco does too. */
-const headerBytesSlop = 4096;
+const headerBytesAllowance = 4096;
 const handshakeTimeoutMsDefault = 5_000;
-const waitDefaultMsDefault = 300_000;
-const waitMaxMsDefault = 600_000;
+const defaultQueryTimeMs = 300_000;
+const maxQueryTimeMs = 600_000;
 const valueBytesMaxDefault = 512 * 1024;
 /** Size of the largest entry in the replicated log. */
 const storedBytesMax = 2 * 1024 * 1024;
 
 /** Returns the settings of the HTTP API. A limit below 0 means no limit, as in Consul. Fails with `CONFIG_INVALID`. */
-export function httpSettings(given: Fragment, warn: (text: string) => void): HttpSettings {
-	const { http_config: http = {}, limits = {}, telemetry: { certificate = {} } = {} } = given;
+export function httpSettings(fragment: Fragment, warn: (text: string) => void): HttpSettings {
+	const { http_config: http = {}, limits = {}, telemetry: { certificate = {} } = {} } = fragment;
 	const { max_header_bytes: headerBytes = 0 } = http;
 
 	for (const key of ["kv_max_value_size", "txn_max_req_len"] as const) {
@@ -88,13 +88,13 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 	return {
 		responseHeaders: headers,
 		allowedHosts: [...allowedHosts(http.allowed_hosts ?? []), ...corsAllowedHosts(headers)],
-		dnsDomains: [given.domain ?? "consul", given.alt_domain ?? ""]
+		dnsDomains: [fragment.domain ?? "consul", fragment.alt_domain ?? ""]
 			.map(normalizeDomain)
 			.filter((domain) => domain !== ""),
 		allowWriteFrom: http.allow_write_http_from ?? [],
 		blockEndpoints: http.block_endpoints ?? [],
-		headerBytesMax: headerBytes <= 0 ? undefined : headerBytes + headerBytesSlop,
-		allowUnprintable: given.disable_http_unprintable_char_filter ?? false,
+		headerBytesMax: headerBytes <= 0 ? undefined : headerBytes + headerBytesAllowance,
+		allowUnprintable: fragment.disable_http_unprintable_char_filter ?? false,
 		useCache: http.use_cache ?? true,
 		connectionsPerClientMax: Math.max(0, limits.http_max_conns_per_client ?? 0),
 		handshakeTimeoutMs: limits.https_handshake_timeout ?? handshakeTimeoutMsDefault,
@@ -106,8 +106,8 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 		},
 		kvValueBytesMax: limits.kv_max_value_size ?? valueBytesMaxDefault,
 		txnBytesMax: limits.txn_max_req_len ?? valueBytesMaxDefault,
-		waitDefaultMs: given.default_query_time ?? waitDefaultMsDefault,
-		waitMaxMs: given.max_query_time ?? waitMaxMsDefault,
+		waitDefaultMs: fragment.default_query_time ?? defaultQueryTimeMs,
+		waitMaxMs: fragment.max_query_time ?? maxQueryTimeMs,
 	};
 }
 
@@ -119,7 +119,7 @@ function timeLimits(http: NonNullable<Fragment["http_config"]>): HttpTimeLimits 
 	return {
 		headersMs: http.read_header_timeout || undefined,
 		requestMs: http.read_timeout || undefined,
-		answerMs: http.write_timeout || undefined,
+		responseMs: http.write_timeout || undefined,
 		keepAliveMs: http.idle_timeout || undefined,
 	};
 }

@@ -20,28 +20,28 @@ import type { TlsConfig } from "./tls.ts";
 // - enforced: ACLs deny by default
 
 /** Reads the identity from the configured data directory. Returns undefined if there is no identity, or with `-dev`. */
-export function configuredIdentity(given: Fragment, dev: boolean): Identity | undefined {
-	return dev || given.data_dir === undefined || given.data_dir === "" ? undefined : readIdentity(given.data_dir);
+export function configuredIdentity(configured: Fragment, dev: boolean): Identity | undefined {
+	return dev || configured.data_dir === undefined || configured.data_dir === "" ? undefined : readIdentity(configured.data_dir);
 }
 
 /**
  * Merges the identity's settings into the user's configuration, which takes precedence. Warns if the two differ in a
  * way that would cut the agent off from its cluster.
  */
-export function withIdentity(given: Fragment, identity: Identity | undefined, warn: (text: string) => void): Fragment {
-	if (identity === undefined) return given;
+export function withIdentity(configured: Fragment, identity: Identity | undefined, warn: (text: string) => void): Fragment {
+	if (identity === undefined) return configured;
 	const { datacenter, domain, node, nodeId, kind, gossipKey, join: addresses, founding, stage, primary } = identity;
 
 	const file = join("cluster", "identity.json");
-	if (given.datacenter !== undefined && given.datacenter !== datacenter)
+	if (configured.datacenter !== undefined && configured.datacenter !== datacenter)
 		warn(
-			`datacenter: "${given.datacenter}" differs from "${datacenter}" in the data directory's ${file}; remove datacenter`,
+			`datacenter: "${configured.datacenter}" differs from "${datacenter}" in the data directory's ${file}; remove datacenter`,
 		);
-	if (given.node_name !== undefined && given.node_name !== node)
+	if (configured.node_name !== undefined && configured.node_name !== node)
 		warn(
-			`node_name: "${given.node_name}" differs from "${node}" in the data directory's ${file}, and the agent's token is valid only for that name; remove node_name`,
+			`node_name: "${configured.node_name}" differs from "${node}" in the data directory's ${file}, and the agent's token is valid only for that name; remove node_name`,
 		);
-	if (given.encrypt !== undefined && given.encrypt !== gossipKey)
+	if (configured.encrypt !== undefined && configured.encrypt !== gossipKey)
 		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
 
 	const isSecureFromStart = stage === undefined;
@@ -56,7 +56,7 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		node_id: nodeId,
 		server: kind === "server",
 		encrypt: gossipKey,
-		...(stage === undefined || given.encrypt !== undefined ? {} : gossipForStage(stage)),
+		...(stage === undefined || configured.encrypt !== undefined ? {} : gossipForStage(stage)),
 		// Enabling the web UI is safe: it is served only where the API is, and shows only what the user's token may read.
 		...(isSecureFromStart ? { ui_config: { enabled: true } } : {}),
 		...(isSecureFromStart ? { backup: { enabled: true } } : {}),
@@ -68,7 +68,7 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		...(usesAcls ? { acl: aclFragment(identity) } : {}),
 	};
 
-	return mergeFragments(defaults, given);
+	return mergeFragments(defaults, configured);
 }
 
 /**
@@ -106,11 +106,11 @@ function gossipForStage(stage: ClusterStage): Fragment {
  * configuration files, because they were written before the cluster was secured. Until the "enforced" stage, denials
  * are only counted, unless the files (`configured`) already deny by default.
  */
-export function aclWithIdentity(acl: AclConfig, identity: Identity | undefined, given: Fragment["acl"]): AclConfig {
+export function aclWithIdentity(acl: AclConfig, identity: Identity | undefined, configured: Fragment["acl"]): AclConfig {
 	const { stage } = identity ?? {};
 	if (stage === undefined || !includesStage(stage, "counted")) return acl;
-	const isDenying = given?.enabled === true && given.default_policy === "deny";
-	return { ...acl, enabled: true, defaultPolicy: "deny", countsOnly: !isDenying && !includesStage(stage, "enforced") };
+	const deniesByDefault = configured?.enabled === true && configured.default_policy === "deny";
+	return { ...acl, enabled: true, defaultPolicy: "deny", countsOnly: !deniesByDefault && !includesStage(stage, "enforced") };
 }
 
 const httpsPort = 8501;
@@ -133,11 +133,11 @@ export function apiWithIdentity(
 	const local = http.addresses.filter(isLocal);
 	const remote = https.addresses.filter((address) => !isLocal(address));
 
-	const isHttpGiven = (addresses.http ?? "") !== "" || http.addresses.length === 0;
-	const isHttpsGiven = (addresses.https ?? "") !== "" || ports.https !== undefined;
+	const isHttpConfigured = (addresses.http ?? "") !== "" || http.addresses.length === 0;
+	const isHttpsConfigured = (addresses.https ?? "") !== "" || ports.https !== undefined;
 	return {
-		http: isHttpGiven ? http : { ...http, addresses: local.length === 0 ? ["127.0.0.1"] : local },
-		https: isHttpsGiven || remote.length === 0 ? https : { addresses: remote, port: httpsPort },
+		http: isHttpConfigured ? http : { ...http, addresses: local.length === 0 ? ["127.0.0.1"] : local },
+		https: isHttpsConfigured || remote.length === 0 ? https : { addresses: remote, port: httpsPort },
 	};
 }
 
@@ -145,12 +145,12 @@ export function apiWithIdentity(
  * Secures the API and the connections between agents with the identity's certificate, unless the configuration provides
  * certificates for them.
  */
-export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined): TlsConfig {
-	if (identity === undefined) return given;
+export function tlsWithIdentity(configured: TlsConfig, identity: Identity | undefined): TlsConfig {
+	if (identity === undefined) return configured;
 
-	const { certFile, caFile, caFolder } = given.https;
+	const { certFile, caFile, caFolder } = configured.https;
 	const hasConfiguredFiles = certFile !== "" || caFile !== "" || caFolder !== "";
-	const tls = hasConfiguredFiles ? given : { ...given, https: { ...given.https, texts: identityPems(identity) } };
+	const tls = hasConfiguredFiles ? configured : { ...configured, https: { ...configured.https, texts: identityPems(identity) } };
 
 	const { internalRpc } = tls;
 	const { stage } = identity;
@@ -194,12 +194,12 @@ function tlsForStage(
 	configured: TlsConfig["internalRpc"],
 	identity: Identity,
 ): TlsConfig["internalRpc"] {
-	const isUsed = includesStage(stage, "used");
+	const encryptsOutgoing = includesStage(stage, "used");
 	return {
 		...configured,
 		texts: identityPems(identity),
 		verifyIncoming: configured.verifyIncoming || includesStage(stage, "required"),
-		verifyOutgoing: configured.verifyOutgoing || isUsed,
-		verifyServerHostname: configured.verifyServerHostname || isUsed,
+		verifyOutgoing: configured.verifyOutgoing || encryptsOutgoing,
+		verifyServerHostname: configured.verifyServerHostname || encryptsOutgoing,
 	};
 }

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { addressText, type InterfaceAddress, interfaceAddresses } from "../../lib/address-templates/index.ts";
+import { formatInterfaceAddress, type InterfaceAddress, interfaceAddresses } from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
@@ -67,28 +67,28 @@ export function imageFragment(
 	const bind = interfaceAddress("CONSUL_BIND_INTERFACE", host);
 	const client = interfaceAddress("CONSUL_CLIENT_INTERFACE", host);
 
-	const needsDir = !dev && !flags.some((fragment) => fragment.data_dir);
+	const needsDataDir = !dev && !flags.some((fragment) => fragment.data_dir);
 	const configured = files.findLast((fragment) => fragment.data_dir)?.data_dir;
 
 	return {
 		...(bind === undefined ? {} : { bind_addr: bind }),
 		...(client === undefined ? {} : { client_addr: client }),
-		...(needsDir ? { data_dir: chooseDataDir(configured, host, warn) } : {}),
+		...(needsDataDir ? { data_dir: chooseDataDir(configured, host, warn) } : {}),
 	};
 }
 
 function interfaceAddress(variable: string, host: ImageHost): string | undefined {
-	const wanted = host.env[variable];
-	if (!wanted) return undefined;
+	const interfaceName = host.env[variable];
+	if (!interfaceName) return undefined;
 
-	const all = (host.interfaceAddresses ?? interfaceAddresses()).filter(({ version }) => version === 4);
-	const found = all.find(({ name }) => name === wanted);
-	if (found !== undefined) return addressText(found);
+	const ipv4Addresses = (host.interfaceAddresses ?? interfaceAddresses()).filter(({ version }) => version === 4);
+	const found = ipv4Addresses.find(({ name }) => name === interfaceName);
+	if (found !== undefined) return formatInterfaceAddress(found);
 
-	const names = [...new Set(all.map(({ name }) => name))].join(", ");
+	const names = [...new Set(ipv4Addresses.map(({ name }) => name))].join(", ");
 	throw new DiscoError(
 		"CONFIG_INVALID",
-		`${variable}: there is no interface "${wanted}" with an IPv4 address; use one of ${names}`,
+		`${variable}: there is no interface "${interfaceName}" with an IPv4 address; use one of ${names}`,
 	);
 }
 

@@ -7,21 +7,21 @@ const retryIntervalMsDefault = 30_000;
 const retryIntervalMsMin = 100;
 
 /** Returns the settings for joining agents in this datacenter and in others. */
-export function joinConfig(given: Fragment): Pick<RuntimeConfig, "join" | "joinWan"> {
-	const retryIntervalMs = (configured = retryIntervalMsDefault) => Math.max(retryIntervalMsMin, configured);
+export function joinConfig(fragment: Fragment): Pick<RuntimeConfig, "join" | "joinWan"> {
+	const clampRetryInterval = (configured = retryIntervalMsDefault) => Math.max(retryIntervalMsMin, configured);
 
 	return {
 		join: {
-			start: given.start_join ?? [],
-			retry: given.retry_join ?? [],
-			retryMax: given.retry_max ?? 0,
-			retryIntervalMs: retryIntervalMs(given.retry_interval),
+			start: fragment.start_join ?? [],
+			retry: fragment.retry_join ?? [],
+			retryMax: fragment.retry_max ?? 0,
+			retryIntervalMs: clampRetryInterval(fragment.retry_interval),
 		},
 		joinWan: {
-			start: given.start_join_wan ?? [],
-			retry: given.retry_join_wan ?? [],
-			retryMax: given.retry_max_wan ?? 0,
-			retryIntervalMs: retryIntervalMs(given.retry_interval_wan),
+			start: fragment.start_join_wan ?? [],
+			retry: fragment.retry_join_wan ?? [],
+			retryMax: fragment.retry_max_wan ?? 0,
+			retryIntervalMs: clampRetryInterval(fragment.retry_interval_wan),
 		},
 	};
 }

@@ -8,10 +8,10 @@ const revisionsMax = 10_000;
 export const defaultHistoryRules = [{ prefix: "", revisionsMax: 10 }] as const;
 
 /** Returns the rules of `kv_history`. Fails with `CONFIG_INVALID`. */
-export function historyRules(given: Readonly<Record<string, string>> | undefined): RuntimeConfig["kvHistory"] {
-	if (given === undefined) return undefined;
+export function historyRules(countsByPrefix: Readonly<Record<string, string>> | undefined): RuntimeConfig["kvHistory"] {
+	if (countsByPrefix === undefined) return undefined;
 
-	const rules = Object.entries(given).map(([prefix, count]) => {
+	const rules = Object.entries(countsByPrefix).map(([prefix, count]) => {
 		if (!/^\d{1,6}$/.test(count) || Number(count) > revisionsMax) {
 			throw new DiscoError(
 				"CONFIG_INVALID",

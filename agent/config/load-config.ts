@@ -27,7 +27,7 @@ import { clientAddresses, listenConfig } from "./listen.ts";
 import { logConfig } from "./log.ts";
 import { mergeFragments } from "./merge.ts";
 import { datacenterName, nodeId, nodeLocality, nodeName } from "./node.ts";
-import { withoutOlderKeys } from "./older-keys.ts";
+import { migrateOlderKeys } from "./older-keys.ts";
 import { roleConfig } from "./role.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import { securityWarnings } from "./security-warnings.ts";
@@ -88,7 +88,7 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 
 	const dev = parsed.values.dev ?? false;
 	const layers = [...files, imageFragment({ files, flags, dev }, host, warn), ...flags];
-	const normalized = layers.map((layer) => withoutOlderKeys(layer, warn));
+	const normalized = layers.map((layer) => migrateOlderKeys(layer, warn));
 	const merged = normalized.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
 	const identity = configuredIdentity(merged, dev);
 
@@ -118,7 +118,7 @@ function pathsFromFlags(options: readonly { readonly name: string; readonly text
  */
 export function validateFragments(fragments: readonly Fragment[], host: HostFacts): RuntimeConfig {
 	const warnings: string[] = [];
-	const normalized = fragments.map((fragment) => withoutOlderKeys(fragment, (text) => warnings.push(text)));
+	const normalized = fragments.map((fragment) => migrateOlderKeys(fragment, (text) => warnings.push(text)));
 	const compat = host.env["DISCO_COMPAT"] === "1";
 	const addresses = host.addresses ?? hostAddresses();
 
@@ -161,81 +161,81 @@ interface BuildOptions {
 function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	const { dev, compat, host, warnings, identity, configuredAcl, needsAddresses = true } = options;
 	const warn = (text: string) => void warnings.push(text);
-	const given = withShortFormsExpanded(
+	const fragment = withShortFormsExpanded(
 		withAddressesExpanded(merged, host.interfaceAddresses, needsAddresses ? undefined : warn),
 	);
 
 	// The order of these steps decides which error users see if a configuration has several.
-	const cluster = clusterConfig(given);
-	const role = roleConfig(given, { dev, readReplica: cluster.readReplica });
-	const bindAddress = parseSingleAddress("bind_addr", given.bind_addr || "0.0.0.0");
-	const advertised = advertisedAddresses(given, bindAddress, host.addresses);
-	checkGossipKey(given.encrypt ?? "");
-	const datacenter = datacenterName(given.datacenter);
+	const cluster = clusterConfig(fragment);
+	const role = roleConfig(fragment, { dev, readReplica: cluster.readReplica });
+	const bindAddress = parseSingleAddress("bind_addr", fragment.bind_addr || "0.0.0.0");
+	const advertised = advertisedAddresses(fragment, bindAddress, host.addresses);
+	checkGossipKey(fragment.encrypt ?? "");
+	const datacenter = datacenterName(fragment.datacenter);
 	// On the first server of a new cluster (`founding`), disco sets `bootstrap` itself, which must not cause a warning.
 	const isBootstrapSet =
-		identity?.founding === undefined && (given.bootstrap === true || (given.bootstrap_expect ?? 0) > 0);
-	const engine = engineConfig(given, { dev, datacenter, isBootstrapSet, warn });
-	const client = clientAddresses(given, warn);
+		identity?.founding === undefined && (fragment.bootstrap === true || (fragment.bootstrap_expect ?? 0) > 0);
+	const engine = engineConfig(fragment, { dev, datacenter, isBootstrapSet, warn });
+	const defaultAddresses = clientAddresses(fragment, warn);
 
-	checkContradictions(given);
-	checkUnusableValues(given, warn);
-	const listening = listenConfig(given, client);
-	checkDeprecatedScripts(given, compat, warn);
-	for (const warning of unusedKeyWarnings(given)) warn(warning);
+	checkContradictions(fragment);
+	checkUnusableValues(fragment, warn);
+	const listening = listenConfig(fragment, defaultAddresses);
+	checkDeprecatedScripts(fragment, compat, warn);
+	for (const warning of unusedKeyWarnings(fragment)) warn(warning);
 
 	const config: RuntimeConfig = {
 		dev,
 		compat,
 		...role,
 		engine,
-		dataDir: given.data_dir === undefined || given.data_dir === "" ? "" : resolve(given.data_dir),
-		nodeName: nodeName(given.node_name, host.hostName, warn),
-		nodeId: nodeId(given.node_id),
-		nodeMeta: given.node_meta ?? {},
+		dataDir: fragment.data_dir === undefined || fragment.data_dir === "" ? "" : resolve(fragment.data_dir),
+		nodeName: nodeName(fragment.node_name, host.hostName, warn),
+		nodeId: nodeId(fragment.node_id),
+		nodeMeta: fragment.node_meta ?? {},
 		datacenter,
-		primaryDatacenter: (given.primary_datacenter || datacenter).toLowerCase(),
+		primaryDatacenter: (fragment.primary_datacenter || datacenter).toLowerCase(),
 		bindAddress,
 		...advertised,
-		locality: nodeLocality(given.locality),
-		clientAddresses: client,
+		locality: nodeLocality(fragment.locality),
+		clientAddresses: defaultAddresses,
 		...listening,
-		...apiWithIdentity(listening, identity, given),
-		socketPermissions: socketPermissions(given),
-		httpSettings: httpSettings(given, warn),
-		tls: tlsWithIdentity(tlsConfig(given, warn), identity),
-		autoEncrypt: identity === undefined ? autoEncryptConfig(given, warn) : undefined,
-		givesCertificates: given.auto_encrypt?.allow_tls ?? identity?.kind === "server",
+		...apiWithIdentity(listening, identity, fragment),
+		socketPermissions: socketPermissions(fragment),
+		httpSettings: httpSettings(fragment, warn),
+		tls: tlsWithIdentity(tlsConfig(fragment, warn), identity),
+		autoEncrypt: identity === undefined ? autoEncryptConfig(fragment, warn) : undefined,
+		issuesCertificates: fragment.auto_encrypt?.allow_tls ?? identity?.kind === "server",
 		identity,
-		encrypted: (given.encrypt ?? "") !== "",
-		gossip: gossipConfig(given, bindAddress),
+		encrypted: (fragment.encrypt ?? "") !== "",
+		gossip: gossipConfig(fragment, bindAddress),
 		cluster,
-		dns: dnsConfig(given, datacenter),
-		coordinates: !(given.disable_coordinates ?? false),
-		...checkSettings(given),
-		log: logConfig(given),
-		audit: auditConfig(given),
-		backup: backupConfig(given, role.server),
+		dns: dnsConfig(fragment, datacenter),
+		coordinates: !(fragment.disable_coordinates ?? false),
+		...checkSettings(fragment),
+		log: logConfig(fragment),
+		audit: auditConfig(fragment),
+		backup: backupConfig(fragment, role.server),
 		notify: parseReceivers(host.env["DISCO_NOTIFY"]),
-		protect: given.protect ?? 0,
-		autoReload: given.auto_reload_config ?? false,
-		pidFile: given.pid_file ?? "",
-		ui: (given.ui_config?.enabled ?? false) || (given.ui_config?.dir ?? "") !== "",
-		uiDir: (given.ui_config?.dir ?? "") === "" ? "" : resolve(given.ui_config?.dir ?? ""),
-		uiDashboards: given.ui_config?.dashboard_url_templates ?? {},
-		uiReadOnly: given.ui_config?.read_only ?? false,
-		uiPath: withSlashes(given.ui_config?.content_path || "/ui/"),
-		uiMetrics: uiMetricsConfig(given),
-		kvHistory: historyRules(given.kv_history),
-		telemetry: telemetryConfig(given, warn),
-		leaveOnTerminate: given.leave_on_terminate ?? !role.server,
-		skipLeaveOnInterrupt: given.skip_leave_on_interrupt ?? role.server,
-		...joinConfig(given),
-		services: [...(given.service ?? []), ...(given.services ?? [])],
-		checks: [...(given.check ?? []), ...(given.checks ?? [])],
-		watches: given.watches ?? [],
-		remoteExec: !(given.disable_remote_exec ?? true),
-		acl: aclWithIdentity(aclConfig(given, warn), identity, configuredAcl),
+		protect: fragment.protect ?? 0,
+		autoReload: fragment.auto_reload_config ?? false,
+		pidFile: fragment.pid_file ?? "",
+		ui: (fragment.ui_config?.enabled ?? false) || (fragment.ui_config?.dir ?? "") !== "",
+		uiDir: (fragment.ui_config?.dir ?? "") === "" ? "" : resolve(fragment.ui_config?.dir ?? ""),
+		uiDashboards: fragment.ui_config?.dashboard_url_templates ?? {},
+		uiReadOnly: fragment.ui_config?.read_only ?? false,
+		uiPath: withSlashes(fragment.ui_config?.content_path || "/ui/"),
+		uiMetrics: uiMetricsConfig(fragment),
+		kvHistory: historyRules(fragment.kv_history),
+		telemetry: telemetryConfig(fragment, warn),
+		leaveOnTerminate: fragment.leave_on_terminate ?? !role.server,
+		skipLeaveOnInterrupt: fragment.skip_leave_on_interrupt ?? role.server,
+		...joinConfig(fragment),
+		services: [...(fragment.service ?? []), ...(fragment.services ?? [])],
+		checks: [...(fragment.check ?? []), ...(fragment.checks ?? [])],
+		watches: fragment.watches ?? [],
+		remoteExec: !(fragment.disable_remote_exec ?? true),
+		acl: aclWithIdentity(aclConfig(fragment, warn), identity, configuredAcl),
 		warnings: [...warnings],
 	};
 
@@ -248,8 +248,8 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
  * Returns the `auto_encrypt` settings of a client agent. Without a CA the feature stays off, because an agent that
  * cannot verify the servers could send its token to anyone.
  */
-function autoEncryptConfig(given: Fragment, warn: (text: string) => void): RuntimeConfig["autoEncrypt"] {
-	const { auto_encrypt: auto, tls } = given;
+function autoEncryptConfig(fragment: Fragment, warn: (text: string) => void): RuntimeConfig["autoEncrypt"] {
+	const { auto_encrypt: auto, tls } = fragment;
 	if (auto?.tls !== true) return undefined;
 
 	const { ca_file: file = "", ca_path: dir = "" } = { ...tls?.defaults, ...tls?.internal_rpc };

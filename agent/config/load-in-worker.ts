@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { runOneShotThread, threadProgram } from "../../lib/node/one-shot-thread.ts";
+import { runOneShotThread, findThreadScript } from "../../lib/node/one-shot-thread.ts";
 import { deepFreeze, type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { LoadRequest, LoadResponse } from "./thread.ts";
@@ -13,7 +13,7 @@ export async function loadAgentConfigInWorker(
 	host: HostFacts,
 	bytes: number,
 ): Promise<RuntimeConfig | undefined> {
-	const program = bytes > inlineBytesMax ? threadProgram("disco.config-thread.mjs") : undefined;
+	const program = bytes > inlineBytesMax ? findThreadScript("disco.config-thread.mjs") : undefined;
 	if (program === undefined) return loadAgentConfig(args, host);
 
 	const workerData: LoadRequest = { args, host: { ...host, env: { ...host.env } } };

@@ -15,23 +15,23 @@ import type { LogFileConfig, RuntimeConfig } from "./runtime-config.ts";
 const logAgeMsDefault = 24 * 3_600_000;
 
 /** Returns the log settings from the `log_` and syslog keys. Fails with `CONFIG_INVALID`. */
-export function logConfig(given: Fragment): RuntimeConfig["log"] {
-	const level = parseLevel("log_level", given.log_level || "info");
-	const moduleLevels = Object.entries(given.log_levels ?? {}).map(
+export function logConfig(fragment: Fragment): RuntimeConfig["log"] {
+	const level = parseLevel("log_level", fragment.log_level || "info");
+	const moduleLevels = Object.entries(fragment.log_levels ?? {}).map(
 		([name, text]) => [moduleName(name), parseLevel(`log_levels.${name}`, text)] as const,
 	);
 
-	const { syslog_facility: facility = "LOCAL0" } = given;
+	const { syslog_facility: facility = "LOCAL0" } = fragment;
 	if (!/^(?:KERN|USER|MAIL|DAEMON|AUTH|SYSLOG|LPR|NEWS|UUCP|CRON|AUTHPRIV|FTP|LOCAL[0-7])$/i.test(facility)) {
 		throw invalid(`syslog_facility: "${facility}" is unknown; use a syslog facility such as DAEMON or LOCAL0`);
 	}
 
 	return {
 		level,
-		ofModules: new Map(moduleLevels),
-		format: chooseFormat(given),
-		file: logFile(given),
-		syslogFacility: given.enable_syslog === true ? facility : undefined,
+		moduleLevels: new Map(moduleLevels),
+		format: chooseFormat(fragment),
+		file: logFile(fragment),
+		syslogFacility: fragment.enable_syslog === true ? facility : undefined,
 	};
 }
 
@@ -54,9 +54,9 @@ function chooseFormat({ log_format: text = "", log_json: isJson = false }: Fragm
  * Returns the log file settings, or undefined if no file is configured. As in Consul, a path that ends with a slash is
  * a directory.
  */
-function logFile(given: Fragment): LogFileConfig | undefined {
-	const { log_file: path = "", log_rotate_bytes: sizeBytesMax = 0, log_rotate_max_files: filesMax = 0 } = given;
-	const ageMsMax = given.log_rotate_duration ?? logAgeMsDefault;
+function logFile(fragment: Fragment): LogFileConfig | undefined {
+	const { log_file: path = "", log_rotate_bytes: sizeBytesMax = 0, log_rotate_max_files: filesMax = 0 } = fragment;
+	const ageMsMax = fragment.log_rotate_duration ?? logAgeMsDefault;
 	if (path === "") return undefined;
 	if (sizeBytesMax < 0)
 		throw invalid(`log_rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);

@@ -32,20 +32,20 @@ export function blocks<const Schema extends Fields>(
 	};
 }
 
-export function isNested(given: Field<unknown> | undefined): given is NestedField<unknown> {
-	return given !== undefined && "schema" in given;
+export function isNested(input: Field<unknown> | undefined): input is NestedField<unknown> {
+	return input !== undefined && "schema" in input;
 }
 
 /**
  * Returns the entry with its key spelled as in the schema, or undefined if the schema does not have the key. `known`
  * and `aliases` both map lower-case spellings to the schema's keys.
  */
-export function knownEntry(
+export function normalizeEntryKey(
 	entry: ConfigEntry,
 	known: ReadonlyMap<string, string>,
 	aliases: ReadonlyMap<string, string>,
 ): ConfigEntry | undefined {
-	const given = entry.key.toLowerCase();
-	const key = known.get(given) ?? aliases.get(given);
+	const input = entry.key.toLowerCase();
+	const key = known.get(input) ?? aliases.get(input);
 	return key === undefined ? undefined : { ...entry, key };
 }

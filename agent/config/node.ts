@@ -7,8 +7,8 @@ const nameLengthMax = 128;
 const labelBytesMax = 63;
 
 /** Returns the node name, trimmed because pasted names often include whitespace. Fails with `CONFIG_INVALID`. */
-export function nodeName(given: string | undefined, hostName: string, warn: (text: string) => void): string {
-	const name = (given || hostName).trim();
+export function nodeName(configured: string | undefined, hostName: string, warn: (text: string) => void): string {
+	const name = (configured || hostName).trim();
 	const abbreviated = name.length > 40 ? `${name.slice(0, 40)}...` : name;
 	if (name === "" || name.length > nameLengthMax) {
 		throw invalid(
@@ -30,17 +30,17 @@ function describeDnsProblem(name: string): string | undefined {
 }
 
 /** Returns the node ID in lower case, or an empty string if none is configured. Fails with `CONFIG_INVALID`. */
-export function nodeId(given: string | undefined): string {
-	const id = (given ?? "").trim().toLowerCase();
+export function nodeId(configured: string | undefined): string {
+	const id = (configured ?? "").trim().toLowerCase();
 	if (id !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(id)) {
-		throw invalid(`node_id: "${given}" is not a UUID such as 6f1c1f5e-5f6e-4c7b-9d1f-1f2e3d4c5b6a`);
+		throw invalid(`node_id: "${configured}" is not a UUID such as 6f1c1f5e-5f6e-4c7b-9d1f-1f2e3d4c5b6a`);
 	}
 	return id;
 }
 
 /** Returns the datacenter in lower case (default: `dc1`). Fails with `CONFIG_INVALID`. */
-export function datacenterName(given = "dc1"): string {
-	const name = given.toLowerCase();
+export function datacenterName(configured = "dc1"): string {
+	const name = configured.toLowerCase();
 	if (/^[a-z0-9_-]+$/.test(name)) return name;
 	throw invalid(`datacenter: "${name}" may contain only letters, digits, hyphens and underscores`);
 }

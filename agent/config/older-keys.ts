@@ -66,11 +66,11 @@ const reasonsWithoutEffect: Readonly<Record<string, string>> = {
  * Replaces older spellings with the current keys. If both are set, the current key takes precedence. Calls `warn` for
  * each older spelling, and for each key that is accepted but has no effect in disco.
  */
-export function withoutOlderKeys(given: Fragment, warn: (text: string) => void): Fragment {
+export function migrateOlderKeys(fragment: Fragment, warn: (text: string) => void): Fragment {
 	let migrated: Record<string, unknown> = {};
 	const rest: Record<string, unknown> = {};
 
-	for (const [key, value] of Object.entries(given)) {
+	for (const [key, value] of Object.entries(fragment)) {
 		const path = Object.hasOwn(replacedBy, key) ? replacedBy[key as keyof Fragment] : undefined;
 		if (path !== undefined) {
 			warn(`the "${key}" field is deprecated; use the "${path}" field instead`);
@@ -85,23 +85,23 @@ export function withoutOlderKeys(given: Fragment, warn: (text: string) => void):
 		} else rest[key] = value;
 	}
 
-	return withoutOlderTokens(mergeFragments(migrated, rest), warn);
+	return migrateOlderTokens(mergeFragments(migrated, rest), warn);
 }
 
 /** Replaces the older names of tokens in `acl.tokens`. */
-function withoutOlderTokens(given: Fragment, warn: (text: string) => void): Fragment {
-	const { agent_master: agentMaster, master, ...tokens } = given.acl?.tokens ?? {};
+function migrateOlderTokens(fragment: Fragment, warn: (text: string) => void): Fragment {
+	const { agent_master: agentMaster, master, ...tokens } = fragment.acl?.tokens ?? {};
 	const older = Object.entries({ agent_recovery: agentMaster, initial_management: master }).filter(
 		([, value]) => value !== undefined,
 	);
-	if (older.length === 0) return given;
+	if (older.length === 0) return fragment;
 
 	for (const [name] of older) {
 		const olderName = name === "agent_recovery" ? "agent_master" : "master";
 		warn(`the "acl.tokens.${olderName}" field is deprecated; use the "acl.tokens.${name}" field instead`);
 	}
 
-	return { ...given, acl: { ...given.acl, tokens: { ...Object.fromEntries(older), ...tokens } } };
+	return { ...fragment, acl: { ...fragment.acl, tokens: { ...Object.fromEntries(older), ...tokens } } };
 }
 
 /** Converts the older spellings of `tls_min_version` values. All other values are returned unchanged. */

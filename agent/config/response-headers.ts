@@ -18,11 +18,11 @@ const reservedHeaders: ReadonlySet<string> = new Set([
  * header that is not valid in HTTP, because the agent could then not respond to any request.
  */
 export function responseHeaders(
-	given: Readonly<Record<string, string>>,
+	configured: Readonly<Record<string, string>>,
 	warn: (text: string) => void,
 ): Readonly<Record<string, string>> {
 	const headers: Record<string, string> = {};
-	for (const [name, value] of Object.entries(given)) {
+	for (const [name, value] of Object.entries(configured)) {
 		const problem = describeInvalidHeader(name, value);
 		if (problem !== undefined) {
 			throw new DiscoError("CONFIG_INVALID", `http_config.response_headers: ${JSON.stringify(name)} ${problem}`);

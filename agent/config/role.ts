@@ -8,45 +8,45 @@ import type { RuntimeConfig } from "./runtime-config.ts";
  * settings conflict.
  */
 export function roleConfig(
-	given: Fragment,
+	fragment: Fragment,
 	{ dev, readReplica }: { readonly dev: boolean; readonly readReplica: boolean },
 ): Pick<RuntimeConfig, "server" | "bootstrap" | "bootstrapExpect"> {
-	const server = given.server ?? false;
-	const expect = given.bootstrap_expect ?? 0;
+	const server = fragment.server ?? false;
+	const expectedServers = fragment.bootstrap_expect ?? 0;
 
-	if (expect < 0) throw invalid(`bootstrap_expect: ${expect} is negative; set it to the number of servers`);
-	if (dev && expect > 1) {
+	if (expectedServers < 0) throw invalid(`bootstrap_expect: ${expectedServers} is negative; set it to the number of servers`);
+	if (dev && expectedServers > 1) {
 		throw invalid(
-			`bootstrap_expect: ${expect} servers cannot form a cluster with -dev, which runs one server in memory; remove -dev`,
+			`bootstrap_expect: ${expectedServers} servers cannot form a cluster with -dev, which runs one server in memory; remove -dev`,
 		);
 	}
-	if (given.bootstrap === true && expect > 1) {
+	if (fragment.bootstrap === true && expectedServers > 1) {
 		throw invalid("bootstrap and bootstrap_expect are both set; remove one");
 	}
 
-	if (!server && given.bootstrap === true) {
+	if (!server && fragment.bootstrap === true) {
 		throw invalid("bootstrap works only on servers; set server = true (-server)");
 	}
-	if (!server && expect > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
+	if (!server && expectedServers > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
 
 	// Only `-dev` agents and servers that keep their log in etcd can run without a data directory.
-	if (!dev && (given.data_dir ?? "") === "" && (!server || usesRaft(given))) {
+	if (!dev && (fragment.data_dir ?? "") === "" && (!server || usesRaft(fragment))) {
 		throw invalid(
 			"data_dir is missing; set a directory for the data (-data-dir), or run disco agent -dev to try disco in memory",
 		);
 	}
 
 	// With the etcd engine, bootstrapping is unnecessary, because etcd decides which server leads.
-	if (server && !usesRaft(given)) return { server, bootstrap: false, bootstrapExpect: 0 };
+	if (server && !usesRaft(fragment)) return { server, bootstrap: false, bootstrapExpect: 0 };
 
 	// Consul treats `bootstrap_expect = 1` as `bootstrap`.
-	const bootstrap = given.bootstrap === true || expect === 1;
+	const bootstrap = fragment.bootstrap === true || expectedServers === 1;
 	if (readReplica && bootstrap) {
 		throw invalid(
 			"read_replica and bootstrap are both set; remove one, because a read replica cannot be elected leader",
 		);
 	}
-	return { server, bootstrap, bootstrapExpect: expect === 1 ? 0 : expect };
+	return { server, bootstrap, bootstrapExpect: expectedServers === 1 ? 0 : expectedServers };
 }
 
 function invalid(text: string): DiscoError {

@@ -116,7 +116,7 @@ export interface RuntimeConfig {
 	 */
 	readonly autoEncrypt: { readonly dnsNames: readonly string[]; readonly ipAddresses: readonly string[] } | undefined;
 	/** Whether this server issues certificates to client agents (`auto_encrypt.allow_tls`). */
-	readonly givesCertificates: boolean;
+	readonly issuesCertificates: boolean;
 	readonly dnsListen: ListenConfig;
 	readonly ports: {
 		readonly server: number;
@@ -142,7 +142,7 @@ export interface RuntimeConfig {
 	readonly log: {
 		readonly level: LogLevel;
 		// Log levels that override `level` for individual modules (`log_levels`).
-		readonly ofModules: ModuleLevels;
+		readonly moduleLevels: ModuleLevels;
 		readonly format: LogFormat;
 		readonly file: LogFileConfig | undefined;
 		/** Undefined if the agent does not log to syslog. */

@@ -20,8 +20,8 @@ export function securityWarnings({
 		);
 
 	// An identity without a stage belongs to a cluster that was secure from the start.
-	const isSecure = identity !== undefined && identity.stage === undefined;
-	if (isSecure && server && !tls.internalRpc.verifyIncoming)
+	const isSecureFromStart = identity !== undefined && identity.stage === undefined;
+	if (isSecureFromStart && server && !tls.internalRpc.verifyIncoming)
 		warnings.push(
 			"tls.internal_rpc: these settings replace the cluster's, so the server port accepts unauthenticated connections; set verify_incoming = true, or move them to tls.https",
 		);

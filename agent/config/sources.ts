@@ -123,16 +123,16 @@ function listConfigFiles(path: string, { format, compat, warn, local }: ReaderOp
  */
 function isConfigFile(file: string, format: Format | undefined, warn: (text: string) => void): boolean {
 	const name = file.slice(file.lastIndexOf("/") + 1);
-	const found = statSync(file, { throwIfNoEntry: false });
-	if (found === undefined) {
+	const stats = statSync(file, { throwIfNoEntry: false });
+	if (stats === undefined) {
 		// The file is a dangling symlink. Emacs creates one (`.#name`) as a lock while a file is being edited, so skip
 		// those.
 		if (name.startsWith(".#")) return false;
 		throw new Error(`${file} is a link to ${linkTarget(file)}, which does not exist; delete the link`);
 	}
-	if (found.isDirectory()) return false;
+	if (stats.isDirectory()) return false;
 
-	const reason = reasonToSkip(name, found.isFile(), format);
+	const reason = reasonToSkip(name, stats.isFile(), format);
 	if (reason !== undefined) warn(`${file} is skipped: ${reason}`);
 	return reason === undefined;
 }

@@ -21,11 +21,11 @@ function strict<Value>(decode: (node: ConfigNode) => Value | undefined, expected
  * an empty string.
  */
 function quotesAdvice(node: ConfigNode | undefined, decode: (node: ConfigNode) => unknown): string {
-	const other = node && toggleQuotes(node);
-	if (other === undefined || decode(other) === undefined) return "";
+	const toggled = node && toggleQuotes(node);
+	if (toggled === undefined || decode(toggled) === undefined) return "";
 
-	if (other.kind === "string") return `; use ${JSON.stringify(other.value)}`;
-	return `; use ${other.kind === "number" ? other.text : other.value}`;
+	if (toggled.kind === "string") return `; use ${JSON.stringify(toggled.value)}`;
+	return `; use ${toggled.kind === "number" ? toggled.text : toggled.value}`;
 }
 
 function toggleQuotes(node: ConfigNode): (ConfigNode & { readonly kind: "string" | "number" | "bool" }) | undefined {
@@ -123,8 +123,8 @@ export const networks: Field<readonly string[]> = field.custom((node, path) => {
 });
 
 /** Returns whether a string is a network such as `10.0.0.0/8` or `fd00::/8`. */
-function isNetwork(given: string): boolean {
-	const match = /^(.+)\/(\d{1,3})$/.exec(given);
+function isNetwork(input: string): boolean {
+	const match = /^(.+)\/(\d{1,3})$/.exec(input);
 	const family = isIP(match?.[1] ?? "");
 	return family !== 0 && Number(match?.[2]) <= (family === 4 ? 32 : 128);
 }

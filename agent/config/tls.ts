@@ -33,8 +33,8 @@ export const olderTlsVersions: Readonly<Record<string, string>> = {
  * Returns the TLS settings. Does not read the files, but checks that the necessary ones are configured, as Consul does.
  * Fails with `CONFIG_INVALID`.
  */
-export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsConfig {
-	const { defaults = {}, https = {}, grpc = {}, internal_rpc: internalRpc = {} } = given.tls ?? {};
+export function tlsConfig(configured: Fragment, warn: (text: string) => void): TlsConfig {
+	const { defaults = {}, https = {}, grpc = {}, internal_rpc: internalRpc = {} } = configured.tls ?? {};
 
 	for (const [name, { tls_ecdh_curves: curves = [] }] of Object.entries({
 		defaults,
@@ -63,8 +63,8 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 	const verifyServerHostname = internalRpc.verify_server_hostname ?? defaults.verify_server_hostname ?? false;
 	const rpc = interfaceTls("internal_rpc", internalRpc, defaults);
 	// With `auto_encrypt`, the agent gets its certificate from the servers, so no certificate files are required.
-	const getsCertificate = given.auto_encrypt?.tls === true;
-	const validate = (name: string, tls: InterfaceTls) => requireFiles(name, tls, getsCertificate);
+	const usesAutoEncrypt = configured.auto_encrypt?.tls === true;
+	const validate = (name: string, tls: InterfaceTls) => requireFiles(name, tls, usesAutoEncrypt);
 
 	return {
 		https: validate("https", interfaceTls("https", https, defaults)),
@@ -79,12 +79,12 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 
 /** Returns the settings of the block `tls.NAME`, with `tls.defaults` filling in the keys that it leaves out. */
 function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): InterfaceTls {
-	const given = { ...defaults, ...overrides };
+	const configured = { ...defaults, ...overrides };
 	/** Returns the full name of a key, including the block in which the user set it. */
 	const fullKey = (key: keyof TlsBlock) =>
 		`tls.${overrides[key] === undefined && defaults[key] !== undefined ? "defaults" : name}.${key}`;
 
-	const version = given.tls_min_version || "TLSv1_2";
+	const version = configured.tls_min_version || "TLSv1_2";
 	const versionMin = Object.hasOwn(versions, version) ? versions[version] : undefined;
 	if (versionMin === undefined) {
 		throw invalid(
@@ -92,7 +92,7 @@ function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): In
 		);
 	}
 
-	const suites = (given.tls_cipher_suites ?? "")
+	const suites = (configured.tls_cipher_suites ?? "")
 		.split(",")
 		.map((suite) => suite.trim())
 		.filter((suite) => suite !== "");
@@ -103,10 +103,10 @@ function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): In
 	}
 
 	return {
-		caFile: given.ca_file ?? "",
-		caFolder: given.ca_path ?? "",
-		certFile: given.cert_file ?? "",
-		keyFile: given.key_file ?? "",
+		caFile: configured.ca_file ?? "",
+		caFolder: configured.ca_path ?? "",
+		certFile: configured.cert_file ?? "",
+		keyFile: configured.key_file ?? "",
 		versionMin,
 		suites: suites.map((suite) => {
 			const openSslName = Object.hasOwn(tlsSuites, suite) ? tlsSuites[suite] : undefined;
@@ -115,9 +115,9 @@ function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): In
 				`${fullKey("tls_cipher_suites")}: invalid value "${suite}"; expected one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
 			);
 		}),
-		curves: (given.tls_ecdh_curves ?? []).flatMap((curve) => findOpenSslCurve(curve) ?? []),
-		verifyIncoming: given.verify_incoming ?? false,
-		verifyOutgoing: given.verify_outgoing ?? false,
+		curves: (configured.tls_ecdh_curves ?? []).flatMap((curve) => findOpenSslCurve(curve) ?? []),
+		verifyIncoming: configured.verify_incoming ?? false,
+		verifyOutgoing: configured.verify_outgoing ?? false,
 	};
 }
 
@@ -139,8 +139,8 @@ const curves: Readonly<Record<string, string>> = {
 /**
  * Returns OpenSSL's name for a curve, or undefined if the name is unknown or Node's OpenSSL does not support the curve.
  */
-function findOpenSslCurve(given: string): string | undefined {
-	const key = given.toLowerCase().replaceAll("-", "");
+function findOpenSslCurve(configured: string): string | undefined {
+	const key = configured.toLowerCase().replaceAll("-", "");
 	const name = Object.hasOwn(curves, key) ? curves[key] : undefined;
 	if (name === undefined) return undefined;
 
@@ -155,7 +155,7 @@ function findOpenSslCurve(given: string): string | undefined {
 /**
  * Checks that the CA and certificate files that the `verify_*` settings need are configured. Returns `tls` unchanged.
  */
-function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean): InterfaceTls {
+function requireFiles(name: string, tls: InterfaceTls, usesAutoEncrypt: boolean): InterfaceTls {
 	const hasCa = tls.caFile !== "" || tls.caFolder !== "";
 	for (const [key, isOn] of [
 		["verify_incoming", tls.verifyIncoming],
@@ -166,7 +166,7 @@ function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean)
 		}
 	}
 
-	if (tls.verifyIncoming && !getsCertificate && (tls.certFile === "" || tls.keyFile === "")) {
+	if (tls.verifyIncoming && !usesAutoEncrypt && (tls.certFile === "" || tls.keyFile === "")) {
 		throw invalid(`tls.${name}.verify_incoming: the agent needs a certificate; set cert_file and key_file`);
 	}
 	return tls;

@@ -3,8 +3,8 @@ import { findGroupId, findUserId, type SocketPermissions } from "../../lib/node/
 import type { Fragment } from "./keys.ts";
 
 /** Reads `unix_sockets`: user and group as names or numbers, the mode in octal. Fails with `CONFIG_INVALID`. */
-export function socketPermissions({ unix_sockets: given = {} }: Fragment): SocketPermissions {
-	const { user = "", group = "", mode = "" } = given;
+export function socketPermissions({ unix_sockets: sockets = {} }: Fragment): SocketPermissions {
+	const { user = "", group = "", mode = "" } = sockets;
 	return {
 		...(mode === "" ? {} : { mode: parseMode(mode) }),
 		...(user === "" ? {} : { userId: lookUpId("user", user) }),

@@ -6,7 +6,7 @@ import {
 	decodeObject,
 	type Fields,
 } from "../../lib/hcl/index.ts";
-import { isNested, knownEntry } from "./nested-fields.ts";
+import { isNested, normalizeEntryKey } from "./nested-fields.ts";
 import { adviceOnRemovedKey } from "./removed-keys.ts";
 
 const noAliases: ReadonlyMap<string, string> = new Map();
@@ -26,15 +26,15 @@ export function withKnownKeys(
 	const presentKeys = new Set(object.entries.map(({ key }) => key.toLowerCase()));
 
 	const entries: ConfigEntry[] = [];
-	for (const given of object.entries) {
-		const entry = knownEntry(given, names, aliases);
+	for (const original of object.entries) {
+		const entry = normalizeEntryKey(original, names, aliases);
 		if (entry === undefined) {
-			report(describeUnknownKey(given, schema, path));
+			report(describeUnknownKey(original, schema, path));
 			continue;
 		}
 
 		// If a key is present in several spellings, the canonical one takes precedence, as in Consul.
-		const isAlias = given.key.toLowerCase() !== entry.key;
+		const isAlias = original.key.toLowerCase() !== entry.key;
 		if (isAlias && presentKeys.has(entry.key)) continue;
 
 		const nested = schema[entry.key];

@@ -13,8 +13,8 @@ const socketPathBytesMax = 107;
  * Rejects values that are well-formed but would fail when the agent uses them, sometimes only hours later. Fails with
  * `CONFIG_INVALID`. Problems that do not keep the agent from working are passed to `warn`.
  */
-export function checkUnusableValues(given: Fragment, warn: (text: string) => void): void {
-	const { data_dir: dataDir = "", pid_file: pidFile = "" } = given;
+export function checkUnusableValues(fragment: Fragment, warn: (text: string) => void): void {
+	const { data_dir: dataDir = "", pid_file: pidFile = "" } = fragment;
 	if (dataDir !== "" && pathType(dataDir) === "file")
 		throw invalid(`data_dir: ${dataDir} is a file; specify a directory`);
 	if (pidFile !== "" && pathType(pidFile) === "directory")
@@ -24,18 +24,18 @@ export function checkUnusableValues(given: Fragment, warn: (text: string) => voi
 	}
 
 	for (const key of ["data_dir", "log_file", "pid_file"] as const) {
-		const path = given[key] ?? "";
+		const path = fragment[key] ?? "";
 		if (/^~(?:\/|$)|\$\{?[A-Za-z_]/.test(path)) {
 			warn(`${key}: ${path} is used literally, because disco does not expand ~ or variables; specify the full path`);
 		}
 	}
 
-	checkDefinitions(given, warn);
+	checkDefinitions(fragment, warn);
 	for (const key of ["start_join", "retry_join", "start_join_wan", "retry_join_wan"] as const) {
-		for (const text of given[key] ?? []) checkJoinAddress(key, text, warn);
+		for (const text of fragment[key] ?? []) checkJoinAddress(key, text, warn);
 	}
 
-	for (const [key, text] of Object.entries({ ...given.addresses, client_addr: given.client_addr })) {
+	for (const [key, text] of Object.entries({ ...fragment.addresses, client_addr: fragment.client_addr })) {
 		for (const path of text?.match(/(?<=unix:\/\/)\S+/g) ?? []) {
 			if (Buffer.byteLength(path) > socketPathBytesMax) {
 				throw invalid(`${key}: ${path} is longer than ${socketPathBytesMax} bytes, the limit for a Unix socket path`);
@@ -43,7 +43,7 @@ export function checkUnusableValues(given: Fragment, warn: (text: string) => voi
 		}
 	}
 
-	for (const [name, token] of Object.entries(given.acl?.tokens ?? {})) {
+	for (const [name, token] of Object.entries(fragment.acl?.tokens ?? {})) {
 		if (/[^\x21-\x7e]/.test(token))
 			throw invalid(
 				`acl.tokens.${name}: the token contains characters that HTTP headers cannot carry, such as spaces or line breaks`,
@@ -52,9 +52,9 @@ export function checkUnusableValues(given: Fragment, warn: (text: string) => voi
 }
 
 /** Warns about services with an invalid port, and about services or checks that share an ID. */
-function checkDefinitions(given: Fragment, warn: (text: string) => void): void {
-	const services = [...(given.service ?? []), ...(given.services ?? [])];
-	const checks = [...(given.check ?? []), ...(given.checks ?? [])];
+function checkDefinitions(fragment: Fragment, warn: (text: string) => void): void {
+	const services = [...(fragment.service ?? []), ...(fragment.services ?? [])];
+	const checks = [...(fragment.check ?? []), ...(fragment.checks ?? [])];
 
 	for (const { name = "", port = 0 } of services) {
 		if (port < 0 || port > portMax) warn(`service ${name}: ${port} is not a port; DNS and HAProxy skip this service`);

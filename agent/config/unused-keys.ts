@@ -8,13 +8,13 @@ const noGrpc = "disco has no gRPC port";
  * Returns a warning for each configured key that has no effect in disco. Such keys are accepted so that existing Consul
  * files still load.
  */
-export function unusedKeyWarnings(given: Fragment): readonly string[] {
-	const { telemetry = {}, limits = {}, performance = {} } = given;
+export function unusedKeyWarnings(fragment: Fragment): readonly string[] {
+	const { telemetry = {}, limits = {}, performance = {} } = fragment;
 	const { enabled, cache_duration, exclude_auto_renewable, info_threshold_days } = telemetry.certificate ?? {};
 
 	const unused: readonly (readonly [keys: Readonly<Record<string, unknown>>, reason: string])[] = [
 		[
-			withPrefix("telemetry", telemetry, (key) => /^(?:statsite|circonus)_/.test(key)),
+			pickUnused("telemetry", telemetry, (key) => /^(?:statsite|circonus)_/.test(key)),
 			"disco sends metrics to StatsD, DogStatsD and OTLP; see docs/reference/metrics.md",
 		],
 		[
@@ -22,7 +22,7 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 			"disco does not collect host metrics; use a program such as node_exporter",
 		],
 		[
-			withPrefix("telemetry.certificate", { enabled, cache_duration, exclude_auto_renewable, info_threshold_days }),
+			pickUnused("telemetry.certificate", { enabled, cache_duration, exclude_auto_renewable, info_threshold_days }),
 			"only critical_threshold_days and warning_threshold_days are used",
 		],
 		[
@@ -30,21 +30,21 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 			"these metrics exist only in Consul Enterprise",
 		],
 		[
-			withPrefix("limits", limits, (key) => key.startsWith("rpc_") && !rpcLimitsInUse.has(key)),
+			pickUnused("limits", limits, (key) => key.startsWith("rpc_") && !rpcLimitsInUse.has(key)),
 			"disco does not limit the rate of calls between agents",
 		],
 		[{ "limits.request_limits": limits.request_limits }, "disco does not limit the rate of reads and writes"],
 		[{ "limits.grpc_max_conns_per_client": limits.grpc_max_conns_per_client }, noGrpc],
 		[
-			withPrefix(
+			pickUnused(
 				"performance",
 				performance,
 				(key) => key.startsWith("grpc_keepalive_") || key === "enable_xds_load_balancing",
 			),
 			noGrpc,
 		],
-		[{ enable_debug: given.enable_debug }, "disco has no Go profiles; run disco debug to collect diagnostics"],
-		[{ cache: given.cache }, "disco serves requests from the servers' state, not from a cache"],
+		[{ enable_debug: fragment.enable_debug }, "disco has no Go profiles; run disco debug to collect diagnostics"],
+		[{ cache: fragment.cache }, "disco serves requests from the servers' state, not from a cache"],
 	];
 
 	return unused.flatMap(([keys, reason]) =>
@@ -58,7 +58,7 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
  * Returns the members of a block that `isUnused` selects (default: all), keyed by their full names, such as
  * `limits.rpc_rate`.
  */
-function withPrefix(
+function pickUnused(
 	block: string,
 	members: Readonly<Record<string, unknown>>,
 	isUnused: (key: string) => boolean = () => true,

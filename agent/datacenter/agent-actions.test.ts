@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { AgentAction } from "../endpoints/endpoints.ts";
-import { during, startPair } from "../rpc/forward/testing/server-pair.ts";
+import { advanceUntilSettled, startPair } from "../rpc/forward/testing/server-pair.ts";
 import type { KnownAgent } from "./agent-actions.ts";
 import { registration, serviceContent, write } from "./testing/test-server.ts";
 
@@ -41,18 +41,18 @@ describe("an action for another agent", () => {
 		// The notification may get lost.
 		await clock.advanceAsync(2_000);
 		expect(notified).toEqual(["n1", "n1"]);
-		expect(await during(clock, client.agents.take("n2", write))).toEqual([]);
+		expect(await advanceUntilSettled(clock, client.agents.take("n2", write))).toEqual([]);
 
-		const taken = await during(clock, client.agents.take("N1", write));
+		const taken = await advanceUntilSettled(clock, client.agents.take("N1", write));
 		expect(taken).toEqual([{ ...maintenance, serviceName: "web", id: expect.any(String) }]);
-		expect(await during(clock, client.agents.take("n1", write))).toEqual([]);
+		expect(await advanceUntilSettled(clock, client.agents.take("n1", write))).toEqual([]);
 
 		const outcome = { id: taken[0]?.id ?? "", code: "", message: "" };
-		await during(clock, client.agents.report("n2", outcome, write));
+		await advanceUntilSettled(clock, client.agents.report("n2", outcome, write));
 		expect(isDone).toBe(false);
 
-		await during(clock, client.agents.report("n1", outcome, write));
-		await during(clock, done);
+		await advanceUntilSettled(clock, client.agents.report("n1", outcome, write));
+		await advanceUntilSettled(clock, done);
 		await clock.advanceAsync(5_000);
 		expect(notified).toHaveLength(2);
 	});
@@ -61,10 +61,10 @@ describe("an action for another agent", () => {
 		const { client, clock } = await start([alive]);
 		const failed = failure(client.agents.act("n1", maintenance, write));
 		await clock.advanceAsync(10);
-		const [action] = await during(clock, client.agents.take("n1", write));
+		const [action] = await advanceUntilSettled(clock, client.agents.take("n1", write));
 		const outcome = { id: action?.id ?? "", code: "SERVICE_UNKNOWN", message: "no such service" };
-		await during(clock, client.agents.report("n1", outcome, write));
-		expect(await during(clock, failed)).toEqual(["SERVICE_UNKNOWN", "no such service"]);
+		await advanceUntilSettled(clock, client.agents.report("n1", outcome, write));
+		expect(await advanceUntilSettled(clock, failed)).toEqual(["SERVICE_UNKNOWN", "no such service"]);
 	});
 
 	it("fails with the command to run if the agent does not respond", async () => {

@@ -39,7 +39,7 @@ interface WaitingAction {
 	readonly node: string;
 	readonly action: PendingAction;
 	// Whether the agent has fetched the action.
-	isTaken: boolean;
+	isFetched: boolean;
 	readonly end: (error?: DiscoError) => void;
 }
 
@@ -59,11 +59,11 @@ export function agentsEndpoints(
 	function sendToAgent(agent: KnownAgent, action: PendingAction): Promise<void> {
 		return new Promise((resolve, reject) => {
 			const { id } = action;
-			const timeout = clock.after(actionTimeoutMs, () => entry.end(timeoutError(agent.name, action, entry.isTaken)));
+			const timeout = clock.after(actionTimeoutMs, () => entry.end(timeoutError(agent.name, action, entry.isFetched)));
 			const entry: WaitingAction = {
 				node: agent.name.toLowerCase(),
 				action,
-				isTaken: false,
+				isFetched: false,
 				end: (error) => {
 					timeout.cancel();
 					waiting.delete(id);
@@ -73,15 +73,15 @@ export function agentsEndpoints(
 			};
 
 			waiting.set(id, entry);
-			notifyUntilTaken(agent.name, id);
+			notifyUntilFetched(agent.name, id);
 		});
 	}
 
-	function notifyUntilTaken(name: string, id: string): void {
+	function notifyUntilFetched(name: string, id: string): void {
 		// Stop once the action has been fetched or has ended.
-		if (waiting.get(id)?.isTaken !== false) return;
+		if (waiting.get(id)?.isFetched !== false) return;
 		pool?.notify(name);
-		clock.after(notifyIntervalMs, () => notifyUntilTaken(name, id));
+		clock.after(notifyIntervalMs, () => notifyUntilFetched(name, id));
 	}
 
 	return {
@@ -115,8 +115,8 @@ export function agentsEndpoints(
 		async take(node, options) {
 			await server.admit(options);
 			const name = node.toLowerCase();
-			const taken = [...waiting.values()].filter((each) => each.node === name && !each.isTaken);
-			for (const each of taken) each.isTaken = true;
+			const taken = [...waiting.values()].filter((each) => each.node === name && !each.isFetched);
+			for (const each of taken) each.isFetched = true;
 			return taken.map(({ action }) => action);
 		},
 		async report(node, { id, code, message }, options) {
@@ -182,11 +182,11 @@ async function actInCatalog(
 	await server.write(options, { kind: "deregister", deregistration: { node, ...target }, origin });
 }
 
-function timeoutError(node: string, action: AgentAction, isTaken: boolean): DiscoError {
+function timeoutError(node: string, action: AgentAction, isFetched: boolean): DiscoError {
 	const seconds = actionTimeoutMs / 1_000;
 	return new DiscoError(
 		"AGENT_SILENT",
-		isTaken
+		isFetched
 			? `the agent on node "${node}" did not finish the request within ${seconds} s; the request may still complete`
 			: `the agent on node "${node}" did not respond within ${seconds} s; check its log, or run on that node: ${formatActionCommand("disco", action)}`,
 	);

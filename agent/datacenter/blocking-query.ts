@@ -3,7 +3,7 @@ import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { EndSignal, ReadOptions } from "../endpoints/index.ts";
 import { type QueryResult, WatchSet } from "../state/index.ts";
-import { createDeadlines, type Deadlines, type Waiting } from "../util/deadlines.ts";
+import { createDeadlines, type Deadlines, type DeadlineWaiter } from "../util/deadlines.ts";
 
 /**
  * The maximum number of blocking queries that may wait at the same time. Any more are rejected with `WAITERS_TOO_MANY`.
@@ -53,10 +53,10 @@ export function createBlockingQueries(options: {
 			if (minIndex === 0) return read(notes);
 
 			const watchSet = new WatchSet();
-			const first = read(watchSet);
-			if (!(first instanceof Promise) && first.index > minIndex) {
+			const firstResult = read(watchSet);
+			if (!(firstResult instanceof Promise) && firstResult.index > minIndex) {
 				notes?.copy(watchSet);
-				return first;
+				return firstResult;
 			}
 
 			if (waiting >= waitersMax) {
@@ -71,7 +71,7 @@ export function createBlockingQueries(options: {
 			const jitterMs = (random.next() * maxWaitMs) / jitterDivisor;
 			const waitMs = maxWaitMs + jitterMs;
 			return new Promise((resolve, reject) => {
-				new WaitingQuery({ read, minIndex, signal, notes, onEnd, resolve, reject }).begin(watchSet, first, {
+				new WaitingQuery({ read, minIndex, signal, notes, onEnd, resolve, reject }).begin(watchSet, firstResult, {
 					deadlines,
 					waitMs,
 				});
@@ -96,7 +96,7 @@ interface WaitDependencies<Value> {
  * A blocking query that is waiting after its first read. There may be thousands of these, so the state is kept in one
  * object instead of in closures, to save memory.
  */
-class WaitingQuery<Value> implements Waiting {
+class WaitingQuery<Value> implements DeadlineWaiter {
 	readonly #deps: WaitDependencies<Value>;
 	#timer: Timer | undefined;
 	/** Stops watching for changes. */
@@ -110,7 +110,7 @@ class WaitingQuery<Value> implements Waiting {
 	// Whether the watched data has changed since the latest read began.
 	#hasChanged = false;
 	// Whether the wait time has run out.
-	#isDue = false;
+	#isTimedOut = false;
 	#isFinished = false;
 
 	constructor(deps: WaitDependencies<Value>) {
@@ -119,7 +119,7 @@ class WaitingQuery<Value> implements Waiting {
 
 	begin(
 		watchSet: WatchSet,
-		first: MaybePromise<QueryResult<Value>>,
+		firstResult: MaybePromise<QueryResult<Value>>,
 		limit: { readonly deadlines: Deadlines; readonly waitMs: number },
 	): void {
 		const { signal } = this.#deps;
@@ -127,7 +127,7 @@ class WaitingQuery<Value> implements Waiting {
 
 		signal?.addEventListener("abort", this.#onAbort, { once: true });
 		if (signal?.aborted === true) this.#onAbort();
-		else this.#trackRead(first, watchSet);
+		else this.#trackRead(firstResult, watchSet);
 	}
 
 	/**
@@ -135,7 +135,7 @@ class WaitingQuery<Value> implements Waiting {
 	 * newer one.
 	 */
 	onDue(): void {
-		this.#isDue = true;
+		this.#isTimedOut = true;
 		if (!this.#isReading && this.#lastResult !== undefined) this.#succeed(this.#lastResult);
 	}
 
@@ -190,8 +190,8 @@ class WaitingQuery<Value> implements Waiting {
 
 		// The index only goes backwards when a snapshot is restored. The client then has to start again from the current
 		// state.
-		const wentBack = previous !== undefined && result.index < previous.index;
-		if (result.index > this.#deps.minIndex || wentBack || this.#isDue) this.#succeed(result);
+		const indexDecreased = previous !== undefined && result.index < previous.index;
+		if (result.index > this.#deps.minIndex || indexDecreased || this.#isTimedOut) this.#succeed(result);
 		else if (watchSet !== undefined) this.#stopWatching = watchSet.wait(this.#onChange);
 		else if (this.#hasChanged) this.#readAgain();
 	}

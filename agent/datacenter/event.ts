@@ -200,10 +200,10 @@ function assertSize(event: UserEvent, atLamportTime: number): void {
 
 /** Returns the size of a string or binary field in MessagePack. If `length` is 0, returns the size of the key alone. */
 function fieldSize(field: string, length: number): number {
-	const key = 1 + field.length;
-	if (length === 0) return key;
+	const keyBytes = 1 + field.length;
+	if (length === 0) return keyBytes;
 	const lengthPrefixBytes = length < 32 ? 1 : length < 256 ? 2 : 3;
-	return key + length + lengthPrefixBytes;
+	return keyBytes + length + lengthPrefixBytes;
 }
 
 function utf8Length(text: string): number {

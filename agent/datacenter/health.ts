@@ -16,7 +16,7 @@ export function visibleInstances(
 ): MaybePromise<QueryResult<readonly InstanceRecord[]>> {
 	if (!protection.isOn()) return inSlices(store.serviceInstances(name, watchSet), clock);
 	const { index, value } = withoutPause(store.serviceInstances(name, watchSet));
-	return { index, value: protection.shown(name, value) };
+	return { index, value: protection.apply(name, value) };
 }
 
 /** Serves `/v1/health/...` from this server's state. */

@@ -34,26 +34,26 @@ type PageContent = Omit<KvPage, "total">;
 function listDirectory(records: readonly KvRecord[], { prefix, after, limit }: KvPageQuestion): PageContent {
 	const entries: KvPageEntry[] = [];
 	const start = after === "" ? 0 : firstAfter(records, after);
-	let at = start === 0 && isDirectoryMarker(records[0], prefix) ? 1 : start;
+	let position = start === 0 && isDirectoryMarker(records[0], prefix) ? 1 : start;
 
 	while (entries.length < limit) {
-		const record = records[at];
+		const record = records[position];
 		if (record === undefined) return { entries };
 
 		const slash = record.key.indexOf("/", prefix.length);
 		if (slash < 0) {
 			entries.push(toPageEntry(record));
-			at++;
+			position++;
 			continue;
 		}
 
 		const name = record.key.slice(0, slash + 1);
-		const end = firstIndex(records, at, ({ key }) => !key.startsWith(name));
-		entries.push({ name, count: end - at - (record.key === name ? 1 : 0) });
-		at = end;
+		const end = firstIndex(records, position, ({ key }) => !key.startsWith(name));
+		entries.push({ name, count: end - position - (record.key === name ? 1 : 0) });
+		position = end;
 	}
 
-	return { entries, ...(at < records.length ? nextCursor(entries.at(-1)?.name) : {}) };
+	return { entries, ...(position < records.length ? nextCursor(entries.at(-1)?.name) : {}) };
 }
 
 /** Finds the keys that contain every word, in their name or, with `inValues`, in their value. */
@@ -66,14 +66,14 @@ function* searchKeys(
 	let searchedBytes = 0;
 	const start = after === "" ? 0 : firstIndex(records, 0, ({ key }) => compareUtf8(key, after) > 0);
 
-	for (let at = start; at < records.length; at++) {
-		const record = records[at] as KvRecord;
+	for (let position = start; position < records.length; position++) {
+		const record = records[position] as KvRecord;
 		const found = matchRecord(record, words, inValues);
 		if (found !== undefined) entries.push({ ...toPageEntry(record), ...found });
 
 		searchedBytes += keyCostBytes + record.key.length + (inValues ? record.value.length : 0);
 		const isFull = entries.length === limit || searchedBytes >= searchedBytesMax;
-		if (isFull) return { entries, ...(at + 1 < records.length ? nextCursor(record.key) : {}) };
+		if (isFull) return { entries, ...(position + 1 < records.length ? nextCursor(record.key) : {}) };
 		yield;
 	}
 
@@ -93,24 +93,24 @@ function matchRecord(
 	if (words.every((word) => name.includes(word))) return {};
 	if (!inValues) return undefined;
 
-	const missing = words.filter((word) => !name.includes(word));
+	const wordsNotInKey = words.filter((word) => !name.includes(word));
 	const text = new TextDecoder().decode(value);
-	const folded = text.toLowerCase();
-	if (!missing.every((word) => folded.includes(word))) return undefined;
-	return { line: findLineWith(text, missing[0] ?? "") };
+	const lowerText = text.toLowerCase();
+	if (!wordsNotInKey.every((word) => lowerText.includes(word))) return undefined;
+	return { line: findLineWith(text, wordsNotInKey[0] ?? "") };
 }
 
 /** Returns the first line that contains `word`. A long line is shortened to a part that includes the word. */
 function findLineWith(text: string, word: string): string {
 	// Some characters change length when converted to lower case, so the position may be slightly off.
-	const at = Math.min(text.toLowerCase().indexOf(word), text.length);
-	const start = text.lastIndexOf("\n", at - 1) + 1;
-	const end = text.indexOf("\n", at);
+	const position = Math.min(text.toLowerCase().indexOf(word), text.length);
+	const start = text.lastIndexOf("\n", position - 1) + 1;
+	const end = text.indexOf("\n", position);
 	const line = text.slice(start, end < 0 ? undefined : end);
 
-	const column = at - start;
-	const cut = column + word.length > lineCharactersMax ? column - Math.floor(lineCharactersMax / 4) : 0;
-	return line.slice(cut, cut + lineCharactersMax).trim();
+	const column = position - start;
+	const excerptStart = column + word.length > lineCharactersMax ? column - Math.floor(lineCharactersMax / 4) : 0;
+	return line.slice(excerptStart, excerptStart + lineCharactersMax).trim();
 }
 
 function toPageEntry({ key, value, flags, session, modifyIndex }: KvRecord): KvPageEntry {

@@ -25,7 +25,7 @@ type Content = Pick<KvRecord, "value" | "flags">;
 const noBytes = new Uint8Array();
 
 /** Collects the operations of a change, and the keys that they create, change, leave as they are or delete. */
-class Plan {
+class PlanBuilder {
 	readonly #store: StateStore;
 	readonly #permissions: KvChangePermissions | undefined;
 	readonly #operations: TxnOperation[] = [];
@@ -69,7 +69,7 @@ class Plan {
 		if (value.length > 0) this.#addOperation({ verb: "delete-tree", key: prefix });
 	}
 
-	done(): KvPlan {
+	build(): KvPlan {
 		const { created, changed, equal, deleted } = this;
 		for (const names of [created, changed, equal, deleted]) names.sort(compareUtf8);
 		const isEmpty = created.length + changed.length + deleted.length === 0;
@@ -89,32 +89,32 @@ class Plan {
  * `KV_UNDO_IMPOSSIBLE` or `PERMISSION_DENIED`.
  */
 export function planChange(store: StateStore, change: KvChange, permissions: KvChangePermissions | undefined): KvPlan {
-	const plan = new Plan(store, permissions);
+	const plan = new PlanBuilder(store, permissions);
 	switch (change.kind) {
 		case "copy":
 			return planCopy(store, change, { plan, permissions });
 		case "import":
 			for (const entry of lastEntryPerKey(change.entries)) plan.write(entry.key, entry);
-			return plan.done();
+			return plan.build();
 		case "delete":
-			for (const name of withoutContained(change.names)) {
+			for (const name of removeRedundantNames(change.names)) {
 				if (name.endsWith("/")) plan.removeTree(name);
 				else plan.remove(name);
 			}
-			return plan.done();
+			return plan.build();
 		case "undo":
 			for (const { key, before } of previousStates(store, change.index, permissions)) {
 				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });
 				else plan.remove(key);
 			}
-			return plan.done();
+			return plan.build();
 	}
 }
 
 function planCopy(
 	store: StateStore,
 	{ from, to, isPrefix, isMove }: Change<"copy">,
-	{ plan, permissions }: { readonly plan: Plan; readonly permissions: KvChangePermissions | undefined },
+	{ plan, permissions }: { readonly plan: PlanBuilder; readonly permissions: KvChangePermissions | undefined },
 ): KvPlan {
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
@@ -136,17 +136,17 @@ function planCopy(
 		if (isMove) plan.remove(source.key);
 	}
 
-	const { operations, changed } = plan.done();
+	const { operations, changed } = plan.build();
 	return { operations, changed: { ...changed, ...(readable.length < sources.length ? { filteredByAcls: true } : {}) } };
 }
 
 /** Fails if a moved key would replace another key that is also being moved. */
 function requireNoOverlap(sources: readonly KvRecord[], targetKey: (key: string) => string): void {
 	const names = new Set(sources.map(({ key }) => key));
-	const taken = sources.find(({ key }) => names.has(targetKey(key)));
-	if (taken !== undefined) {
+	const overlapping = sources.find(({ key }) => names.has(targetKey(key)));
+	if (overlapping !== undefined) {
 		throw invalid(
-			`${taken.key} would replace ${targetKey(taken.key)}, which is also being moved; move the keys to another prefix first`,
+			`${overlapping.key} would replace ${targetKey(overlapping.key)}, which is also being moved; move the keys to another prefix first`,
 		);
 	}
 }
@@ -157,7 +157,7 @@ function lastEntryPerKey(entries: readonly KvImportEntry[]): Iterable<KvImportEn
 }
 
 /** Removes duplicates, and names that lie under a directory (`dir/`) that is also in the list. */
-function withoutContained(names: readonly string[]): readonly string[] {
+function removeRedundantNames(names: readonly string[]): readonly string[] {
 	const sorted = [...new Set(names)].sort(compareUtf8);
 	let dir: string | undefined;
 	return sorted.filter((name) => {

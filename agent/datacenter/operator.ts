@@ -26,13 +26,13 @@ export function operatorEndpoints(
 	 * Removes the matching servers from autopilot's list of lost servers, and retries if the list was changed
 	 * concurrently. Returns whether any server matched.
 	 */
-	async function forgetLost(matches: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
+	async function removeLostServers(matches: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
 		const { value } = store.autopilot();
 		if (value?.lostServers?.some(matches) !== true) return false;
 
 		const { createIndex: _, modifyIndex: index, ...settings } = value;
 		const content = { ...settings, lostServers: value.lostServers.filter((lost) => !matches(lost)) };
-		return (await server.write(options, { kind: "autopilot", content, index })) || forgetLost(matches, options);
+		return (await server.write(options, { kind: "autopilot", content, index })) || removeLostServers(matches, options);
 	}
 
 	return {
@@ -52,7 +52,7 @@ export function operatorEndpoints(
 			if (found !== undefined) await pool.remove(found.id);
 
 			// Match by ID if the peer was found, because it may have taken over the address of a lost server.
-			const wasLost = await forgetLost(found === undefined ? matches : ({ id }) => id === found.id, options);
+			const wasLost = await removeLostServers(found === undefined ? matches : ({ id }) => id === found.id, options);
 			if (found !== undefined || wasLost) return;
 
 			const field = "id" in peer ? "id" : "address";
@@ -74,8 +74,8 @@ export function operatorEndpoints(
 				return { index, value: value ?? { ...autopilotDefaults, createIndex: 0, modifyIndex: 0 } };
 			});
 		},
-		setAutopilotConfiguration: (given, index, options) => {
-			const content = { ...autopilotDefaults, ...given };
+		setAutopilotConfiguration: (overrides, index, options) => {
+			const content = { ...autopilotDefaults, ...overrides };
 			return server.write(options, { kind: "autopilot", content, ...(index === undefined ? {} : { index }) });
 		},
 		async autopilotHealth(options) {

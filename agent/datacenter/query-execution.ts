@@ -19,8 +19,8 @@ export function filterQueryInstances(
 ): Steps<InstanceRecord[]> {
 	const ignored = new Set(query.ignoreCheckIds ?? []);
 	const tags = (query.tags ?? []).map((tag) => tag.toLowerCase());
-	const wanted = tags.filter((tag) => !tag.startsWith("!"));
-	const unwanted = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
+	const required = tags.filter((tag) => !tag.startsWith("!"));
+	const excluded = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
 
 	const matches = ({ node, service, checks }: InstanceRecord) => {
 		const present = new Set((service.tags ?? []).map((tag) => tag.toLowerCase()));
@@ -29,10 +29,10 @@ export function filterQueryInstances(
 				({ checkId, status }) =>
 					ignored.has(checkId) || (query.onlyPassing ? status === "passing" : status !== "critical"),
 			) &&
-			wanted.every((tag) => present.has(tag)) &&
-			!unwanted.some((tag) => present.has(tag)) &&
-			hasPairs(node.meta, query.nodeMeta) &&
-			hasPairs(service.meta, query.serviceMeta)
+			required.every((tag) => present.has(tag)) &&
+			!excluded.some((tag) => present.has(tag)) &&
+			hasAllPairs(node.meta, query.nodeMeta) &&
+			hasAllPairs(service.meta, query.serviceMeta)
 		);
 	};
 
@@ -64,6 +64,6 @@ export function orderInstances(
 	return sorted;
 }
 
-function hasPairs(present: StringMap | null, wanted: StringMap | null): boolean {
-	return Object.entries(wanted ?? {}).every(([name, value]) => present?.[name] === value);
+function hasAllPairs(present: StringMap | null, required: StringMap | null): boolean {
+	return Object.entries(required ?? {}).every(([name, value]) => present?.[name] === value);
 }

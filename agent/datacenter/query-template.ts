@@ -22,8 +22,8 @@ type Piece = (context: TemplateContext) => string;
  * Matches `$${`, which stands for a literal `${`, and `${...}`, in which a quoted `}` does not end the expression. An
  * unterminated expression extends to the end of the text, so that nothing is scanned twice.
  */
-const interpolation = /\$\$\{|\$\{((?:"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|[^}"])*)(\}|$)/g;
-const matchCall = /^match\(\s*(\d{1,9})\s*\)$/;
+const interpolationPattern = /\$\$\{|\$\{((?:"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|[^}"])*)(\}|$)/g;
+const matchCallPattern = /^match\(\s*(\d{1,9})\s*\)$/;
 
 /**
  * Rejects a template that could never be rendered, with `QUERY_INVALID`. Only the documented part of Consul's
@@ -87,7 +87,7 @@ function matchGroups(regexp: string, name: string): string[] {
 function compileText(text: string): Piece[] {
 	const pieces: Piece[] = [];
 	let from = 0;
-	for (const found of text.matchAll(interpolation)) {
+	for (const found of text.matchAll(interpolationPattern)) {
 		const before = text.slice(from, found.index);
 		pieces.push(() => before);
 
@@ -101,11 +101,11 @@ function compileText(text: string): Piece[] {
 	return [...pieces, () => rest];
 }
 
-function compileExpression(source: string, closed: boolean, text: string): Piece {
+function compileExpression(source: string, isClosed: boolean, text: string): Piece {
 	const expression = source.trim();
-	if (!closed) throw invalid(`Bad format '${text}': \${ without }`);
+	if (!isClosed) throw invalid(`Bad format '${text}': \${ without }`);
 
-	const group = matchCall.exec(expression)?.[1];
+	const group = matchCallPattern.exec(expression)?.[1];
 	if (group !== undefined) return ({ matches }) => matches[Number(group)] ?? "";
 
 	switch (expression) {

@@ -136,9 +136,9 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 	 * client's address.
 	 */
 	function resolveNearNode(service: QueryService, { near = "", agentNode, sourceIp }: QuerySource): string {
-		const wanted = near === "" ? service.near : near;
-		if (wanted === "_agent") return agentNode;
-		if (wanted !== "_ip") return wanted;
+		const requested = near === "" ? service.near : near;
+		if (requested === "_agent") return agentNode;
+		if (requested !== "_ip") return requested;
 		return store.nodes().value.find(({ address }) => address === sourceIp)?.node ?? "";
 	}
 

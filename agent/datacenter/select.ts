@@ -41,6 +41,6 @@ function allPass(checks: readonly CheckRecord[]): boolean {
 	return true;
 }
 
-function hasTags(present: readonly string[], wanted: readonly string[]): boolean {
-	return wanted.every((tag) => present.some((each) => each.toLowerCase() === tag));
+function hasTags(present: readonly string[], required: readonly string[]): boolean {
+	return required.every((tag) => present.some((each) => each.toLowerCase() === tag));
 }

@@ -129,9 +129,9 @@ export function sessionEndpoints(
 		node: (name, options) =>
 			server.read(options, (watchSet) => {
 				const { index, value } = store.sessions(watchSet);
-				const folded = name.toLowerCase();
-				const keep = ({ node }: SessionRecord) => node.toLowerCase() === folded;
-				return { index, value: server.selections.select(value, `node ${folded}`, keep) };
+				const lowerName = name.toLowerCase();
+				const keep = ({ node }: SessionRecord) => node.toLowerCase() === lowerName;
+				return { index, value: server.selections.select(value, `node ${lowerName}`, keep) };
 			}),
 		locks: (options) =>
 			server.read({ ...options, minIndex: 0 }, () => {
@@ -163,8 +163,8 @@ function sessionContent(request: SessionRequest, id: string, ttlMinMs: number): 
 		throw invalid(`Invalid Behavior setting '${behavior}'; use release or delete`);
 
 	const { oldChecks } = request;
-	const old = oldChecks === undefined ? {} : { oldChecks };
-	return { id, name, node, behavior, lockDelayMs, ttl, nodeChecks, serviceChecks, ...old };
+	const legacyFields = oldChecks === undefined ? {} : { oldChecks };
+	return { id, name, node, behavior, lockDelayMs, ttl, nodeChecks, serviceChecks, ...legacyFields };
 }
 
 function invalid(message: string): DiscoError {

@@ -31,8 +31,8 @@ export function txnEndpoints(
 	}
 
 	return {
-		async run(given, options) {
-			const operations = given.map(withDefaultId);
+		async run(requested, options) {
+			const operations = requested.map(withDefaultId);
 			const readOnly = isReadOnlyTxn(operations);
 			await server.admit({ ...options, consistency: readOnly ? options.consistency : "stale" });
 			if (!readOnly) requireLeadership(deps.leadership);

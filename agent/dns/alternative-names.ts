@@ -20,10 +20,10 @@ export interface ServiceCandidate extends ServiceName {
  */
 export function otherServiceNames(labels: readonly string[], type: number): readonly ServiceCandidate[] {
 	// These are the labels to the left of `.service`.
-	const left = splitName(labels, type)?.left ?? [];
-	const decoded = unicodeLabels(left);
-	if (decoded === undefined) return [...portNames(left), ...dottedNames(left)];
-	return [parseService(decoded), ...portNames(decoded), ...dottedNames(decoded)];
+	const prefixLabels = splitName(labels, type)?.left ?? [];
+	const decoded = unicodeLabels(prefixLabels);
+	if (decoded === undefined) return [...namedPortCandidates(prefixLabels), ...dottedNameCandidates(prefixLabels)];
+	return [parseService(decoded), ...namedPortCandidates(decoded), ...dottedNameCandidates(decoded)];
 }
 
 /** Decodes a name that was sent as punycode. Returns undefined if no label is punycode. */
@@ -35,23 +35,23 @@ export function unicodeName(name: string): string | undefined {
  * Interprets the labels as `[TAG.]PORT.port.SERVICE`, like Consul 1.22. As a second choice, all labels before `port`
  * are taken as the port's name, which may contain dots.
  */
-function portNames(left: readonly string[]): readonly ServiceCandidate[] {
-	const at = left.lastIndexOf("port");
-	if (at < 1 || at === left.length - 1) return [];
-	const service = left.slice(at + 1).join(".");
-	const usual = { service, tag: left.slice(0, at - 1).join("."), portName: left[at - 1] ?? "" };
-	return at === 1 ? [usual] : [usual, { service, tag: "", portName: left.slice(0, at).join(".") }];
+function namedPortCandidates(prefixLabels: readonly string[]): readonly ServiceCandidate[] {
+	const at = prefixLabels.lastIndexOf("port");
+	if (at < 1 || at === prefixLabels.length - 1) return [];
+	const service = prefixLabels.slice(at + 1).join(".");
+	const usual = { service, tag: prefixLabels.slice(0, at - 1).join("."), portName: prefixLabels[at - 1] ?? "" };
+	return at === 1 ? [usual] : [usual, { service, tag: "", portName: prefixLabels.slice(0, at).join(".") }];
 }
 
 /** Interprets the last 2, 3, ... labels as the service's name, and the labels before them as the tag. */
-function dottedNames(left: readonly string[]): readonly ServiceName[] {
-	const last = left.at(-1) ?? "";
-	if (left.length > 2 && left[0]?.startsWith("_") === true && last.startsWith("_")) {
+function dottedNameCandidates(prefixLabels: readonly string[]): readonly ServiceName[] {
+	const last = prefixLabels.at(-1) ?? "";
+	if (prefixLabels.length > 2 && prefixLabels[0]?.startsWith("_") === true && last.startsWith("_")) {
 		// RFC 2782: `_shop.api._tcp`.
-		return left.length - 2 > dotsMax ? [] : [parseService([left.slice(0, -1).join("."), last])];
+		return prefixLabels.length - 2 > dotsMax ? [] : [parseService([prefixLabels.slice(0, -1).join("."), last])];
 	}
-	const counts = Array.from({ length: Math.min(left.length - 1, dotsMax) }, (_, index) => index + 2);
-	return counts.map((count) => ({ service: left.slice(-count).join("."), tag: left.slice(0, -count).join(".") }));
+	const labelCounts = Array.from({ length: Math.min(prefixLabels.length - 1, dotsMax) }, (_, index) => index + 2);
+	return labelCounts.map((count) => ({ service: prefixLabels.slice(-count).join("."), tag: prefixLabels.slice(0, -count).join(".") }));
 }
 
 function unicodeLabels(labels: readonly string[]): readonly string[] | undefined {

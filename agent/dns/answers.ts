@@ -101,7 +101,7 @@ export function serviceAddressAnswers(
 		if (aRecordLimit > 0 && answers.length >= aRecordLimit) break;
 		const resolved = resolveInstanceAddress(instance, context);
 		if (resolved.kind === "name") alias ??= resolved.name;
-		if (resolved.kind === "nowhere") reportInstance(instance, resolved.reason, context);
+		if (resolved.kind === "nowhere") reportOmittedInstance(instance, resolved.reason, context);
 		if (resolved.kind !== "address" || !matchesQuestionType(resolved.address, context.type)) continue;
 
 		const key = ipAddressHex(resolved.address);
@@ -158,10 +158,10 @@ export function serviceSrvAnswers(
 export function nodeAnswers(node: NodeRecord, context: AnswerContext, alias: readonly DnsRecord[]): Answers {
 	const { owner, type } = context;
 	const records = type === recordType.TXT ? [] : nodeAddressAnswers(node, context, alias);
-	const wantsMeta = type === recordType.ANY || type === recordType.TXT;
+	const isMetaRequested = type === recordType.ANY || type === recordType.TXT;
 	const meta =
-		wantsMeta || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
-	return wantsMeta ? { answers: [...records, ...meta], additional: [] } : { answers: records, additional: meta };
+		isMetaRequested || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
+	return isMetaRequested ? { answers: [...records, ...meta], additional: [] } : { answers: records, additional: meta };
 }
 
 /** Returns the host name that must be resolved to answer for the node, or undefined if the node has an IP address. */
@@ -189,8 +189,8 @@ function nodeAddressAnswers(
  */
 export function encodedAddressAnswers(address: IpAddress, owner: string, type: number, ttl: number): Answers {
 	const record = addressRecord(owner, address, ttl);
-	const wanted = type === recordType.ANY || type === (address.version === 4 ? recordType.A : recordType.AAAA);
-	return wanted ? { answers: [record], additional: [] } : { answers: [], additional: [record] };
+	const matchesType = type === recordType.ANY || type === (address.version === 4 ? recordType.A : recordType.AAAA);
+	return matchesType ? { answers: [record], additional: [] } : { answers: [], additional: [record] };
 }
 
 /** Matches characters that are not allowed in a host name. Servers with such names are omitted from NS answers. */
@@ -326,7 +326,7 @@ export function srvContent(
 
 	const reason = reasonToOmitSrv(resolved, port, target);
 	if (reason !== undefined) {
-		reportInstance(instance, reason, context);
+		reportOmittedInstance(instance, reason, context);
 		return undefined;
 	}
 
@@ -350,7 +350,7 @@ function srvTarget(resolved: ResolvedAddress, nodeName: string, context: AnswerC
 }
 
 /** Reports an instance that is left out of the answer. */
-export function reportInstance({ node, service }: InstanceRecord, reason: string, { onLeftOut }: AnswerContext): void {
+export function reportOmittedInstance({ node, service }: InstanceRecord, reason: string, { onLeftOut }: AnswerContext): void {
 	onLeftOut?.(`service ${JSON.stringify(service.id)} on node ${JSON.stringify(node.node)}`, reason);
 }
 

@@ -170,9 +170,9 @@ describe("names as people give them", () => {
 	});
 
 	it("cost a bounded number of lookups, however many dots a question has", async () => {
-		const before = catalog.asked.length;
+		const before = catalog.lookups.length;
 		expect(await ask(`${"a.".repeat(100)}service.consul`, "A")).toMatchObject({ rcode: "NXDOMAIN" });
-		expect(catalog.asked.length - before).toBeLessThan(10);
+		expect(catalog.lookups.length - before).toBeLessThan(10);
 	});
 });
 

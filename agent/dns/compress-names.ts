@@ -23,7 +23,7 @@ export function compressNames(reply: Buffer): Buffer {
 	// The header has the number of questions at offset 4, and the record counts of the three sections at 6, 8 and 10.
 	const recordCount = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
 	if (reply.readUInt16BE(4) !== 1 || recordCount === 0) return reply;
-	const questionNameEnd = plainNameEnd(reply, headerBytes);
+	const questionNameEnd = uncompressedNameEnd(reply, headerBytes);
 	if (questionNameEnd === undefined) return reply;
 
 	// Maps each name suffix that has been written to its offset in the output.
@@ -49,13 +49,13 @@ export function compressNames(reply: Buffer): Buffer {
 	recordOffsets(reply.subarray(headerBytes, questionNameEnd), headerBytes, offsets);
 
 	for (let index = 0; index < recordCount; index++) {
-		const nameEnd = plainNameEnd(reply, position);
+		const nameEnd = uncompressedNameEnd(reply, position);
 		if (nameEnd === undefined || nameEnd + fixedBytes > reply.length) return reply;
 		const contentStart = nameEnd + fixedBytes;
 		const end = contentStart + reply.readUInt16BE(contentStart - 2);
 		if (end > reply.length) return reply;
 		const isName = nameTypes.has(reply.readUInt16BE(nameEnd));
-		if (isName && plainNameEnd(reply, contentStart) !== end) return reply;
+		if (isName && uncompressedNameEnd(reply, contentStart) !== end) return reply;
 
 		copyName(reply.subarray(position, nameEnd));
 		if (isName) {
@@ -76,7 +76,7 @@ export function compressNames(reply: Buffer): Buffer {
  * Returns the end offset of an uncompressed name, or undefined if the name has a pointer, is too long or runs past the
  * end of the packet.
  */
-function plainNameEnd(packet: Buffer, start: number): number | undefined {
+function uncompressedNameEnd(packet: Buffer, start: number): number | undefined {
 	let position = start;
 	for (;;) {
 		const length = packet[position];

@@ -28,7 +28,7 @@ export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
 	copy.writeUInt32BE(0, 8);
 
 	let at: number | undefined = (skipName(copy, headerBytes) ?? copy.length) + questionFixedBytes;
-	for (let left = count; left > 0 && at !== undefined; left--) at = simplifyRecord(copy, at);
+	for (let remaining = count; remaining > 0 && at !== undefined; remaining--) at = maskRecord(copy, at);
 	if (at === undefined) return undefined;
 
 	try {
@@ -42,7 +42,7 @@ export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
  * Changes a record's type to NULL, which dns-packet does not parse, unless it is an address or an alias. Returns the
  * record's end offset, or undefined if it is malformed.
  */
-function simplifyRecord(packet: Buffer, start: number): number | undefined {
+function maskRecord(packet: Buffer, start: number): number | undefined {
 	const fixedStart = skipName(packet, start);
 	if (fixedStart === undefined || fixedStart + recordFixedBytes > packet.length) return undefined;
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { drawAll, drawWeighted, NumberDrawer } from "./draw.ts";
+import { shuffleFromFront, shuffleWeighted, NumberDrawer } from "./draw.ts";
 
 describe("drawing", () => {
 	it("draws the same first items as a full draw, and starts over for every draw", () => {
@@ -12,7 +12,7 @@ describe("drawing", () => {
 				for (const each of [seed, seed + 1]) {
 					const drawn: number[] = [];
 					drawer.draw(fakeRandom(each), (number) => drawn.push(number) >= wanted);
-					expect(drawn).toEqual(drawAll(numbers, fakeRandom(each)).slice(0, wanted));
+					expect(drawn).toEqual(shuffleFromFront(numbers, fakeRandom(each)).slice(0, wanted));
 				}
 			}),
 		);
@@ -22,7 +22,7 @@ describe("drawing", () => {
 		const random = fakeRandom(5);
 		const first = [0, 0, 0, 0];
 		for (let turn = 0; turn < 4000; turn++) {
-			const at = drawAll([0, 1, 2, 3], random)[0] ?? 0;
+			const at = shuffleFromFront([0, 1, 2, 3], random)[0] ?? 0;
 			first[at] = (first[at] ?? 0) + 1;
 		}
 		for (const count of first) expect(Math.abs(count - 1000)).toBeLessThan(120);
@@ -32,7 +32,7 @@ describe("drawing", () => {
 		const random = fakeRandom(6);
 		const first = new Map<number, number>();
 		for (let turn = 0; turn < 6000; turn++) {
-			const drawn = drawWeighted([1, 2, 3, 0], (weight) => weight, random);
+			const drawn = shuffleWeighted([1, 2, 3, 0], (weight) => weight, random);
 			expect(drawn).toHaveLength(4);
 			expect(drawn[3]).toBe(0);
 			first.set(drawn[0] ?? -1, (first.get(drawn[0] ?? -1) ?? 0) + 1);

@@ -5,13 +5,13 @@ import type { Random } from "../../lib/env/index.ts";
  * first random numbers. `NumberDrawer`, which the fast path uses, can therefore stop once an answer is full and still
  * choose the same elements as this function.
  */
-export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
+export function shuffleFromFront<Item>(items: readonly Item[], random: Random): Item[] {
 	const drawn = [...items];
 	for (let at = 0; at < drawn.length - 1; at++) {
 		const chosen = at + Math.floor(random.next() * (drawn.length - at));
-		const kept = drawn[at] as Item;
+		const displaced = drawn[at] as Item;
 		drawn[at] = drawn[chosen] as Item;
-		drawn[chosen] = kept;
+		drawn[chosen] = displaced;
 	}
 	return drawn;
 }
@@ -20,7 +20,7 @@ export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
  * Returns a copy of the array in weighted random order: an element with twice the weight of another is twice as likely
  * to come first (Efraimidis and Spirakis 2006). Elements with a weight of 0 come last.
  */
-export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item) => number, random: Random): Item[] {
+export function shuffleWeighted<Item>(items: readonly Item[], weightOf: (item: Item) => number, random: Random): Item[] {
 	// Each item gets a random arrival time that is exponentially distributed, with its weight as the rate.
 	const arrival = (weight: number) =>
 		weight > 0 ? -Math.log(1 - random.next()) / weight : Number.MAX_VALUE * (0.5 + random.next() / 2);
@@ -47,13 +47,13 @@ export class NumberDrawer {
 		const count = numbers.length;
 
 		let at = 0;
-		for (let enough = false; at < count && !enough; at++) {
+		for (let isDone = false; at < count && !isDone; at++) {
 			const chosen = at + Math.floor(random.next() * (count - at));
 			const number = numbers[chosen] as number;
 			numbers[chosen] = numbers[at] as number;
 			numbers[at] = number;
 			this.#swapped[at] = chosen;
-			enough = take(number);
+			isDone = take(number);
 		}
 
 		// Restore the original order, from which every draw starts.

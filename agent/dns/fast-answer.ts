@@ -50,11 +50,11 @@ let drawNumber = 0;
 /** Chooses up to `countMax` distinct records at random, and returns them in the order in which to send them. */
 export function chooseRecords(prepared: PreparedAnswers, countMax: number, random: Random): readonly PreparedRecord[] {
 	const chosen: PreparedRecord[] = [];
-	const { chosenIn, recordOf, records } = prepared;
+	const { chosenIn, recordIndexes, records } = prepared;
 	drawNumber = (drawNumber + 1) >>> 0;
 
-	prepared.drawer.draw(random, (instance) => {
-		const index = recordOf[instance] as number;
+	prepared.drawer.draw(random, (instanceIndex) => {
+		const index = recordIndexes[instanceIndex] as number;
 		if (index >= 0 && chosenIn[index] !== drawNumber) {
 			chosenIn[index] = drawNumber;
 			chosen.push(records[index] as PreparedRecord);
@@ -150,36 +150,36 @@ export function writeAnswer(
 	scratch.set(wire, headerBytes);
 
 	const writer = new AnswerWriter(headerBytes + wire.length, question.datacenterOffset);
-	for (const record of chosen) if (!writer.answer(record)) return undefined;
-	if (chosen[0]?.srv !== undefined && !writer.additional(chosen, additional)) return undefined;
-	if (additional === "all" && question.udpSizeBytes !== undefined && !writer.opt(question.udpSizeBytes))
+	for (const record of chosen) if (!writer.writeAnswerRecord(record)) return undefined;
+	if (chosen[0]?.srv !== undefined && !writer.writeAdditionalSection(chosen, additional)) return undefined;
+	if (additional === "all" && question.udpSizeBytes !== undefined && !writer.writeOpt(question.udpSizeBytes))
 		return undefined;
 
 	scratch.writeUInt16BE(writer.additionalCount, 10);
-	return Buffer.from(scratch.subarray(0, writer.at));
+	return Buffer.from(scratch.subarray(0, writer.position));
 }
 
 /** Writes records into `scratch`. Its public methods return false if the message would become too large. */
 class AnswerWriter {
-	at: number;
+	position: number;
 	additionalCount = 0;
 	/** Created for the first SRV record. */
 	#offsets: NameOffsets | undefined;
 	readonly #datacenterOffset: number;
 
-	constructor(at: number, datacenterOffset: number) {
-		this.at = at;
+	constructor(position: number, datacenterOffset: number) {
+		this.position = position;
 		this.#datacenterOffset = datacenterOffset;
 	}
 
-	answer({ bytes, srv }: PreparedRecord): boolean {
-		if (this.at + bytes.length > messageBytesMax) return false;
-		if (srv !== undefined) this.#rememberTarget(srv, this.at + beforeTargetBytes);
+	writeAnswerRecord({ bytes, srv }: PreparedRecord): boolean {
+		if (this.position + bytes.length > messageBytesMax) return false;
+		if (srv !== undefined) this.#rememberTarget(srv, this.position + beforeTargetBytes);
 		this.#append(bytes);
 		return true;
 	}
 
-	additional(chosen: readonly PreparedRecord[], which: Additional): boolean {
+	writeAdditionalSection(chosen: readonly PreparedRecord[], which: Additional): boolean {
 		const written = which === "matching" ? new Set<number>() : undefined;
 		const offsets = this.#nameOffsets();
 
@@ -187,13 +187,13 @@ class AnswerWriter {
 			if (srv === undefined || written?.has(srv.target) === true) continue;
 			written?.add(srv.target);
 			const kind = srv.isNode ? "node" : "addr";
-			if (!this.#writeAdditional(offsets.targets, srv.target, srv.label, kind, srv.address)) return false;
+			if (!this.#writeAdditionalRecord(offsets.targets, srv.target, srv.label, kind, srv.address)) return false;
 			if (which === "matching") continue;
 
 			for (const text of srv.texts) {
 				const fits = srv.isNode
-					? this.#writeAdditional(offsets.targets, srv.target, srv.label, "node", text)
-					: this.#writeAdditional(offsets.nodes, srv.node, srv.nodeLabel, "node", text);
+					? this.#writeAdditionalRecord(offsets.targets, srv.target, srv.label, "node", text)
+					: this.#writeAdditionalRecord(offsets.nodes, srv.node, srv.nodeLabel, "node", text);
 				if (!fits) return false;
 			}
 		}
@@ -201,12 +201,12 @@ class AnswerWriter {
 		return true;
 	}
 
-	opt(udpSizeBytes: number): boolean {
-		if (this.at + optBytes > messageBytesMax) return false;
-		scratch.fill(0, this.at, this.at + optBytes);
-		scratch.writeUInt16BE(recordType.OPT, this.at + 1);
-		scratch.writeUInt16BE(udpSizeBytes, this.at + 3);
-		this.at += optBytes;
+	writeOpt(udpSizeBytes: number): boolean {
+		if (this.position + optBytes > messageBytesMax) return false;
+		scratch.fill(0, this.position, this.position + optBytes);
+		scratch.writeUInt16BE(recordType.OPT, this.position + 1);
+		scratch.writeUInt16BE(udpSizeBytes, this.position + 3);
+		this.position += optBytes;
 		this.additionalCount++;
 		return true;
 	}
@@ -234,7 +234,7 @@ class AnswerWriter {
 
 	// Writes an additional record: the owner name `<label>.<kind>.<datacenter>.<domain>`, compressed as far as possible,
 	// followed by `rest`. `table` maps `nameNumber` to the name's offset if the name has been written before.
-	#writeAdditional(
+	#writeAdditionalRecord(
 		table: Map<number, number>,
 		nameNumber: number,
 		label: Buffer,
@@ -242,19 +242,19 @@ class AnswerWriter {
 		rest: Buffer,
 	): boolean {
 		const kindLabel = kindLabels[kind];
-		if (this.at + label.length + kindLabel.length + pointerBytes + rest.length > messageBytesMax) return false;
+		if (this.position + label.length + kindLabel.length + pointerBytes + rest.length > messageBytesMax) return false;
 
 		const offsets = this.#nameOffsets();
 		const offset = table.get(nameNumber);
 		if (offset !== undefined) {
 			this.#writePointer(offset);
 		} else {
-			if (this.at <= pointerMax) table.set(nameNumber, this.at);
+			if (this.position <= pointerMax) table.set(nameNumber, this.position);
 			this.#append(label);
 			if (offsets[kind] !== 0) {
 				this.#writePointer(offsets[kind]);
 			} else {
-				if (this.at <= pointerMax) offsets[kind] = this.at;
+				if (this.position <= pointerMax) offsets[kind] = this.position;
 				this.#append(kindLabel);
 				this.#writePointer(offsets.datacenter);
 			}
@@ -266,12 +266,12 @@ class AnswerWriter {
 	}
 
 	#append(bytes: Buffer): void {
-		scratch.set(bytes, this.at);
-		this.at += bytes.length;
+		scratch.set(bytes, this.position);
+		this.position += bytes.length;
 	}
 
 	#writePointer(offset: number): void {
-		scratch.writeUInt16BE(0xc000 | offset, this.at);
-		this.at += pointerBytes;
+		scratch.writeUInt16BE(0xc000 | offset, this.position);
+		this.position += pointerBytes;
 	}
 }

@@ -124,7 +124,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	}
 
 	return (packet, transport, client) => {
-		const parsed = parse(packet);
+		const parsed = parseSimpleQuestion(packet);
 		if (parsed === undefined) return undefined;
 
 		const options = deps.options();
@@ -157,8 +157,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	): Buffer | undefined {
 		const isSrv = context.type === recordType.SRV;
 		const limits = sizeLimitsFor(transport, question.udpSizeBytes);
-		const limit = !isSrv && options.aRecordLimit > 0 ? options.aRecordLimit : Number.POSITIVE_INFINITY;
-		const total = Math.min(prepared.records.length, limit);
+		const recordLimit = !isSrv && options.aRecordLimit > 0 ? options.aRecordLimit : Number.POSITIVE_INFINITY;
+		const total = Math.min(prepared.records.length, recordLimit);
 
 		const write = (chosen: ReturnType<typeof chooseRecords>, additional: Additional) => {
 			const isTruncated = chosen.length < total && options.enableTruncate;
@@ -175,7 +175,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
 			const chosen = chooseRecords(prepared, countMax, deps.random);
-			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.plainMax
+			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.untruncatedBytesMax
 				? write(chosen, "matching")
 				: undefined;
 		}
@@ -184,18 +184,18 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		// If there are more SRV records than `countMax`, the general path measures the message with the additional records
 		// of all of them, which is not done here. So continue only if those records alone exceed the size limit, because
 		// the answer is then certain to be truncated.
-		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchMax) return undefined;
+		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchBytesMax) return undefined;
 
 		const chosen = chooseRecords(prepared, Math.min(total, countMax), deps.random);
-		const whole = isSrv && total > countMax ? undefined : write(chosen, "all");
-		const bytes = whole?.length ?? Number.POSITIVE_INFINITY;
-		if (bytes <= limits.plainMax || (whole !== undefined && chosen.length <= 1)) return whole;
+		const untruncated = isSrv && total > countMax ? undefined : write(chosen, "all");
+		const bytes = untruncated?.length ?? Number.POSITIVE_INFINITY;
+		if (bytes <= limits.untruncatedBytesMax || (untruncated !== undefined && chosen.length <= 1)) return untruncated;
 
 		// The answer is too large. Like the general path, remove at least one record unless it is far over the limit, in
 		// which case keep exactly as many as fit.
-		const fitting = countFitting(question, chosen, limits.plainMax);
+		const fitting = countFitting(question, chosen, limits.untruncatedBytesMax);
 		if (fitting === undefined) return undefined;
-		const isFarOverLimit = bytes - limits.searchMax > stepwiseBytesMax;
+		const isFarOverLimit = bytes - limits.searchBytesMax > stepwiseBytesMax;
 		return write(chosen.slice(0, isFarOverLimit ? fitting : Math.min(fitting, chosen.length - 1)), "matching");
 	}
 }
@@ -217,7 +217,7 @@ const smallestAdditionalBytes = 16;
  * Parses a packet that contains one question, optionally an OPT record without options, and nothing else. Returns
  * undefined for any other packet.
  */
-function parse(packet: Buffer): ParsedQuestion | undefined {
+function parseSimpleQuestion(packet: Buffer): ParsedQuestion | undefined {
 	const length = packet.length;
 	if (length < headerBytes + 5) return undefined;
 	const flags = packet.readUInt16BE(2);
@@ -265,7 +265,7 @@ function readBareOptSize(packet: Buffer, start: number): number | null {
  * Matches names whose text equals their bytes: printable ASCII. Names with a dot inside a label are excluded
  * separately.
  */
-const plainName = /^[\x21-\x7e]*$/;
+const plainNamePattern = /^[\x21-\x7e]*$/;
 
 /** Builds the plan for a question. Returns undefined if the question or the configuration requires the general path. */
 function makePlan(
@@ -282,7 +282,7 @@ function makePlan(
 		labels.push(question.toString("latin1", at + 1, at + 1 + (question[at] as number)));
 	}
 	const name = labels.join(".");
-	if (!plainName.test(name) || labels.some((label) => label.includes("."))) return undefined;
+	if (!plainNamePattern.test(name) || labels.some((label) => label.includes("."))) return undefined;
 
 	const zone = matchZone(name, [options.domain, options.altDomain]);
 	if (zone === undefined) return undefined;
@@ -290,7 +290,7 @@ function makePlan(
 	if (query.kind !== "service" || query.service === "") return undefined;
 	if (query.datacenter !== "" && query.datacenter !== datacenter) return undefined;
 
-	const owner = labels.at(-1 - zone.domain.split(".").length);
+	const labelBeforeDomain = labels.at(-1 - zone.domain.split(".").length);
 	return {
 		key: question.toString("latin1"),
 		options,
@@ -315,7 +315,7 @@ function makePlan(
 			options,
 			onLeftOut,
 		},
-		datacenterOffset: owner === datacenter ? headerBytes + name.length - zone.domain.length - datacenter.length - 1 : 0,
+		datacenterOffset: labelBeforeDomain === datacenter ? headerBytes + name.length - zone.domain.length - datacenter.length - 1 : 0,
 		instances: undefined,
 		prepared: undefined,
 		clients: new Set(),

@@ -49,7 +49,7 @@ export function createGuard(
 		droppedCount: () => dropped,
 		respond(packet, transport, client) {
 			const { clientRateLimit, logQueries } = deps.options();
-			if (clientRateLimit > 0 && !rates.allows(client, clientRateLimit)) {
+			if (clientRateLimit > 0 && !rates.tryAcquire(client, clientRateLimit)) {
 				dropped++;
 				return undefined;
 			}

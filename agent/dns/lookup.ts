@@ -20,7 +20,7 @@ import {
 	serviceTtlSeconds,
 	ttlSeconds,
 } from "./answers.ts";
-import { drawAll, drawWeighted } from "./draw.ts";
+import { shuffleFromFront, shuffleWeighted } from "./draw.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import { matchZone, type NameQuery, parseName, type ZoneName } from "./name.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
@@ -128,12 +128,12 @@ function lookUpByKind(
 async function lookUpService(
 	query: NameQuery & { readonly kind: "service" },
 	zone: ZoneName,
-	partial: AnswerContext,
+	baseContext: AnswerContext,
 	context: LookupContext,
 	depth: number,
 ): Promise<Outcome> {
 	const { options } = context;
-	const { service, value, knownLeader } = await findService(query, zone, partial.type, context);
+	const { service, value, knownLeader } = await findService(query, zone, baseContext.type, context);
 	// A name such as `_._tag.service` has an empty service name. Consul's lookup fails for it, so the answer is SERVFAIL
 	// rather than NXDOMAIN.
 	if (query.service === "") return outcome("failed", { reason: "the service's name is empty" });
@@ -142,11 +142,11 @@ async function lookUpService(
 	const isStale = isStaleResult(knownLeader, options);
 	const ttl = effectiveTtl(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
 
-	const weighted = options.weightedAnswers && partial.type !== recordType.SRV;
+	const weighted = options.weightedAnswers && baseContext.type !== recordType.SRV;
 	const shuffled = weighted
-		? drawWeighted(instances, instanceWeight, context.random)
-		: drawAll(instances, context.random);
-	const found = await answerWithInstances(shuffled, { ...partial, ttlSeconds: ttl }, context, depth);
+		? shuffleWeighted(instances, instanceWeight, context.random)
+		: shuffleFromFront(instances, context.random);
+	const found = await answerWithInstances(shuffled, { ...baseContext, ttlSeconds: ttl }, context, depth);
 
 	if (value.length > 0 && isLocalDatacenter(query, context)) context.onUse({ Kind: "service", Name: service });
 	return { ...found, isStale };
@@ -187,19 +187,19 @@ async function findService(
 		return { ...result, value, service };
 	};
 
-	const usual = await find(query);
-	if (usual.value.length > 0 || context.compat || query.service === "") return usual;
+	const firstResult = await find(query);
+	if (firstResult.value.length > 0 || context.compat || query.service === "") return firstResult;
 
 	for (const other of otherServiceNames(zone.labels, type)) {
 		const found = await find(other);
 		if (found.value.length > 0) return found;
 	}
-	return usual;
+	return firstResult;
 }
 
 async function runQuery(
 	query: NameQuery & { readonly kind: "query" },
-	partial: AnswerContext,
+	baseContext: AnswerContext,
 	context: LookupContext,
 	depth: number,
 ): Promise<Outcome> {
@@ -215,7 +215,7 @@ async function runQuery(
 
 	const found = await answerWithInstances(
 		result.instances,
-		{ ...partial, datacenter, wan, ttlSeconds: ttl },
+		{ ...baseContext, datacenter, wan, ttlSeconds: ttl },
 		context,
 		depth,
 	);
@@ -261,10 +261,10 @@ async function lookUpNode(
 	if (!nodeTypes.has(context.type)) return outcome("empty", {});
 
 	const read = readOptions(query.datacenter, lookup);
-	const usual = await lookup.endpoints.catalog.node(query.node, read);
+	const firstResult = await lookup.endpoints.catalog.node(query.node, read);
 	// If no node has this name, it may be the punycode form of a Unicode name.
-	const other = usual.value === undefined && !lookup.compat ? unicodeName(query.node) : undefined;
-	const { value, knownLeader } = other === undefined ? usual : await lookup.endpoints.catalog.node(other, read);
+	const other = firstResult.value === undefined && !lookup.compat ? unicodeName(query.node) : undefined;
+	const { value, knownLeader } = other === undefined ? firstResult : await lookup.endpoints.catalog.node(other, read);
 	if (value === undefined) return outcome("no-name", { reason: `node "${query.node}" does not exist` });
 
 	if (isLocalDatacenter(query, lookup)) lookup.onUse({ Kind: "node", Name: value.node.node });
@@ -289,7 +289,7 @@ export interface Nameservers {
 export async function lookUpNameservers(zone: ZoneName, context: LookupContext): Promise<Nameservers> {
 	const { value } = await context.endpoints.health.service(serverService, readOptions("", context));
 	const served = value.filter((instance) => isServed(instance, context.options.onlyPassing));
-	const servers = nameserverNames(drawAll(served, context.random), zone.domain);
+	const servers = nameserverNames(shuffleFromFront(served, context.random), zone.domain);
 	const ttl = ttlSeconds(context.options.nodeTtlMs);
 
 	const glue = await Promise.all(
@@ -388,14 +388,14 @@ function answerContext(
 	{ datacenter }: { readonly datacenter: string },
 	context: LookupContext,
 ): AnswerContext {
-	const effective = datacenter === "" ? context.datacenter : datacenter;
+	const targetDatacenter = datacenter === "" ? context.datacenter : datacenter;
 	return {
 		owner,
 		type,
 		domain: zone.domain,
-		datacenter: effective,
+		datacenter: targetDatacenter,
 		ttlSeconds: ttlSeconds(context.options.nodeTtlMs),
-		wan: context.options.translateWanAddrs && effective !== context.datacenter,
+		wan: context.options.translateWanAddrs && targetDatacenter !== context.datacenter,
 		options: context.options,
 		onLeftOut: context.onLeftOut,
 	};

@@ -21,7 +21,7 @@ const flagRecursionAvailable = 0x0080;
 const flagCheckingDisabled = 0x0010;
 const flagAuthenticData = 0x0020;
 /** The flags that an error reply (FORMERR or NOTIMP) copies from the question. */
-const refusedFlagsKept =
+const errorReplyEchoedFlags =
 	flagTruncated | flagRecursionDesired | flagRecursionAvailable | flagAuthenticData | flagCheckingDisabled;
 const optionClientSubnet = 8;
 
@@ -72,20 +72,20 @@ export function decodeQuery(packet: Buffer): Decoded {
 	if ((flags & flagResponse) !== 0) return { kind: "ignore" };
 
 	const opcode = (flags >> 11) & 0xf;
-	if (opcode !== opcodeQuery && opcode !== opcodeNotify) return refuse(packet, opcode, responseCode.NOTIMP);
+	if (opcode !== opcodeQuery && opcode !== opcodeNotify) return errorReply(packet, opcode, responseCode.NOTIMP);
 
 	// Accept exactly one question. NOTIFY may have a SOA record in the answer section, and IXFR may have one in the
 	// authority section (RFC 1996, RFC 1995).
-	const plausible =
+	const hasValidCounts =
 		packet.readUInt16BE(4) === 1 &&
 		packet.readUInt16BE(6) <= 1 &&
 		packet.readUInt16BE(8) <= 1 &&
 		packet.readUInt16BE(10) <= 2;
-	const question = plausible ? readQuestion(packet) : undefined;
-	if (question === undefined) return refuse(packet, opcodeQuery, responseCode.FORMERR);
+	const question = hasValidCounts ? readQuestion(packet) : undefined;
+	if (question === undefined) return errorReply(packet, opcodeQuery, responseCode.FORMERR);
 
 	const edns = readEdns(packet, headerBytes + question.wire.length);
-	if (edns === "malformed") return refuse(packet, opcodeQuery, responseCode.FORMERR, question);
+	if (edns === "malformed") return errorReply(packet, opcodeQuery, responseCode.FORMERR, question);
 
 	const query = {
 		id: packet.readUInt16BE(0),
@@ -98,12 +98,12 @@ export function decodeQuery(packet: Buffer): Decoded {
 }
 
 /** Builds an error reply with the question's ID and flags, and with the question itself if it could be read. */
-function refuse(packet: Buffer, opcode: number, code: number, question?: Question): Decoded {
+function errorReply(packet: Buffer, opcode: number, code: number, question?: Question): Decoded {
 	const header = Buffer.alloc(headerBytes);
 	header.writeUInt16BE(packet.readUInt16BE(0), 0);
 	// Consul echoes the packet's header: all flags except AA and the reserved bit stay as received.
-	const kept = packet.readUInt16BE(2) & refusedFlagsKept;
-	header.writeUInt16BE(flagResponse | (opcode << 11) | kept | code, 2);
+	const echoedFlags = packet.readUInt16BE(2) & errorReplyEchoedFlags;
+	header.writeUInt16BE(flagResponse | (opcode << 11) | echoedFlags | code, 2);
 	header.writeUInt16BE(question === undefined ? 0 : 1, 4);
 	return { kind: "refuse", reply: question === undefined ? header : Buffer.concat([header, question.wire]) };
 }
@@ -237,11 +237,11 @@ export function encodedBytes(response: ResponseMessage, compress: boolean): numb
 /** Writes the message into `scratch`. Returns its length, or undefined if it is too large. */
 function write(response: ResponseMessage, compress: boolean): number | undefined {
 	const writer = new MessageWriter(response.query.question, compress);
-	writer.header(response);
+	writer.writeHeader(response);
 	for (const section of [response.answers, response.authority, response.additional]) {
-		for (const record of section) if (!writer.record(record)) return undefined;
+		for (const record of section) if (!writer.writeRecord(record)) return undefined;
 	}
-	if (response.edns !== undefined && !writer.opt(response.edns)) return undefined;
+	if (response.edns !== undefined && !writer.writeOpt(response.edns)) return undefined;
 	return writer.at;
 }
 
@@ -277,7 +277,7 @@ class MessageWriter {
 		this.#compress = compress;
 	}
 
-	header(response: ResponseMessage): void {
+	writeHeader(response: ResponseMessage): void {
 		const { query } = response;
 		scratch.writeUInt16BE(query.id, 0);
 		scratch.writeUInt16BE(
@@ -302,7 +302,7 @@ class MessageWriter {
 	}
 
 	/** Writes a record. Returns false if it does not fit. */
-	record(record: DnsRecord): boolean {
+	writeRecord(record: DnsRecord): boolean {
 		const mayOverflowBuffer = this.at + recordBytesMax + textBytes(record) > scratch.length;
 		if (mayOverflowBuffer && !this.#fits(record)) return false;
 
@@ -362,7 +362,7 @@ class MessageWriter {
 	}
 
 	/** Writes an OPT record (RFC 6891 section 6.1.2) with version 0 and no flags. Returns false if it does not fit. */
-	opt(edns: ResponseEdns): boolean {
+	writeOpt(edns: ResponseEdns): boolean {
 		const subnet = edns.clientSubnet;
 		const staleBytes = edns.isStale === true ? staleOption.length : 0;
 		const optionBytes = (subnet === undefined ? 0 : 4 + subnet.length) + staleBytes;

@@ -3,7 +3,7 @@ import type { InstanceRecord, NodeRecord } from "../endpoints/index.ts";
 import {
 	type AnswerContext,
 	matchesQuestionType,
-	reportInstance,
+	reportOmittedInstance,
 	resolveInstanceAddress,
 	type SrvContent,
 	srvContent,
@@ -46,7 +46,7 @@ export interface PreparedTarget {
 export interface PreparedAnswers {
 	readonly records: readonly PreparedRecord[];
 	/** Maps each instance's index to its record's index, or to -1 if the instance has no record of the requested type. */
-	readonly recordOf: Int32Array;
+	readonly recordIndexes: Int32Array;
 	/** Draws instance indexes in random order. */
 	readonly drawer: NumberDrawer;
 	/**
@@ -57,7 +57,7 @@ export interface PreparedAnswers {
 }
 
 /** Matches labels whose text equals their bytes: printable ASCII without dots or backslashes. */
-const plainLabel = /^[\x21-\x2d\x2f-\x5b\x5d-\x7e]{1,63}$/;
+const plainLabelPattern = /^[\x21-\x2d\x2f-\x5b\x5d-\x7e]{1,63}$/;
 const pointerToQuestion = 0xc000 | headerBytes;
 
 /**
@@ -76,27 +76,27 @@ export function prepareAnswers(
 function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerContext): PreparedAnswers | undefined {
 	const records: PreparedRecord[] = [];
 	const numbers = new Map<string, number>();
-	const recordOf = new Int32Array(instances.length).fill(-1);
+	const recordIndexes = new Int32Array(instances.length).fill(-1);
 
 	for (const [index, instance] of instances.entries()) {
-		const place = resolveInstanceAddress(instance, context);
-		if (place.kind === "nowhere") {
-			reportInstance(instance, place.reason, context);
+		const resolved = resolveInstanceAddress(instance, context);
+		if (resolved.kind === "nowhere") {
+			reportOmittedInstance(instance, resolved.reason, context);
 			continue;
 		}
-		if (place.kind !== "address") return undefined;
-		if (!matchesQuestionType(place.address, context.type)) continue;
+		if (resolved.kind !== "address") return undefined;
+		if (!matchesQuestionType(resolved.address, context.type)) continue;
 
-		const key = ipAddressHex(place.address);
+		const key = ipAddressHex(resolved.address);
 		const recordNumber = numbers.get(key) ?? records.length;
 		if (recordNumber === records.length) {
 			numbers.set(key, recordNumber);
-			records.push({ bytes: Buffer.concat([questionPointerBytes, addressRecord(place.address, context.ttlSeconds)]) });
+			records.push({ bytes: Buffer.concat([questionPointerBytes, addressRecord(resolved.address, context.ttlSeconds)]) });
 		}
-		recordOf[index] = recordNumber;
+		recordIndexes[index] = recordNumber;
 	}
 
-	return toPreparedAnswers(records, recordOf);
+	return toPreparedAnswers(records, recordIndexes);
 }
 
 function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext): PreparedAnswers | undefined {
@@ -104,23 +104,23 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 	const numbers = new Map<string, number>();
 	const targets = new Map<string, number>();
 	const nodes = new Map<string, { readonly number: number; readonly isTarget: boolean }>();
-	const recordOf = new Int32Array(instances.length);
+	const recordIndexes = new Int32Array(instances.length);
 
 	for (const [index, instance] of instances.entries()) {
 		const { node } = instance;
-		const place = resolveInstanceAddress(instance, context);
-		if (place.kind === "name" || !plainLabel.test(node.node)) return undefined;
+		const resolved = resolveInstanceAddress(instance, context);
+		if (resolved.kind === "name" || !plainLabelPattern.test(node.node)) return undefined;
 
 		const key = srvKey(instance, context);
 		const recordNumber = numbers.get(key) ?? records.length;
-		recordOf[index] = recordNumber;
+		recordIndexes[index] = recordNumber;
 		if (recordNumber < records.length) continue;
 
 		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
 		if (nodeName.length > 253) return undefined;
-		const content = srvContent(instance, place, nodeName, context);
-		if (content === undefined || place.kind !== "address") {
-			recordOf[index] = -1;
+		const content = srvContent(instance, resolved, nodeName, context);
+		if (content === undefined || resolved.kind !== "address") {
+			recordIndexes[index] = -1;
 			continue;
 		}
 		numbers.set(key, recordNumber);
@@ -142,7 +142,7 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 				target,
 				isNode,
 				label: labelBytes(name.slice(0, name.indexOf("."))),
-				address: addressRecord(place.address, context.ttlSeconds),
+				address: addressRecord(resolved.address, context.ttlSeconds),
 				texts,
 				node: nodeEntry.number,
 				nodeLabel: labelBytes(node.node),
@@ -152,15 +152,15 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 		});
 	}
 
-	return toPreparedAnswers(records, recordOf);
+	return toPreparedAnswers(records, recordIndexes);
 }
 
-function toPreparedAnswers(records: readonly PreparedRecord[], recordOf: Int32Array): PreparedAnswers | undefined {
+function toPreparedAnswers(records: readonly PreparedRecord[], recordIndexes: Int32Array): PreparedAnswers | undefined {
 	if (records.length === 0) return undefined;
 	return {
 		records,
-		recordOf,
-		drawer: new NumberDrawer(recordOf.length),
+		recordIndexes,
+		drawer: new NumberDrawer(recordIndexes.length),
 		chosenIn: new Uint32Array(records.length),
 	};
 }

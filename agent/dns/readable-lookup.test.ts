@@ -31,7 +31,7 @@ it.each(["web.service", "web.service.dc1.consul", "web.service.consul."])("looks
 		Answers: [{ TTL: 0, Type: "SRV", Data: "1 1 8001 n1.node.dc1.consul." }],
 		Additional: [{ Name: "n1.node.dc1.consul", Type: "A", Data: "10.0.0.2" }],
 	});
-	expect(catalog.asked.map(({ token }) => token)).toEqual(["t"]);
+	expect(catalog.lookups.map(({ token }) => token)).toEqual(["t"]);
 });
 
 it("answers NXDOMAIN for unknown names, and looks up nothing outside the domain", async () => {

@@ -87,14 +87,14 @@ export function isEncodableName(name: string): boolean {
 }
 
 /** Whitespace, control characters, and punctuation that cannot appear in a host name. */
-const notInHostName = /[\s\p{Cc}"'\\/:;,()<>@[\]{}|`]/u;
+const invalidHostNameCharacter = /[\s\p{Cc}"'\\/:;,()<>@[\]{}|`]/u;
 /**
  * Matches text that has only digits and dots. It is probably a mistyped IP address, so it is not accepted as a host
  * name.
  */
-const onlyNumbers = /^[\d.]+\.[\d.]*$/;
+const dottedNumbersPattern = /^[\d.]+\.[\d.]*$/;
 
 /** Returns whether the text is a host name that an instance can use instead of an IP address. */
 export function isHostName(text: string): boolean {
-	return isEncodableName(text) && !notInHostName.test(text) && !onlyNumbers.test(text);
+	return isEncodableName(text) && !invalidHostNameCharacter.test(text) && !dottedNumbersPattern.test(text);
 }

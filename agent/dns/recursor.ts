@@ -40,12 +40,12 @@ export function createRecursor(deps: {
 	readonly random: Random;
 	readonly logger: Logger;
 }): Recursor {
-	let attempts = 0;
+	let attemptsInFlight = 0;
 
 	/** Sends the packet to one recursor. Returns undefined if that fails, or if too many requests are in flight. */
-	async function attempt(server: Address, packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
-		if (attempts >= attemptsMax) return undefined;
-		attempts++;
+	async function queryRecursor(server: Address, packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
+		if (attemptsInFlight >= attemptsMax) return undefined;
+		attemptsInFlight++;
 
 		// Use a new ID and port for each attempt, because an attacker who forges a reply must guess both (RFC 5452).
 		const sent = Buffer.from(packet);
@@ -58,35 +58,35 @@ export function createRecursor(deps: {
 			deps.logger.debug("recursor failed", { recursor: formatServer(server), error: errorMessage(error) });
 			return undefined;
 		} finally {
-			attempts--;
+			attemptsInFlight--;
 		}
 	}
 
 	/** Tries the recursors one after another, and returns the first definitive reply. */
-	async function firstReply(packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
+	async function queryRecursors(packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
 		const { recursors, recursorStrategy } = deps.options();
 		const order = recursorStrategy === "random" ? shuffle(recursors, deps.random) : recursors;
 		for (const server of order) {
-			const reply = await attempt(server, packet, transport);
-			if (reply !== undefined && isFinal(reply)) return reply;
+			const reply = await queryRecursor(server, packet, transport);
+			if (reply !== undefined && isDefinitive(reply)) return reply;
 		}
 		return undefined;
 	}
 
 	return {
 		async relay(packet, query, transport) {
-			const reply = await firstReply(packet, transport);
+			const reply = await queryRecursors(packet, transport);
 			reply?.writeUInt16BE(query.id, 0);
 			return reply;
 		},
 		async addresses(name) {
 			if (deps.options().recursors.length === 0) return [];
 
-			const question = addressQuestion(name);
-			const reply = await firstReply(question, "udp");
+			const question = encodeAddressQuestion(name);
+			const reply = await queryRecursors(question, "udp");
 			// A truncated UDP reply may be missing records, so repeat the question over TCP.
-			const whole = reply !== undefined && isTruncated(reply) ? await firstReply(question, "tcp") : reply;
-			return whole === undefined ? [] : readRecords(whole);
+			const completeReply = reply !== undefined && isTruncated(reply) ? await queryRecursors(question, "tcp") : reply;
+			return completeReply === undefined ? [] : readRecords(completeReply);
 		},
 	};
 }
@@ -95,7 +95,7 @@ export function createRecursor(deps: {
  * Returns whether the reply says that the name exists or does not exist. Any other code is a failure of this server,
  * and another one may succeed.
  */
-function isFinal(reply: Buffer): boolean {
+function isDefinitive(reply: Buffer): boolean {
 	const code = reply.readUInt16BE(2) & 0xf;
 	return code === responseCode.NOERROR || code === responseCode.NXDOMAIN;
 }
@@ -106,7 +106,7 @@ function isTruncated(reply: Buffer): boolean {
 }
 
 /** Builds a question for A records, with recursion desired. The ID is filled in for each attempt. */
-function addressQuestion(name: string): Buffer {
+function encodeAddressQuestion(name: string): Buffer {
 	const labels = name.split(".").flatMap((label) => [Buffer.from([Buffer.byteLength(label)]), Buffer.from(label)]);
 	// ID 0, the RD (recursion desired) flag, one question, and no records.
 	const header = Buffer.from([0, 0, 0x01, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
@@ -140,14 +140,14 @@ function withoutRootDot(name: string): string {
 /**
  * Returns whether the reply matches the question: it has the same ID and question section, and the response bit is set.
  */
-function answersQuestion(reply: Buffer, sent: Buffer): boolean {
+function matchesQuestion(reply: Buffer, sent: Buffer): boolean {
 	const isResponse = reply.length >= headerBytes && (reply.readUInt16BE(2) & 0x8000) !== 0;
 	if (!isResponse) return false;
 	if (reply.readUInt16BE(0) !== sent.readUInt16BE(0)) return false;
 
 	// A server that cannot parse the question may omit it, so accept a reply without a question if it reports a failure.
 	const questionCount = reply.readUInt16BE(4);
-	if (questionCount === 0) return !isFinal(reply);
+	if (questionCount === 0) return !isDefinitive(reply);
 
 	const end = questionEnd(sent);
 	if (reply.length < end) return false;
@@ -187,7 +187,7 @@ const exchangeUdp: Exchange = (server, sent, timeoutMs, clock) =>
 		const timer = clock.after(timeoutMs, () => finish(new Error(`no reply within ${timeoutMs} ms`)));
 		socket.on("error", finish);
 		socket.on("message", (packet) => {
-			if (answersQuestion(packet, sent)) finish(undefined, packet);
+			if (matchesQuestion(packet, sent)) finish(undefined, packet);
 		});
 
 		socket.connect(server.port, server.host, () => {
@@ -221,7 +221,7 @@ const exchangeTcp: Exchange = (server, sent, timeoutMs, clock) =>
 			if (length === undefined || received.length < 2 + length) return;
 
 			const reply = received.subarray(2, 2 + length);
-			if (answersQuestion(reply, sent)) finish(undefined, Buffer.from(reply));
+			if (matchesQuestion(reply, sent)) finish(undefined, Buffer.from(reply));
 			else finish(new Error("the reply does not match the question"));
 		});
 

@@ -122,7 +122,7 @@ describe("services", () => {
 		catalog.service("n1", { service: "haproxy", port: 8080, tags: ["api", "shop"] });
 		expect(await answersOf("API.haproxy.service.consul", "A")).toEqual(["API.haproxy.service.consul 0 A 10.0.0.2"]);
 		expect((await ask("other.haproxy.service.consul", "A")).rcode).toBe("NXDOMAIN");
-		expect(catalog.asked[0]).toMatchObject({ consistency: "stale", minIndex: 0, datacenter: "" });
+		expect(catalog.lookups[0]).toMatchObject({ consistency: "stale", minIndex: 0, datacenter: "" });
 	});
 
 	it("leaves out critical instances, and warnings with only_passing", async () => {
@@ -235,7 +235,7 @@ describe("nodes", () => {
 	it("does not look at the node for other types", async () => {
 		const reply = await ask("nobody.node.consul", "SRV");
 		expect([reply.rcode, reply.authorities]).toEqual(["NOERROR", []]);
-		expect(catalog.asked).toEqual([]);
+		expect(catalog.lookups).toEqual([]);
 	});
 
 	it.each([
@@ -356,7 +356,7 @@ describe("trouble", () => {
 	it("answers NXDOMAIN if the token may not see anything, and queries with that token", async () => {
 		catalog.failWith(new DiscoError("PERMISSION_DENIED", "Permission denied"));
 		expect((await ask("web.service.consul", "A", { parts: { token: () => "secret" } })).rcode).toBe("NXDOMAIN");
-		expect(catalog.asked[0]?.token).toBe("secret");
+		expect(catalog.lookups[0]?.token).toBe("secret");
 	});
 });
 

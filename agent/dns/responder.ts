@@ -58,7 +58,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 		const { query } = decoded;
 		const options = deps.options();
-		const context = lookupContext(query, options, client);
+		const context = createLookupContext(query, options, client);
 		const zone = matchZone(query.question.name, context.domains);
 		if (zone !== undefined) return fitAndEncode(await answerZone(query, zone, context), options, transport);
 
@@ -83,7 +83,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		return encodeResponse(failed, !options.disableCompression);
 	}
 
-	function lookupContext(query: QueryMessage, options: DnsConfig, client?: string): LookupContext {
+	function createLookupContext(query: QueryMessage, options: DnsConfig, client?: string): LookupContext {
 		return {
 			endpoints: deps.endpoints,
 			queries: deps.queries,
@@ -113,12 +113,12 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 		switch (query.question.type) {
 			case recordType.SOA: {
-				const { records, glue } = await nameservers(zone, context);
+				const { records, glue } = await nameserversOrEmpty(zone, context);
 				const answers = [soaRecordFor(query, context)];
 				return { ...base, answers, authority: records, additional: glue, ...ednsField(query, validForAllSubnets) };
 			}
 			case recordType.NS: {
-				const { records, glue } = await nameservers(zone, context);
+				const { records, glue } = await nameserversOrEmpty(zone, context);
 				return { ...base, answers: records, additional: glue, ...ednsField(query, validForAllSubnets) };
 			}
 			case recordType.AXFR:
@@ -150,7 +150,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 	}
 
 	/** Looks up the zone's name servers. If that fails, logs the error and returns no records. */
-	async function nameservers(zone: ZoneName, context: LookupContext): Promise<Nameservers> {
+	async function nameserversOrEmpty(zone: ZoneName, context: LookupContext): Promise<Nameservers> {
 		try {
 			return await lookUpNameservers(zone, context);
 		} catch (error) {
@@ -163,8 +163,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const [domain = "", altDomain = ""] = domains;
 		// Use the alternative domain's SOA record only for names below that domain, and only if the question spells the
 		// domain in lower case. Consul was observed to do the same.
-		const isAlt = altDomain !== "" && question.name.endsWith(`.${altDomain}`);
-		return soaRecord(isAlt ? altDomain : domain, options.soa, deps.clock.nowMs());
+		const isInAltDomain = altDomain !== "" && question.name.endsWith(`.${altDomain}`);
+		return soaRecord(isInAltDomain ? altDomain : domain, options.soa, deps.clock.nowMs());
 	}
 
 	/** Answers a reverse lookup. Returns undefined if no node or service has the address. */
@@ -219,17 +219,17 @@ function createThrottledLog(
 	level: "warn" | "error",
 	message: string,
 ): (name: string, error: string) => void {
-	let nextMs = Number.NEGATIVE_INFINITY;
+	let nextLogAtMs = Number.NEGATIVE_INFINITY;
 	let unlogged = 0;
 	return (name, error) => {
 		const nowMs = clock.monotonicMs();
-		if (nowMs < nextMs) {
+		if (nowMs < nextLogAtMs) {
 			unlogged++;
 			return;
 		}
 
 		logger[level](message, { name, error, ...(unlogged === 0 ? {} : { unlogged }) });
-		nextMs = nowMs + failureLogIntervalMs;
+		nextLogAtMs = nowMs + failureLogIntervalMs;
 		unlogged = 0;
 	};
 }

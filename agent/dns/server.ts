@@ -97,14 +97,14 @@ async function listen(requested: Address, respond: ClientResponder, deps: DnsSer
 			const port = await bindTcp(tcp, requested);
 			await bindUdp(udp, { host: requested.host, port });
 
-			const report = (error: Error) => deps.logger.warn("socket failed", { error: errorMessage(error) });
-			tcp.server.on("error", report);
-			udp.on("error", report);
+			const logSocketError = (error: Error) => deps.logger.warn("socket failed", { error: errorMessage(error) });
+			tcp.server.on("error", logSocketError);
+			udp.on("error", logSocketError);
 			return { address: { host: requested.host, port }, close: () => closeBoth(tcp, udp) };
 		} catch (error) {
 			await closeBoth(tcp, udp);
-			const mayTryAgain = requested.port === 0 && errorCode(error) === "EADDRINUSE" && attempt < freePortAttempts;
-			if (!mayTryAgain) throw listenError(requested, error);
+			const canRetry = requested.port === 0 && errorCode(error) === "EADDRINUSE" && attempt < freePortAttempts;
+			if (!canRetry) throw listenError(requested, error);
 		}
 	}
 }
@@ -134,18 +134,18 @@ async function closeBoth(tcp: TcpService, udp: Socket): Promise<void> {
 }
 
 function listenError(requested: Address, error: unknown): DiscoError {
-	const where = formatAddress(requested);
+	const address = formatAddress(requested);
 	const code = errorCode(error);
 
 	if (code === "EADDRINUSE") {
 		const advice = "stop it or choose another port (ports.dns, -dns-port)";
-		return new DiscoError("ADDRESS_IN_USE", `DNS: ${where} is in use by another program; ${advice}`, { cause: error });
+		return new DiscoError("ADDRESS_IN_USE", `DNS: ${address} is in use by another program; ${advice}`, { cause: error });
 	}
 
 	if (code === "EADDRNOTAVAIL") {
 		return new DiscoError(
 			"ADDRESS_NOT_AVAILABLE",
-			`DNS: ${where} is not an address of this machine; fix addresses.dns, client_addr or -client`,
+			`DNS: ${address} is not an address of this machine; fix addresses.dns, client_addr or -client`,
 			{ cause: error },
 		);
 	}
@@ -154,7 +154,7 @@ function listenError(requested: Address, error: unknown): DiscoError {
 		code === "EACCES"
 			? "; ports below 1024 require root or the cap_net_bind_service capability; grant it or choose another port (ports.dns, -dns-port)"
 			: "";
-	const message = `DNS: cannot listen on ${where}: ${errorMessage(error)}${advice}`;
+	const message = `DNS: cannot listen on ${address}: ${errorMessage(error)}${advice}`;
 	return new DiscoError("DNS_LISTEN_FAILED", message, { cause: error });
 }
 

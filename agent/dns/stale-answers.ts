@@ -24,7 +24,7 @@ export interface StaleAnswers {
 
 interface CachedAnswer {
 	readonly answer: Result<unknown>;
-	readonly foundMs: number;
+	readonly fetchedAtMs: number;
 	/** Whether the last lookup failed or took too long. */
 	isFailing: boolean;
 	/** The lookup in flight while lookups are failing. All questions share it. */
@@ -52,10 +52,10 @@ export function withStaleAnswers(
 		const nowMs = options.clock.monotonicMs();
 		const refresh = async () => {
 			const answer = await query();
-			cache.set(key, { answer, foundMs: nowMs, isFailing: false, pending: undefined });
+			cache.set(key, { answer, fetchedAtMs: nowMs, isFailing: false, pending: undefined });
 			return answer;
 		};
-		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return refresh();
+		if (cached === undefined || nowMs - cached.fetchedAtMs > maxAgeMs) return refresh();
 
 		// While lookups are failing, all questions share one lookup, so that requests to the servers do not pile up.
 		let lookup: Promise<Result<unknown>>;
@@ -67,7 +67,7 @@ export function withStaleAnswers(
 		} else lookup = refresh();
 
 		try {
-			const answer = await withinLimit(lookup, cached.isFailing ? waitWhileFailingMs : freshAnswerWaitMs);
+			const answer = await withTimeout(lookup, cached.isFailing ? waitWhileFailingMs : freshAnswerWaitMs);
 			// The key contains the kind of lookup, so the answer has the right type.
 			if (answer !== undefined) return answer as Result<Value>;
 		} catch (error) {
@@ -81,10 +81,10 @@ export function withStaleAnswers(
 		return { ...(cached.answer as Result<Value>), knownLeader: false };
 	}
 
-	/** Resolves with undefined if the promise takes longer than `limitMs`. A later failure is ignored. */
-	function withinLimit<Value>(promise: Promise<Value>, limitMs: number): Promise<Value | undefined> {
+	/** Resolves with undefined if the promise takes longer than `timeoutMs`. A later failure is ignored. */
+	function withTimeout<Value>(promise: Promise<Value>, timeoutMs: number): Promise<Value | undefined> {
 		return new Promise((resolve, reject) => {
-			const timer = options.clock.after(limitMs, () => resolve(undefined));
+			const timer = options.clock.after(timeoutMs, () => resolve(undefined));
 			promise.then(resolve, reject).finally(() => timer.cancel());
 		});
 	}

@@ -2,7 +2,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ClientResponder } from "./guard.ts";
-import { TcpTurns } from "./tcp-turns.ts";
+import { TcpThrottle } from "./tcp-turns.ts";
 
 /** Maximum number of open connections. Additional ones are closed immediately. */
 const connectionsMax = 1024;
@@ -57,9 +57,9 @@ function serve(
 	let received: Buffer = Buffer.alloc(0);
 	const client = socket.remoteAddress ?? "";
 	let pendingCount = 0;
-	let ended = false;
+	let hasClientEnded = false;
 	let timer: Timer | undefined;
-	const turns = new TcpTurns(client, { queue, clock }, () => {
+	const throttle = new TcpThrottle(client, { queue, clock }, () => {
 		if (!socket.destroyed) readQuestions();
 	});
 
@@ -67,13 +67,13 @@ function serve(
 		timer?.cancel();
 		timer = clock.after(idleTimeoutMs, () => {
 			// Keep the connection if the delay is ours: answers are still due, and the client has read all earlier ones.
-			const areAnswersDue = pendingCount > 0 || turns.isWaiting;
+			const areAnswersDue = pendingCount > 0 || throttle.isWaiting;
 			if (areAnswersDue && socket.writableLength === 0) resetIdleTimer();
 			else socket.destroy();
 		});
 	};
 
-	const answer = async (packet: Buffer) => {
+	const answerQuestion = async (packet: Buffer) => {
 		pendingCount++;
 		const reply = await respond(packet, "tcp", client);
 		pendingCount--;
@@ -92,18 +92,18 @@ function serve(
 	const readQuestions = () => {
 		while (pendingCount < pipelinedMax && socket.writableLength <= unsentBytesMax) {
 			const packet = nextMessage(received);
-			if (packet === undefined || !turns.next()) break;
+			if (packet === undefined || !throttle.tryAcquire()) break;
 			received = received.subarray(lengthBytes + packet.length);
 			resetIdleTimer();
-			void answer(packet);
+			void answerQuestion(packet);
 			if (socket.destroyed) return;
 		}
 
 		// If a complete question is still buffered, a limit stopped the loop above, so stop reading until it is handled.
-		const mayRead = nextMessage(received) === undefined;
-		if (mayRead) socket.resume();
+		const isBufferDrained = nextMessage(received) === undefined;
+		if (isBufferDrained) socket.resume();
 		else socket.pause();
-		if (ended && mayRead && pendingCount === 0) socket.end();
+		if (hasClientEnded && isBufferDrained && pendingCount === 0) socket.end();
 	};
 
 	socket.setNoDelay(true);
@@ -113,7 +113,7 @@ function serve(
 	});
 	socket.on("drain", readQuestions);
 	socket.on("end", () => {
-		ended = true;
+		hasClientEnded = true;
 		readQuestions();
 	});
 	socket.on("error", () => socket.destroy());

@@ -35,16 +35,16 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 	const { transport, compress } = options;
 	const originalCount = response.answers.length;
 	const limits = sizeLimitsFor(transport, response.query.edns?.udpSizeBytes);
-	const limit = udpAnswersMax(options.udpAnswerLimit);
+	const answerLimit = udpAnswersMax(options.udpAnswerLimit);
 	const isSrv = response.query.question.type === recordType.SRV;
 
-	const counted = keepAnswers(response, answersMaxFor(transport, isSrv), "all");
-	const exceedsAnswerLimit = limits.isPlain && originalCount > limit;
+	const capped = keepAnswers(response, answersMaxFor(transport, isSrv), "all");
+	const exceedsAnswerLimit = limits.isPlain && originalCount > answerLimit;
 	// If the answer limit applies, the message must fit uncompressed, because a forwarder may decompress it for clients
 	// without EDNS.
 	const fitted = exceedsAnswerLimit
-		? fitBytes(keepAnswers(counted, limit, "matching"), limits, false)
-		: fitBytes(counted, limits, compress);
+		? fitBytes(keepAnswers(capped, answerLimit, "matching"), limits, false)
+		: fitBytes(capped, limits, compress);
 
 	return { ...fitted, truncated: fitted.answers.length < originalCount };
 }
@@ -52,18 +52,18 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 /** The size limits for one client. There are two byte limits because Consul uses two, and we truncate as it does. */
 interface SizeLimits {
 	/** A message of up to this size is not truncated. */
-	readonly plainMax: number;
+	readonly untruncatedBytesMax: number;
 	/** The size that the binary search aims for when it truncates a much larger message. */
-	readonly searchMax: number;
+	readonly searchBytesMax: number;
 	/** Whether the client uses UDP and accepts at most 512 bytes. In that case, the number of answers is limited too. */
 	readonly isPlain: boolean;
 }
 
 /** Returns the size limits. `udpSizeBytes` is the size that the client advertised with EDNS, if any. */
 export function sizeLimitsFor(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
-	if (transport === "tcp") return { plainMax: tcpBytesMax, searchMax: tcpBytesMax, isPlain: false };
+	if (transport === "tcp") return { untruncatedBytesMax: tcpBytesMax, searchBytesMax: tcpBytesMax, isPlain: false };
 	const bytesMax = Math.min(datagramBytesMax, Math.max(plainUdpBytesMax, udpSizeBytes ?? 0));
-	return { plainMax: bytesMax - udpHeaderBytes, searchMax: bytesMax, isPlain: bytesMax === plainUdpBytesMax };
+	return { untruncatedBytesMax: bytesMax - udpHeaderBytes, searchBytesMax: bytesMax, isPlain: bytesMax === plainUdpBytesMax };
 }
 
 /** Returns the maximum number of answers for clients that accept at most 512 bytes. */
@@ -88,13 +88,13 @@ export const stepwiseBytesMax = 100;
  */
 function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boolean): ResponseMessage {
 	let fitted = response;
-	if (uncompressedBytes(response) <= limits.plainMax) return response;
+	if (uncompressedBytes(response) <= limits.untruncatedBytesMax) return response;
 
-	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.plainMax) {
-		const bare = { ...fitted, authority: [] };
-		const isFarOverLimit = encodedBytes(bare, compress) - limits.searchMax > stepwiseBytesMax;
-		const count = isFarOverLimit ? searchFittingCount(bare, limits.searchMax, compress) : fitted.answers.length - 1;
-		fitted = keepAnswers(bare, count, "matching");
+	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.untruncatedBytesMax) {
+		const withoutAuthority = { ...fitted, authority: [] };
+		const isFarOverLimit = encodedBytes(withoutAuthority, compress) - limits.searchBytesMax > stepwiseBytesMax;
+		const count = isFarOverLimit ? searchFittingCount(withoutAuthority, limits.searchBytesMax, compress) : fitted.answers.length - 1;
+		fitted = keepAnswers(withoutAuthority, count, "matching");
 	}
 	return fitted;
 }
@@ -136,8 +136,8 @@ function keepAnswers(response: ResponseMessage, count: number, additional: "all"
 	if (response.answers.length <= count && additional === "all") return response;
 	const answers = response.answers.slice(0, count);
 	if (additional === "all") return { ...response, answers };
-	const { edns: _lost, ...kept } = response;
-	return { ...kept, answers, additional: matchingAdditional(answers, response.additional) };
+	const { edns: _dropped, ...withoutEdns } = response;
+	return { ...withoutEdns, answers, additional: matchingAdditional(answers, response.additional) };
 }
 
 /**

@@ -11,7 +11,7 @@ const receiveBufferBytes = 4 * 1024 * 1024;
  * Maximum number of pending UDP questions, which in practice are waiting for a recursor. Additional ones are dropped,
  * because clients retry.
  */
-const waitingQuestionsMax = 8192;
+const pendingQuestionsMax = 8192;
 
 /**
  * Returns a socket, not yet bound, that answers packets with `respond`. Packets from clients for which `admits` returns
@@ -27,7 +27,7 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 		lookup: (address, _options, callback) => callback(null, address, isIpv6 ? 6 : 4),
 	});
 
-	let waiting = 0;
+	let pendingCount = 0;
 	let closed = false;
 	socket.on("close", () => {
 		closed = true;
@@ -35,7 +35,7 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 
 	socket.on("message", (packet, from) => {
 		// Ignore packets from port 0, because Node throws when sending to that port.
-		if (waiting >= waitingQuestionsMax || from.port === 0) return;
+		if (pendingCount >= pendingQuestionsMax || from.port === 0) return;
 		if (admits?.(from.address) === false) return;
 
 		const send = (reply: Reply) => {
@@ -50,9 +50,9 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 			return;
 		}
 
-		waiting++;
+		pendingCount++;
 		void result.then((reply) => {
-			waiting--;
+			pendingCount--;
 			send(reply);
 		});
 	});

@@ -32,7 +32,7 @@ export function tokenMessage(token: AclToken, generated: readonly AclLink[] = []
 }
 
 /** Converts a role that a client or another agent sent to the input of `setRole`. */
-export function requestedRole(message: RoleMessage): AclRoleInput {
+export function toRoleInput(message: RoleMessage): AclRoleInput {
 	return { ...recordContent(withoutHash(message)), policies: toReferences(message.policies) };
 }
 
@@ -40,9 +40,9 @@ export function requestedRole(message: RoleMessage): AclRoleInput {
  * Converts a token that a client or another agent sent to the input of `setToken`. Missing fields get their zero
  * values, except for `authMethod`: it stays absent, so that the stored value is kept.
  */
-export function requestedToken(message: Partial<TokenMessage>): AclTokenInput {
-	const { authMethod: _, ...empty } = tokenMsgpack.zero;
-	const { createdMs: __, expiresAfterMs = 0, ...token } = recordContent(withoutHash({ ...empty, ...message }));
+export function toTokenInput(message: Partial<TokenMessage>): AclTokenInput {
+	const { authMethod: _, ...zeroValues } = tokenMsgpack.zero;
+	const { createdMs: __, expiresAfterMs = 0, ...token } = recordContent(withoutHash({ ...zeroValues, ...message }));
 	const input = { ...token, policies: toReferences(token.policies), roles: toReferences(token.roles) };
 	return expiresAfterMs === 0 ? input : { ...input, expiresAfterMs };
 }

@@ -42,24 +42,24 @@ export function createOverviewCounter(): (
 	/** Adds a node and its checks to the counts (`delta` 1), or removes them (`delta` -1). */
 	function countNode(node: NodeInfoRecord, delta: 1 | -1): void {
 		const nodeChecks = node.checks.filter(({ serviceId }) => serviceId === "");
-		count(allNodes, worstStatus(nodeChecks), delta);
+		addToCounts(allNodes, worstStatus(nodeChecks), delta);
 
 		for (const { name, status } of node.checks) {
 			const counts = checkCountsByName.get(name) ?? newCounts(name);
 			checkCountsByName.set(name, counts);
-			count(counts, status, delta);
+			addToCounts(counts, status, delta);
 			if (counts.total === 0) checkCountsByName.delete(name);
 		}
 	}
 
 	/** Compares the nodes with the previous list by position. An unchanged node is the same object, so it is skipped. */
-	function update(nodes: readonly NodeInfoRecord[]): void {
+	function updateNodeCounts(nodes: readonly NodeInfoRecord[]): void {
 		for (let at = 0; at < Math.max(countedNodes.length, nodes.length); at++) {
-			const before = countedNodes[at];
-			const now = nodes[at];
-			if (before === now) continue;
-			if (before !== undefined) countNode(before, -1);
-			if (now !== undefined) countNode(now, 1);
+			const previous = countedNodes[at];
+			const current = nodes[at];
+			if (previous === current) continue;
+			if (previous !== undefined) countNode(previous, -1);
+			if (current !== undefined) countNode(current, 1);
 		}
 		countedNodes = nodes;
 	}
@@ -67,7 +67,7 @@ export function createOverviewCounter(): (
 	return (services, nodes) => {
 		if (last?.services === services && countedNodes === nodes) return last.overview;
 
-		update(nodes);
+		updateNodeCounts(nodes);
 
 		// Copy the counts, because later calls modify them.
 		const checks = [...checkCountsByName.values()].map((counts) => ({ ...counts }));
@@ -86,13 +86,13 @@ const serviceCountCache = new WeakMap<readonly InstanceRecord[], HealthCount>();
 
 /** Counts the instances of a service. The result is cached until the service changes. */
 function countInstances(instances: readonly InstanceRecord[]): HealthCount {
-	const known = serviceCountCache.get(instances);
-	if (known !== undefined) return known;
+	const cached = serviceCountCache.get(instances);
+	if (cached !== undefined) return cached;
 
 	const counts = newCounts(instances[0]?.service.service ?? "");
 	for (const instance of instances) {
-		const own = instance.checks.filter(({ serviceId }) => serviceId !== "");
-		count(counts, worstStatus(own), 1);
+		const serviceChecks = instance.checks.filter(({ serviceId }) => serviceId !== "");
+		addToCounts(counts, worstStatus(serviceChecks), 1);
 	}
 
 	serviceCountCache.set(instances, counts);
@@ -103,7 +103,7 @@ function newCounts(name: string): Counts {
 	return { name, total: 0, passing: 0, warning: 0, critical: 0 };
 }
 
-function count(counts: Counts, status: string, delta: 1 | -1): void {
+function addToCounts(counts: Counts, status: string, delta: 1 | -1): void {
 	counts.total += delta;
 	if (isStatus(status)) counts[status] += delta;
 }

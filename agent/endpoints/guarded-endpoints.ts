@@ -38,7 +38,7 @@ export function checkedByServers<Remote extends Endpoints>(
 }
 
 /** Marks endpoints that any client may use, because ACLs are off. */
-export function openToAll<Own extends Endpoints>(endpoints: Own): Own & GuardedEndpoints {
+export function openToAll<Unguarded extends Endpoints>(endpoints: Unguarded): Unguarded & GuardedEndpoints {
 	return { ...endpoints, [guard]: {} };
 }
 
@@ -68,6 +68,6 @@ export function isAclOff(endpoints: GuardedEndpoints): boolean {
  * Returns a copy of the endpoints whose ACLs can be switched on while the agent runs: `isAclOff` calls `isOff` to get
  * the current setting.
  */
-export function withAclSwitch<Given extends GuardedEndpoints>(endpoints: Given, isOff: () => boolean): Given {
+export function withAclSwitch<Guarded extends GuardedEndpoints>(endpoints: Guarded, isOff: () => boolean): Guarded {
 	return { ...endpoints, [guard]: { ...endpoints[guard], isAclOff: isOff } };
 }

@@ -54,12 +54,12 @@ export type {
 	AclTokenFilter,
 	AclTokenInput,
 } from "./acl-endpoints.ts";
-export { policyMessage, requestedRole, requestedToken, roleMessage, tokenMessage } from "./acl-messages.ts";
+export { policyMessage, toRoleInput, toTokenInput, roleMessage, tokenMessage } from "./acl-messages.ts";
 export { formatActionCommand } from "./agent-command.ts";
 export { CallEnd } from "./call-end.ts";
 export { createOverviewCounter, type HealthCount } from "./catalog-overview.ts";
 export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
-export { type Datacenters, onlyDatacenter } from "./datacenters.ts";
+export { type Datacenters, createSingleDatacenter } from "./datacenters.ts";
 export type {
 	AgentAction,
 	AgentsEndpoints,
@@ -141,7 +141,7 @@ export type { Author } from "./options.ts";
 export { createWriteOrigin } from "./origin.ts";
 export { createProtection, hasProtectedInstances, noProtection, type Protection } from "./protection.ts";
 export { filterResult, type ResultFilters } from "./response-filters.ts";
-export { rootDetails, signingKeyId } from "./root-details.ts";
+export { parseRootDetails, signingKeyId } from "./root-details.ts";
 export { createSelections, type Selections } from "./selections.ts";
 export type { Server } from "./server.ts";
 export { createSingleServerPool, lastPeerError, requireDataFormat, type ServerPool } from "./server-pool.ts";

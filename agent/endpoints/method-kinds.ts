@@ -195,10 +195,10 @@ export type MethodFinder = (endpoints: Endpoints) => AnyMethod | undefined;
  * Returns a copy of the endpoints in which every method whose kind is not `here` is wrapped. `wrap` receives the
  * method, its kind, and `find`, which looks up the same method in another set of endpoints.
  */
-export function wrapMethods<Given extends Endpoints>(
-	endpoints: Given,
+export function wrapMethods<Wrapped extends Endpoints>(
+	endpoints: Wrapped,
 	wrap: (method: AnyMethod, kind: Exclude<MethodKind, "here">, find: MethodFinder) => AnyMethod,
-): Given {
+): Wrapped {
 	const wrapped = Object.entries(methodKinds).flatMap(([family, kinds]) => {
 		const familyMethods = endpoints[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined;
 		if (familyMethods === undefined) return [];
@@ -207,8 +207,8 @@ export function wrapMethods<Given extends Endpoints>(
 			const method = familyMethods[name];
 			if (method === undefined || kind === "here") return [];
 
-			const find: MethodFinder = (others) =>
-				(others[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined)?.[name];
+			const find: MethodFinder = (otherEndpoints) =>
+				(otherEndpoints[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined)?.[name];
 			return [[name, wrap(method, kind, find)]];
 		});
 

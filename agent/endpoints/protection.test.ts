@@ -26,7 +26,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 			observe: () => undefined,
 		},
 		clock,
-		share: () => least,
+		threshold: () => least,
 		onChange: (change) => void changes.push(change),
 	});
 
@@ -44,7 +44,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 
 	const shownStatuses = () =>
 		protection
-			.shown("Web", instances)
+			.apply("Web", instances)
 			.map(({ checks: [check] }) => check?.status)
 			.join(" ");
 
@@ -79,8 +79,8 @@ it("keeps the last healthy instances while most fail within a minute, and ends w
 
 	// The sixth instance had failed before.
 	expect(shownStatuses()).toBe("passing passing passing passing passing critical warning");
-	expect(hasProtectedInstances(protection.shown("web", instances()))).toBe(true);
-	expect(protection.shown("web", instances())).toBe(protection.shown("web", instances()));
+	expect(hasProtectedInstances(protection.apply("web", instances()))).toBe(true);
+	expect(protection.apply("web", instances())).toBe(protection.apply("web", instances()));
 
 	await clock.advanceAsync(3_600_000);
 	expect(shownStatuses()).toBe("passing passing passing passing passing critical warning");

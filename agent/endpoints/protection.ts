@@ -33,7 +33,7 @@ export interface ProtectionOptions {
 	readonly store: Pick<StateStore, "serviceInstances" | "services" | "lastChangedMs" | "onServiceChange" | "observe">;
 	readonly clock: Clock;
 	/** Protection starts when the healthy fraction of a service's instances falls below this; 0 turns protection off. */
-	readonly share: () => number;
+	readonly threshold: () => number;
 	/** Called when protection begins, and with 0 instances when it ends. */
 	readonly onChange: (change: ProtectedService) => void;
 }
@@ -43,7 +43,7 @@ export interface Protection {
 	 * Returns a service's instances as responses should show them. Repeated calls with the same array return the same
 	 * result.
 	 */
-	shown(name: string, instances: Instances): Instances;
+	apply(name: string, instances: Instances): Instances;
 	/**
 	 * Returns false if `apply` would change nothing. While it returns true, callers must pass a service's instance lists
 	 * to `apply` in chronological order, because each list is compared with the previous one.
@@ -55,7 +55,7 @@ export interface Protection {
 
 /** Protects nothing. */
 export const noProtection: Protection = {
-	shown: (_, instances) => instances,
+	apply: (_, instances) => instances,
 	isOn: () => false,
 	services: () => [],
 	close: () => {},
@@ -70,7 +70,7 @@ interface TrackedService {
 	/** The keys of the instances that were healthy at the last evaluation. */
 	healthy: ReadonlySet<string>;
 	/** The lost instances, which were healthy and have recently failed. Maps each one's key to when it failed. */
-	readonly lostMs: Map<string, number>;
+	readonly lostAtMs: Map<string, number>;
 	isProtected: boolean;
 }
 
@@ -80,16 +80,16 @@ interface TrackedService {
  * have recovered or been deregistered. Each server decides on its own, from the changes that it has seen since it
  * started.
  */
-export function createProtection({ store, clock, share, onChange }: ProtectionOptions): Protection {
+export function createProtection({ store, clock, threshold, onChange }: ProtectionOptions): Protection {
 	const tracked = new Map<string, TrackedService>();
-	const changed = new Set<string>();
-	const isOn = () => share() !== 0 || tracked.size > 0;
+	const pendingServices = new Set<string>();
+	const isOn = () => threshold() !== 0 || tracked.size > 0;
 
 	/**
 	 * Compares a service's instances with those of its last evaluation, and returns them as responses should show them.
 	 */
 	function evaluate(name: string, instances: Instances): Instances {
-		const healthyShareMin = share();
+		const healthyShareMin = threshold();
 		const previous = tracked.get(name);
 		if (previous?.input === instances && previous.healthyShareMin === healthyShareMin) return previous.output;
 
@@ -101,7 +101,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 
 		const nowMs = clock.monotonicMs();
 		const healthy = new Set<string>();
-		const present = new Set<string>();
+		const eligible = new Set<string>();
 		for (const instance of instances) {
 			// Instances in maintenance are never shown as passing. Neither are unconfirmed ones, whose container has not been
 			// registered again yet, because their address may now belong to another container.
@@ -110,61 +110,61 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 			);
 			if (isExcluded) continue;
 
-			present.add(instanceKey(instance));
+			eligible.add(instanceKey(instance));
 			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(instanceKey(instance));
 		}
 
 		// Count an instance as lost only if the service changed recently. A server that has just started applies old
 		// changes in quick succession, so failures that were hours apart would otherwise look like a mass failure.
-		const lostMs = previous?.lostMs ?? new Map<string, number>();
+		const lostAtMs = previous?.lostAtMs ?? new Map<string, number>();
 		const changedMs = store.lastChangedMs("service", name) ?? clock.nowMs();
 		if (clock.nowMs() - changedMs <= windowMs)
-			for (const key of previous?.healthy ?? []) if (!healthy.has(key)) lostMs.set(key, nowMs);
+			for (const key of previous?.healthy ?? []) if (!healthy.has(key)) lostAtMs.set(key, nowMs);
 
 		// Forget lost instances that are gone or have recovered. Losses also expire, but not while the service is
 		// protected.
 		const wasProtected = previous?.isProtected ?? false;
-		for (const [key, atMs] of lostMs) {
+		for (const [key, atMs] of lostAtMs) {
 			const hasExpired = !wasProtected && nowMs - atMs > windowMs;
-			if (!present.has(key) || healthy.has(key) || hasExpired) lostMs.delete(key);
+			if (!eligible.has(key) || healthy.has(key) || hasExpired) lostAtMs.delete(key);
 		}
 
-		const count = healthy.size + lostMs.size;
-		const isProtected = lostMs.size > 0 && count >= instancesMin && healthy.size < healthyShareMin * count;
+		const recentlyHealthyCount = healthy.size + lostAtMs.size;
+		const isProtected = lostAtMs.size > 0 && recentlyHealthyCount >= instancesMin && healthy.size < healthyShareMin * recentlyHealthyCount;
 		const output = isProtected
-			? Object.freeze(instances.map((instance) => (lostMs.has(instanceKey(instance)) ? asPassing(instance) : instance)))
+			? Object.freeze(instances.map((instance) => (lostAtMs.has(instanceKey(instance)) ? asPassing(instance) : instance)))
 			: instances;
 
-		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostMs, isProtected });
-		if (isProtected !== wasProtected) onChange({ service: name, instances: isProtected ? lostMs.size : 0 });
+		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostAtMs, isProtected });
+		if (isProtected !== wasProtected) onChange({ service: name, instances: isProtected ? lostAtMs.size : 0 });
 		return output;
 	}
 
 	/** Evaluates some of the changed services, and schedules another call for the rest. */
 	function evaluateSlice(): void {
-		let left = instancesPerSlice;
-		for (const name of changed) {
-			changed.delete(name);
+		let remainingBudget = instancesPerSlice;
+		for (const name of pendingServices) {
+			pendingServices.delete(name);
 			const { value: instances } = withoutPause(store.serviceInstances(name));
 			evaluate(name, instances);
-			left -= instances.length + 1;
-			if (left <= 0) break;
+			remainingBudget -= instances.length + 1;
+			if (remainingBudget <= 0) break;
 		}
 
-		if (changed.size > 0) clock.after(0, evaluateSlice);
+		if (pendingServices.size > 0) clock.after(0, evaluateSlice);
 	}
 
 	// Every change must be evaluated, even while no client is reading, so that the time of each failure is known.
 	function scheduleEvaluation(name: string): void {
 		if (!isOn()) return;
-		if (changed.size === 0) clock.after(0, evaluateSlice);
-		changed.add(name);
+		if (pendingServices.size === 0) clock.after(0, evaluateSlice);
+		pendingServices.add(name);
 	}
 
 	/** Schedules every service for evaluation, to learn which instances are healthy before any of them fails. */
 	async function scheduleAll(): Promise<void> {
 		for (const name of tracked.keys()) scheduleEvaluation(name);
-		if (share() === 0) return;
+		if (threshold() === 0) return;
 		const { value: services } = await inSlices(store.services(), clock);
 		for (const [name] of services) scheduleEvaluation(foldCase(name));
 	}
@@ -174,11 +174,11 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	void scheduleAll();
 
 	return {
-		shown: (name, instances) => (isOn() ? evaluate(foldCase(name), instances) : instances),
+		apply: (name, instances) => (isOn() ? evaluate(foldCase(name), instances) : instances),
 		isOn,
 		services: () =>
-			[...tracked].flatMap(([service, { isProtected, lostMs }]) =>
-				isProtected ? [{ service, instances: lostMs.size }] : [],
+			[...tracked].flatMap(([service, { isProtected, lostAtMs }]) =>
+				isProtected ? [{ service, instances: lostAtMs.size }] : [],
 			),
 		close: () => store.onServiceChange(undefined),
 	};
@@ -189,8 +189,8 @@ export function hasProtectedInstances(instances: Instances): boolean {
 	// On frozen arrays, indexed loops are several times faster than `some`.
 	for (let at = 0; at < instances.length; at++) {
 		const { checks } = instances[at] as InstanceRecord;
-		for (let each = 0; each < checks.length; each++)
-			if (checks[each]?.output.startsWith(outputPrefix) === true) return true;
+		for (let checkIndex = 0; checkIndex < checks.length; checkIndex++)
+			if (checks[checkIndex]?.output.startsWith(outputPrefix) === true) return true;
 	}
 	return false;
 }

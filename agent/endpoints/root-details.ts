@@ -13,7 +13,7 @@ export interface RootDetails {
 }
 
 /** Extracts the details from a PEM certificate. */
-export function rootDetails(certificate: string): RootDetails {
+export function parseRootDetails(certificate: string): RootDetails {
 	const parsed = new X509Certificate(certificate);
 	return {
 		id: parsed.fingerprint.toLowerCase(),

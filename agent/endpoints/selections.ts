@@ -15,24 +15,24 @@ export interface Selections {
 	 * Returns the elements of `list` for which `keep` returns true, or `list` itself if that is all of them. `filterKey`
 	 * is the cache key, so it must uniquely identify `keep`.
 	 */
-	select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[];
+	select<Item>(list: readonly Item[], filterKey: string, keep: (item: Item) => boolean): readonly Item[];
 }
 
 export function createSelections(): Selections {
 	const cache = new WeakMap<object, BoundedMap<string, readonly unknown[]>>();
 	return {
-		select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[] {
+		select<Item>(list: readonly Item[], filterKey: string, keep: (item: Item) => boolean): readonly Item[] {
 			if (list.length <= shortListMax && list.every(keep)) return list;
 
-			const byQuestion = cache.get(list) ?? new BoundedMap({ entriesMax: selectionsMax });
-			cache.set(list, byQuestion);
-			const cached = byQuestion.peek(question);
+			const selectionsByKey = cache.get(list) ?? new BoundedMap({ entriesMax: selectionsMax });
+			cache.set(list, selectionsByKey);
+			const cached = selectionsByKey.peek(filterKey);
 			// The selections stored for a list were all made from that list, so they have its type.
 			if (cached !== undefined) return cached as readonly Item[];
 
-			const kept = list.filter(keep);
-			const selection = kept.length === list.length ? list : Object.freeze(kept);
-			byQuestion.set(question, selection);
+			const matching = list.filter(keep);
+			const selection = matching.length === list.length ? list : Object.freeze(matching);
+			selectionsByKey.set(filterKey, selection);
 			return selection;
 		},
 	};

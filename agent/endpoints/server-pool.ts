@@ -37,11 +37,11 @@ export interface ServerPool {
  * Fails with `SERVERS_OUTDATED` if any server would not understand commands in this data format. `feature` is the
  * subject of the error message, such as "rotating the CA".
  */
-export function requireDataFormat(pool: ServerPool | undefined, format: number, what: string): void {
+export function requireDataFormat(pool: ServerPool | undefined, format: number, feature: string): void {
 	const supportedFormat = pool?.dataFormat?.() ?? format;
 	if (supportedFormat >= format) return;
 
-	const text = `${what} needs a newer disco on all servers, and every server must be in the gossip pool; run disco members to see their versions`;
+	const text = `${feature} needs a newer disco on all servers, and every server must be in the gossip pool; run disco members to see their versions`;
 	throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../raft/index.ts";
 import { type Batch, type BatchEntry, batchIdBytes } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { type Keys, toHex } from "./layout.ts";
+import { type LogKeys, toHex } from "./layout.ts";
 import type { Outcomes, Replica } from "./replica.ts";
 import { writeBatch } from "./write-batch.ts";
 
@@ -26,20 +26,20 @@ const batchBytesMax = 1024 * 1024;
 const retryMs = 200;
 
 /** A caller's proposal is rejected after this long, even if its outcome is still unknown. */
-const replyMsMax = 10_000;
+const proposalTimeoutMs = 10_000;
 
 interface Proposal<Result> {
 	readonly entry: BatchEntry;
 	/** Set only if the entry restores a snapshot: the highest index in that snapshot, which the log must skip past. */
 	readonly newestIndex?: number | undefined;
-	readonly sinceMs: number;
+	readonly queuedAtMs: number;
 	readonly resolve: (committed: Committed<Result>) => void;
 	readonly reject: (error: DiscoError) => void;
 }
 
 interface AppenderOptions<Result> {
 	readonly client: EtcdClient;
-	readonly keys: Keys;
+	readonly keys: LogKeys;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly replica: Replica<Result>;
@@ -70,8 +70,8 @@ export class Appender<Result> {
 	#newestProposal: Promise<unknown> | undefined;
 	/** The creation revision of the `leader` key while this server may write, otherwise 0. */
 	#leaderRevision = 0;
-	/** The running call of `#pump`, if any. */
-	#pumping: Promise<void> | undefined;
+	/** The running call of `#writeQueued`, if any. */
+	#writing: Promise<void> | undefined;
 	#isClosed = false;
 
 	constructor(options: AppenderOptions<Result>) {
@@ -85,12 +85,12 @@ export class Appender<Result> {
 	}
 
 	/** Starts accepting proposals. This server must already have applied everything in the log. */
-	begin(leaderRevision: number): void {
+	startAccepting(leaderRevision: number): void {
 		this.#leaderRevision = leaderRevision;
 	}
 
 	/** Stops accepting proposals. Those that have not been sent yet fail with `error`. */
-	end(error = noLeader()): void {
+	stopAccepting(error = noLeader()): void {
 		this.#leaderRevision = 0;
 		this.#queueBytes = 0;
 		for (const { reject } of this.#queue.splice(0)) reject(error);
@@ -98,7 +98,7 @@ export class Appender<Result> {
 
 	/** Resolves once all writing has finished, so that no batch has an unknown outcome. */
 	async idle(): Promise<void> {
-		await this.#pumping;
+		await this.#writing;
 	}
 
 	propose(entry: BatchEntry, newestIndex?: number): Promise<Committed<Result>> {
@@ -107,10 +107,10 @@ export class Appender<Result> {
 			throw logBusy(this.#queue.length);
 
 		const committed = new Promise<Committed<Result>>((resolve, reject) => {
-			const sinceMs = this.#options.clock.monotonicMs();
-			this.#queue.push({ entry, newestIndex, sinceMs, resolve, reject });
+			const queuedAtMs = this.#options.clock.monotonicMs();
+			this.#queue.push({ entry, newestIndex, queuedAtMs, resolve, reject });
 			this.#queueBytes += entry.data.length;
-			this.#pumping ??= this.#pump();
+			this.#writing ??= this.#writeQueued();
 		});
 
 		this.#newestProposal = committed;
@@ -123,7 +123,7 @@ export class Appender<Result> {
 	}
 
 	/** Called when the state machine has applied a batch. If this server wrote the batch, settles its proposals. */
-	applied({ id }: Batch, outcomes: Outcomes<Result>): void {
+	onBatchApplied({ id }: Batch, outcomes: Outcomes<Result>): void {
 		const proposals = this.#sent.get(id);
 		if (proposals === undefined) return;
 		this.#sent.delete(id);
@@ -140,62 +140,62 @@ export class Appender<Result> {
 	 * Called when a snapshot has replaced the state. The batches that the snapshot covers will never be applied one by
 	 * one, so their results are unknown and their proposals are rejected.
 	 */
-	reloaded(): void {
-		for (const id of [...this.#sent.keys()]) if (id !== this.#inFlightId) this.#reject(id, leadershipLost());
+	onStateReloaded(): void {
+		for (const id of [...this.#sent.keys()]) if (id !== this.#inFlightId) this.#rejectBatch(id, leadershipLost());
 	}
 
 	/** Rejects the proposals that have waited too long. Must be called regularly. */
 	rejectOverdue(): void {
-		const cutoffMs = this.#options.clock.monotonicMs() - replyMsMax;
+		const cutoffMs = this.#options.clock.monotonicMs() - proposalTimeoutMs;
 
 		const inFlightId = this.#inFlightId;
 		const [oldest] = this.#sent.get(inFlightId ?? "") ?? [];
-		if (inFlightId !== undefined && oldest !== undefined && oldest.sinceMs < cutoffMs) {
-			this.#reject(inFlightId, leadershipLost());
+		if (inFlightId !== undefined && oldest !== undefined && oldest.queuedAtMs < cutoffMs) {
+			this.#rejectBatch(inFlightId, leadershipLost());
 			// Keep the batch registered, without proposals, so that `#writeNext` still waits until it has been applied.
 			this.#sent.set(inFlightId, []);
 		}
 
-		while ((this.#queue[0]?.sinceMs ?? Number.POSITIVE_INFINITY) < cutoffMs) {
-			const late = this.#queue.shift();
-			this.#queueBytes -= late?.entry.data.length ?? 0;
-			late?.reject(logUnavailable("failed to write: etcd did not respond in time; try again in a moment"));
+		while ((this.#queue[0]?.queuedAtMs ?? Number.POSITIVE_INFINITY) < cutoffMs) {
+			const overdue = this.#queue.shift();
+			this.#queueBytes -= overdue?.entry.data.length ?? 0;
+			overdue?.reject(logUnavailable("failed to write: etcd did not respond in time; try again in a moment"));
 		}
 	}
 
 	close(error: DiscoError): void {
 		this.#isClosed = true;
-		this.end(error);
-		for (const id of [...this.#sent.keys()]) this.#reject(id, error);
+		this.stopAccepting(error);
+		for (const id of [...this.#sent.keys()]) this.#rejectBatch(id, error);
 	}
 
-	#reject(id: string, error: DiscoError): void {
+	#rejectBatch(id: string, error: DiscoError): void {
 		const proposals = this.#sent.get(id) ?? [];
 		this.#sent.delete(id);
 		for (const { reject } of proposals) reject(error);
 	}
 
 	/** Writes batches until the queue is empty. Never throws. */
-	async #pump(): Promise<void> {
+	async #writeQueued(): Promise<void> {
 		// Wait for the current synchronous code to finish, so that all of its proposals go into the same batch.
 		await undefined;
 		while (this.#queue.length > 0 && this.#leaderRevision > 0) await this.#writeNext(this.#leaderRevision);
-		this.#pumping = undefined;
+		this.#writing = undefined;
 	}
 
 	async #writeNext(leaderRevision: number): Promise<void> {
 		const { replica, random, onOutdated } = this.#options;
-		const after = replica.position;
+		const expectedHead = replica.position;
 		const proposals = this.#takeBatch();
 		const newestIndex = proposals[0]?.newestIndex;
 
 		// A restored snapshot brings its own indexes, so its entry gets an index above both the log's and the snapshot's.
 		const lastIndex =
-			newestIndex === undefined ? after.index + proposals.length : Math.max(after.index, newestIndex) + 1;
+			newestIndex === undefined ? expectedHead.index + proposals.length : Math.max(expectedHead.index, newestIndex) + 1;
 		const batch: Batch = {
 			id: toHex(random.bytes(batchIdBytes)),
-			previous: after.batch,
-			firstIndex: after.index + 1,
+			previous: expectedHead.batch,
+			firstIndex: expectedHead.index + 1,
 			lastIndex,
 			entries: proposals.map(({ entry }) => entry),
 		};
@@ -203,7 +203,7 @@ export class Appender<Result> {
 		this.#sent.set(batch.id, proposals);
 		this.#inFlightId = batch.id;
 		const isClosed = () => this.#isClosed;
-		const error = await writeBatch(this.#options, batch, { after, leaderRevision, isClosed });
+		const error = await writeBatch(this.#options, batch, { expectedHead, leaderRevision, isClosed });
 		this.#inFlightId = undefined;
 
 		if (error === undefined) {
@@ -213,11 +213,11 @@ export class Appender<Result> {
 			while (this.#sent.has(batch.id) && this.#leaderRevision === leaderRevision) await this.#catchUp();
 			// If the replica is past the batch and its callers are still waiting, a snapshot that contains the batch has
 			// replaced the state, so their results are unknown.
-			if (replica.position.index >= batch.lastIndex) this.#reject(batch.id, leadershipLost());
+			if (replica.position.index >= batch.lastIndex) this.#rejectBatch(batch.id, leadershipLost());
 			return;
 		}
 
-		this.#reject(batch.id, error);
+		this.#rejectBatch(batch.id, error);
 		// `LOG_UNAVAILABLE` means that etcd rejected the write. Any other error means that the leader or the log has
 		// changed.
 		if (error.code !== "LOG_UNAVAILABLE" && this.#leaderRevision === leaderRevision) onOutdated();

@@ -3,10 +3,10 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Peer } from "../raft/index.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { encodeRecord, type Keys } from "./layout.ts";
+import { encodeRecord, type LogKeys } from "./layout.ts";
 
 /** The leader trusts its lease for only this fraction of the time that etcd granted, because clocks drift. */
-const trustedShare = 0.99;
+const trustedFraction = 0.99;
 /**
  * The leader also stops trusting its lease this much earlier, so that responses that it prepared as the leader are sent
  * before the lease really expires.
@@ -32,7 +32,7 @@ export interface Term {
 interface ElectionOptions {
 	readonly self: Peer;
 	readonly client: EtcdClient;
-	readonly keys: Keys;
+	readonly keys: LogKeys;
 	readonly leaseMs: number;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -78,13 +78,13 @@ export class Election {
 	}
 
 	/** Delays the next attempt by this long, so that another server can take over. */
-	holdBack(ms: number): void {
+	delayNextAttempt(ms: number): void {
 		this.#waitUntilMs = this.#options.clock.monotonicMs() + ms;
 	}
 
 	/** Tries to become the leader. Must be called when the `leader` key does not exist. Never throws. */
-	run(): Promise<void> {
-		return this.#attempt(() => this.#win());
+	campaign(): Promise<void> {
+		return this.#attemptIfAllowed(() => this.#tryToWin());
 	}
 
 	/**
@@ -96,19 +96,19 @@ export class Election {
 		const previous = this.#previous;
 		if (previous?.revision !== revision) return;
 
-		await this.#attempt(async () => {
+		await this.#attemptIfAllowed(async () => {
 			const sentMs = this.#options.clock.monotonicMs();
 			const seconds = await this.#options.client.renewLease(previous.lease);
-			if (seconds > 0 && !this.#isClosed) this.#begin({ ...previous }, sentMs, seconds);
+			if (seconds > 0 && !this.#isClosed) this.#beginTerm({ ...previous }, sentMs, seconds);
 		});
 	}
 
 	/**
 	 * Runs an election attempt, unless one is running, attempts are delayed, or this server is the leader or has closed.
 	 */
-	async #attempt(action: () => Promise<void>): Promise<void> {
-		const isHeldBack = this.#options.clock.monotonicMs() < this.#waitUntilMs;
-		if (this.#currentAttempt !== undefined || this.#isClosed || this.#term !== undefined || isHeldBack) return;
+	async #attemptIfAllowed(action: () => Promise<void>): Promise<void> {
+		const isDelayed = this.#options.clock.monotonicMs() < this.#waitUntilMs;
+		if (this.#currentAttempt !== undefined || this.#isClosed || this.#term !== undefined || isDelayed) return;
 
 		this.#currentAttempt = this.#runAttempt(action);
 		await this.#currentAttempt;
@@ -132,7 +132,7 @@ export class Election {
 		}
 	}
 
-	#lose(): void {
+	#endTerm(): void {
 		if (this.#term === undefined) return;
 
 		this.#term = undefined;
@@ -146,7 +146,7 @@ export class Election {
 	 * Records in the `leader` key which server should become the next leader, so that the other servers delay their
 	 * attempts. Fails with the etcd client's errors.
 	 */
-	async nameSuccessor(successor: string): Promise<void> {
+	async setSuccessor(successor: string): Promise<void> {
 		const { self, client, keys } = this.#options;
 		const term = this.#term;
 		if (term === undefined) return;
@@ -162,7 +162,7 @@ export class Election {
 	async resign(): Promise<void> {
 		const lease = (this.#term ?? this.#previous)?.lease;
 		this.#previous = undefined;
-		this.#lose();
+		this.#endTerm();
 		if (lease !== undefined) await this.#options.client.revokeLease(lease);
 	}
 
@@ -178,27 +178,27 @@ export class Election {
 	}
 
 	/** Obtains a lease and tries to create the `leader` key with it. Revokes the lease again if that does not succeed. */
-	async #win(): Promise<void> {
+	async #tryToWin(): Promise<void> {
 		const { client, clock, random, leaseMs, logger } = this.#options;
 		const lease = randomLeaseId(random);
 		const sentMs = clock.monotonicMs();
 		const seconds = await client.grantLease(lease, Math.ceil(leaseMs / 1000), { timeoutMs: leaseMs });
 
-		const revision = this.#isClosed ? undefined : await this.#claim(lease, sentMs + trustedMs(seconds));
+		const revision = this.#isClosed ? undefined : await this.#createLeaderKey(lease, sentMs + trustedMs(seconds));
 		if (revision === undefined || this.#isClosed) {
 			await client.revokeLease(lease);
 			return;
 		}
 
 		logger.info("won the election", { term: revision });
-		this.#begin({ lease, revision }, sentMs, seconds);
+		this.#beginTerm({ lease, revision }, sentMs, seconds);
 	}
 
-	#begin(term: Term, sentMs: number, seconds: number): void {
+	#beginTerm(term: Term, sentMs: number, seconds: number): void {
 		this.#previous = undefined;
 		this.#lastLoggedError = "";
 		this.#term = term;
-		this.#extend(sentMs, seconds);
+		this.#trackLease(sentMs, seconds);
 		this.#options.onWon(term);
 	}
 
@@ -206,7 +206,7 @@ export class Election {
 	 * Creates the `leader` key, retrying until `untilMs` while etcd is unreachable. Returns the key's creation revision,
 	 * or undefined if another server is the leader or the time ran out.
 	 */
-	async #claim(lease: number, untilMs: number): Promise<number | undefined> {
+	async #createLeaderKey(lease: number, untilMs: number): Promise<number | undefined> {
 		const { self, client, keys, clock } = this.#options;
 		const value = encodeRecord({ id: self.id, address: self.address });
 
@@ -220,8 +220,8 @@ export class Election {
 				if (succeeded) return revision;
 
 				// An earlier attempt may have succeeded even though its reply was lost.
-				const found = read[0]?.[0];
-				return found?.lease === lease ? found.createRevision : undefined;
+				const leaderKey = read[0]?.[0];
+				return leaderKey?.lease === lease ? leaderKey.createRevision : undefined;
 			} catch (error) {
 				if (errorCode(error) !== "ETCD_UNREACHABLE") throw error;
 				await pause(retryMs, clock);
@@ -234,7 +234,7 @@ export class Election {
 	/**
 	 * Trusts the lease for the granted time, counted from `sentMs`, and schedules a renewal after a third of that time.
 	 */
-	#extend(sentMs: number, seconds: number): void {
+	#trackLease(sentMs: number, seconds: number): void {
 		const { clock, logger } = this.#options;
 		this.#validUntilMs = sentMs + trustedMs(seconds);
 
@@ -242,7 +242,7 @@ export class Election {
 		this.#expiry = clock.after(Math.max(0, this.#validUntilMs - clock.monotonicMs()), () => {
 			logger.warn("failed to renew the leader's lease in etcd in time; stepping down as leader");
 			this.#previous = this.#term;
-			this.#lose();
+			this.#endTerm();
 		});
 
 		this.#renewLater((seconds * 1000) / 3);
@@ -264,12 +264,12 @@ export class Election {
 			const seconds = await client.renewLease(term.lease);
 			if (this.#term !== term) return;
 			if (seconds > 0) {
-				this.#extend(sentMs, seconds);
+				this.#trackLease(sentMs, seconds);
 				return;
 			}
 
 			logger.warn("the leader's lease in etcd has expired; stepping down as leader");
-			this.#lose();
+			this.#endTerm();
 		} catch (error) {
 			if (this.#term !== term) return;
 			logger.debug("failed to renew the leader's lease in etcd; trying again", { error: errorMessage(error) });
@@ -280,7 +280,7 @@ export class Election {
 
 /** Returns how long the leader relies on a lease that etcd granted for this many seconds. */
 function trustedMs(seconds: number): number {
-	return seconds * 1000 * trustedShare - marginMs;
+	return seconds * 1000 * trustedFraction - marginMs;
 }
 
 /** Returns a random lease ID that is small enough for a double to represent exactly. */

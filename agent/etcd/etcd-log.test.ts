@@ -22,5 +22,5 @@ testEngine({
 	ready: async (log) => {
 		while (log.state().role !== "leader") await new Promise((resolve) => setImmediate(resolve));
 	},
-	refusedUsesIndex: true,
+	rejectedRestoreAdvancesIndex: true,
 });

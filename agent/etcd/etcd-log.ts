@@ -19,7 +19,7 @@ import { Appender } from "./appender.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { Election, successorHeadStartMs, type Term } from "./election.ts";
 import { Follower } from "./follower.ts";
-import { createKeys, type Keys, type LeaderRecord } from "./layout.ts";
+import { createLogKeys, type LogKeys, type LeaderRecord } from "./layout.ts";
 import { prepareLog } from "./prepare-log.ts";
 import { Replica } from "./replica.ts";
 import { encodeRestore } from "./restore-entry.ts";
@@ -86,17 +86,17 @@ export interface EtcdStats {
  */
 export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: EtcdLogOptions<Result>;
-	readonly #keys: Keys;
+	readonly #keys: LogKeys;
 	readonly #replica: Replica<Result>;
 	readonly #appender: Appender<Result>;
 	readonly #election: Election;
 	readonly #follower: Follower;
 	readonly #snapshots: Snapshots;
 	readonly #space: SpaceMonitor;
-	#role: "new" | "running" | "stopped" | "failed" = "new";
+	#lifecycle: "new" | "running" | "stopped" | "failed" = "new";
 	#failure: DiscoError | undefined;
 	/** The current term, once this server has applied all earlier entries and called `onLeading(true)`. */
-	#established: Term | undefined;
+	#establishedTerm: Term | undefined;
 	#overdueTimer: Timer | undefined;
 	#closing: Promise<void> | undefined;
 	/** Aborts the wait for etcd in `start`. */
@@ -105,18 +105,18 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	constructor(options: EtcdLogOptions<Result>) {
 		const { client, clock, logger } = options;
 		this.#options = options;
-		this.#keys = createKeys(options.prefix);
+		this.#keys = createLogKeys(options.prefix);
 		const shared = { ...options, keys: this.#keys };
 
 		this.#replica = new Replica<Result>({
 			...shared,
 			onApplied: (batch, outcomes) => {
-				this.#appender.applied(batch, outcomes);
-				this.#snapshots.applied(batch);
+				this.#appender.onBatchApplied(batch, outcomes);
+				this.#snapshots.onBatchApplied(batch);
 			},
 			onReload: ({ index }, isOlder) => {
-				this.#appender.reloaded();
-				this.#snapshots.reloaded();
+				this.#appender.onStateReloaded();
+				this.#snapshots.onStateReloaded();
 				if (isOlder)
 					logger.error("the log in etcd does not contain this server's last entry; loading the older state from etcd", {
 						index,
@@ -137,11 +137,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#follower = new Follower({
 			...shared,
 			replica: this.#replica,
-			term: () => this.#established,
-			onNoLeader: () => void this.#election.run(),
+			term: () => this.#establishedTerm,
+			onNoLeader: () => void this.#election.campaign(),
 			onLeader: (revision) => void this.#election.resume(revision),
 			onSuccessor: (id) => {
-				if (id !== options.self.id) this.#election.holdBack(successorHeadStartMs);
+				if (id !== options.self.id) this.#election.delayNextAttempt(successorHeadStartMs);
 			},
 			onOutdated: () => this.#stepDown(),
 		});
@@ -149,7 +149,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#snapshots = new Snapshots({
 			...shared,
 			replica: this.#replica,
-			term: () => this.#established,
+			term: () => this.#establishedTerm,
 			newestIndex: () => this.#follower.snapshot?.index ?? 0,
 		});
 
@@ -173,7 +173,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		}
 
 		if (this.#closing !== undefined) throw logClosed();
-		this.#role = "running";
+		this.#lifecycle = "running";
 		this.#follower.start();
 		this.#space.start();
 		this.#scheduleOverdueCheck();
@@ -189,7 +189,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	async verifyLeader(): Promise<void> {
 		this.#assertRunning();
-		const term = this.#established;
+		const term = this.#establishedTerm;
 		if (term === undefined) throw noLeader();
 		await this.#follower.verify(term);
 	}
@@ -220,13 +220,13 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	async transferLeadership(id?: string): Promise<void> {
 		this.#assertRunning();
 		const { self, clock } = this.#options;
-		if (this.#established === undefined) throw noLeader();
+		if (this.#establishedTerm === undefined) throw noLeader();
 		if (id === self.id) return;
 
-		if (id !== undefined) await this.#election.nameSuccessor(id);
-		this.#appender.end();
+		if (id !== undefined) await this.#election.setSuccessor(id);
+		this.#appender.stopAccepting();
 		await this.#appender.idle();
-		this.#election.holdBack(successorHeadStartMs);
+		this.#election.delayNextAttempt(successorHeadStartMs);
 		await this.#election.resign();
 
 		// Wait for the next leader, and check that it is the requested one.
@@ -242,7 +242,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		throw transferFailed();
 	}
 
-	figures(): EtcdStats {
+	stats(): EtcdStats {
 		return {
 			endpoint: this.#options.client.endpoint,
 			isReachable: this.#follower.isReachable,
@@ -254,8 +254,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	state(): LogState {
 		const { index } = this.#replica.position;
-		const isLeader = this.#established !== undefined && this.#election.term === this.#established;
-		const roleByState = {
+		const isLeader = this.#establishedTerm !== undefined && this.#election.term === this.#establishedTerm;
+		const roleByLifecycle = {
 			new: "stopped",
 			running: isLeader ? "leader" : "follower",
 			stopped: "stopped",
@@ -263,8 +263,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		};
 
 		return {
-			role: roleByState[this.#role] as LogState["role"],
-			knownLeader: this.#role === "running" && this.leader() !== undefined,
+			role: roleByLifecycle[this.#lifecycle] as LogState["role"],
+			knownLeader: this.#lifecycle === "running" && this.leader() !== undefined,
 			lastContactMs: isLeader ? 0 : Math.round(this.#follower.lastContactMs),
 			term: this.#follower.term,
 			lastIndex: Math.max(index, this.#follower.lastIndex),
@@ -280,7 +280,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	async #close(): Promise<void> {
-		if (this.#role !== "failed") this.#role = "stopped";
+		if (this.#lifecycle !== "failed") this.#lifecycle = "stopped";
 		this.#shutdown.abort();
 		this.#overdueTimer?.cancel();
 		this.#follower.close();
@@ -312,9 +312,9 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 				await this.#replica.catchUp();
 				if (this.#election.term !== term) return;
 
-				this.#established = term;
-				this.#appender.begin(term.revision);
-				this.#follower.led(term, this.#options.self);
+				this.#establishedTerm = term;
+				this.#appender.startAccepting(term.revision);
+				this.#follower.onBecameLeader(term, this.#options.self);
 				onLeading?.(true);
 				return;
 			} catch (error) {
@@ -322,7 +322,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 					logger.error("failed to read the log from etcd as the new leader; stepping down", {
 						error: errorMessage(error),
 					});
-					this.#election.holdBack(successorHeadStartMs);
+					this.#election.delayNextAttempt(successorHeadStartMs);
 					this.#stepDown();
 					return;
 				}
@@ -334,11 +334,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	#onTermLost(): void {
-		const wasEstablished = this.#established !== undefined;
-		this.#established = undefined;
-		this.#appender.end();
+		const wasEstablished = this.#establishedTerm !== undefined;
+		this.#establishedTerm = undefined;
+		this.#appender.stopAccepting();
 		if (!wasEstablished) return;
-		this.#follower.follow();
+		this.#follower.onLostLeadership();
 		this.#options.onLeading?.(false);
 	}
 
@@ -354,7 +354,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		if (this.#failure !== undefined) return;
 
 		this.#failure = error;
-		this.#role = "failed";
+		this.#lifecycle = "failed";
 		this.#options.logger.error("this server has stopped applying the log", { error: error.message });
 
 		this.#follower.close();
@@ -372,7 +372,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	#assertRunning(): void {
 		if (this.#failure !== undefined) throw this.#failure;
-		if (this.#role === "new") throw logNotStarted();
-		if (this.#role === "stopped") throw logClosed();
+		if (this.#lifecycle === "new") throw logNotStarted();
+		if (this.#lifecycle === "stopped") throw logClosed();
 	}
 }

@@ -6,7 +6,7 @@ import { noLeader } from "../raft/index.ts";
 import { decodeBatch } from "./batch.ts";
 import type { EtcdClient, KeyChange, KeyValue } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import { decodeHead, decodeRecord, type Keys, type LeaderRecord, type Position, type SnapshotHead } from "./layout.ts";
+import { decodeHead, decodeRecord, type LogKeys, type LeaderRecord, type Position, type SnapshotHead } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 
 /**
@@ -19,7 +19,7 @@ const retryMs = 200;
 
 interface FollowerOptions {
 	readonly client: EtcdClient;
-	readonly keys: Keys;
+	readonly keys: LogKeys;
 	readonly leaseMs: number;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -58,7 +58,7 @@ export class Follower {
 	#term = 0;
 	#lastIndex = 0;
 	/** When the last successful poll was sent. */
-	#contactMs: number;
+	#lastContactAtMs: number;
 	#isReachable = true;
 	#isRefused = false;
 	/** The last error that was logged. */
@@ -72,7 +72,7 @@ export class Follower {
 
 	constructor(options: FollowerOptions) {
 		this.#options = options;
-		this.#contactMs = options.clock.monotonicMs();
+		this.#lastContactAtMs = options.clock.monotonicMs();
 	}
 
 	/** The current leader, or undefined if this server has not seen a valid lease recently. */
@@ -96,7 +96,7 @@ export class Follower {
 
 	/** The time that has passed since the last successful poll. */
 	get lastContactMs(): number {
-		return this.#options.clock.monotonicMs() - this.#contactMs;
+		return this.#options.clock.monotonicMs() - this.#lastContactAtMs;
 	}
 
 	get isReachable(): boolean {
@@ -113,7 +113,7 @@ export class Follower {
 	}
 
 	/** Called when this server becomes the leader. It stops the watch, because a leader already knows its own batches. */
-	led({ revision }: Term, self: LeaderRecord): void {
+	onBecameLeader({ revision }: Term, self: LeaderRecord): void {
 		this.#leaderChangeCount++;
 		this.#leader = self;
 		this.#term = revision;
@@ -121,7 +121,7 @@ export class Follower {
 	}
 
 	/** Called when this server stops being the leader. Polls immediately, which also restarts the watch. */
-	follow(): void {
+	onLostLeadership(): void {
 		this.#timer?.cancel();
 		void this.#run();
 	}
@@ -147,7 +147,7 @@ export class Follower {
 	async #run(): Promise<void> {
 		const { replica, term, onNoLeader, onLeader, onOutdated } = this.#options;
 		let pauseMs = pollIntervalMs;
-		const before = replica.position;
+		const appliedBeforePoll = replica.position;
 		const ownTerm = term();
 
 		try {
@@ -156,17 +156,17 @@ export class Follower {
 			if (this.#isClosed || ownTerm !== term()) return this.#runAfter(0);
 
 			// The log in etcd is behind or differs from what this server has applied, for example after a restore of etcd.
-			const isOutdated = head.index < before.index || (head.index === before.index && head.batch !== before.batch);
+			const hasDiverged = head.index < appliedBeforePoll.index || (head.index === appliedBeforePoll.index && head.batch !== appliedBeforePoll.batch);
 			if (ownTerm !== undefined) {
-				if (isOutdated || leaderRevision !== ownTerm.revision) onOutdated();
+				if (hasDiverged || leaderRevision !== ownTerm.revision) onOutdated();
 			} else {
-				if (isOutdated || head.index > replica.position.index) await replica.catchUp();
+				if (hasDiverged || head.index > replica.position.index) await replica.catchUp();
 				if (term() === undefined) this.#startWatch(revision + 1);
 				if (leaderRevision === undefined) onNoLeader();
 				else onLeader(leaderRevision);
 			}
 		} catch (error) {
-			this.#report(error);
+			this.#logError(error);
 			pauseMs = retryMs;
 		}
 
@@ -177,7 +177,7 @@ export class Follower {
 	 * Logs an error. Retryable errors are logged at the debug level. Others need an operator's attention, so they are
 	 * logged as errors, but not repeatedly.
 	 */
-	#report(error: unknown): void {
+	#logError(error: unknown): void {
 		const { logger } = this.#options;
 		const message = errorMessage(error);
 		if (error instanceof DiscoError && error.retryable)
@@ -220,7 +220,7 @@ export class Follower {
 			const [[leader] = [], [head] = [], [snapshot] = []] = read;
 
 			this.#updateReachability();
-			this.#contactMs = sentMs;
+			this.#lastContactAtMs = sentMs;
 			if (changeCount === this.#leaderChangeCount) this.#updateLeader(leader);
 
 			const position = head === undefined ? { index: 0, batch: "" } : decodeHead(head.value);
@@ -251,16 +251,16 @@ export class Follower {
 			);
 	}
 
-	#updateLeader(found: Pick<KeyValue, "value" | "createRevision"> | undefined): void {
-		if (found === undefined) {
+	#updateLeader(leaderKey: Pick<KeyValue, "value" | "createRevision"> | undefined): void {
+		if (leaderKey === undefined) {
 			const successor = this.#leader?.successor;
 			this.#leader = undefined;
 			if (successor !== undefined) this.#options.onSuccessor(successor);
 			return;
 		}
 
-		this.#leader = decodeRecord<LeaderRecord>(found.value);
-		this.#term = found.createRevision;
+		this.#leader = decodeRecord<LeaderRecord>(leaderKey.value);
+		this.#term = leaderKey.createRevision;
 	}
 
 	#startWatch(fromRevision: number): void {
@@ -277,7 +277,7 @@ export class Follower {
 					} catch (error) {
 						// A value could not be decoded, so another program has written under our prefix. The next poll determines
 						// whether the log is damaged.
-						this.#report(error);
+						this.#logError(error);
 					}
 				},
 				ended: (error) => {

@@ -8,7 +8,7 @@ const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
 /** The etcd keys that the log uses under its prefix. */
-export interface Keys {
+export interface LogKeys {
 	/** Holds the `Format`, which identifies the owner and the layout of the data. */
 	readonly format: string;
 	/** Holds the `Position` of the log's last entry. */
@@ -29,19 +29,19 @@ export interface Keys {
 	part(name: string, number: number): string;
 }
 
-export function createKeys(prefix: string): Keys {
+export function createLogKeys(prefix: string): LogKeys {
 	// Pad numbers, so that keys sort in numeric order.
-	const digits = (value: number) => String(value).padStart(16, "0");
+	const zeroPad = (value: number) => String(value).padStart(16, "0");
 	const parts = (name?: string) => `${prefix}snapshot/${name === undefined ? "" : `${name}/`}`;
 	return {
 		format: `${prefix}format`,
 		head: `${prefix}head`,
 		leader: `${prefix}leader`,
 		snapshotHead: `${prefix}snapshot-head`,
-		batch: (index) => `${prefix}log/${digits(index)}`,
+		batch: (index) => `${prefix}log/${zeroPad(index)}`,
 		batchesEnd: `${prefix}log0`,
 		parts,
-		part: (name, number) => parts(name) + digits(number),
+		part: (name, number) => parts(name) + zeroPad(number),
 	};
 }
 
@@ -112,23 +112,23 @@ function readFormat(value: Uint8Array): Format | undefined {
  * Fails with `ENGINE_FOREIGN` if the data belongs to another program, another datacenter, or a newer version of disco.
  */
 export function checkFormat(value: Uint8Array, { prefix, datacenter }: { prefix: string; datacenter: string }): void {
-	const found = readFormat(value);
-	if (found === undefined)
+	const format = readFormat(value);
+	if (format === undefined)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
 			`the key ${prefix}format in etcd was written by another program; use a different prefix in the engine option: etcd://HOST:PORT/PREFIX`,
 		);
 
-	if (found.datacenter !== datacenter)
+	if (format.datacenter !== datacenter)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
-			`the prefix ${prefix} in etcd belongs to the datacenter ${found.datacenter}, not to ${datacenter}; use a different prefix in the engine option: etcd://HOST:PORT/PREFIX`,
+			`the prefix ${prefix} in etcd belongs to the datacenter ${format.datacenter}, not to ${datacenter}; use a different prefix in the engine option: etcd://HOST:PORT/PREFIX`,
 		);
 
-	if (found.layout > layoutVersion)
+	if (format.layout > layoutVersion)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
-			`the data under ${prefix} in etcd was written by a newer version of disco (layout ${found.layout}; this version supports layout ${layoutVersion}); install the newer version`,
+			`the data under ${prefix} in etcd was written by a newer version of disco (layout ${format.layout}; this version supports layout ${layoutVersion}); install the newer version`,
 		);
 }
 

@@ -15,7 +15,7 @@ function cluster() {
 
 	const server = (id: string) => {
 		const machine = new List();
-		const journey: { requestMs: number; answerMs: number } = { requestMs: 1, answerMs: 1 };
+		const journey: { requestMs: number; replyMs: number } = { requestMs: 1, replyMs: 1 };
 		const log = new EtcdLog<number>({
 			self: { id, address: `${id}:8300` },
 			client: etcd.client((): Latency => ({ ...journey })),
@@ -71,12 +71,12 @@ it("a leader whose lease has ended refuses a write, also before its timer fires"
 describe("a leader whose batch gets no response", () => {
 	it("finds its batch in the log, and acknowledges it once", async () => {
 		const { clock, first, second } = await pair();
-		first.journey.answerMs = lost;
+		first.journey.replyMs = lost;
 		const outcome = first.propose("a");
 		await clock.advanceAsync(500);
 		expect(outcome()).toBe("none");
 		expect(second.machine.items).toEqual(["a"]);
-		first.journey.answerMs = 1;
+		first.journey.replyMs = 1;
 		await clock.advanceAsync(1_500);
 		expect(outcome()).toBe(2);
 		expect(first.machine.items).toEqual(["a"]);
@@ -105,7 +105,7 @@ describe("a leader whose batch gets no response", () => {
 
 	it("reports an unknown outcome if a snapshot has replaced the batch", async () => {
 		const { clock, first, second } = await pair();
-		first.journey.answerMs = lost;
+		first.journey.replyMs = lost;
 		const outcome = first.propose("a");
 		await clock.advanceAsync(4_000);
 		expect(second.log.state().role).toBe("leader");
@@ -117,7 +117,7 @@ describe("a leader whose batch gets no response", () => {
 
 		await clock.advanceAsync(1_500);
 		expect(second.log.state().snapshotIndex).toBeGreaterThan(5);
-		first.journey.answerMs = 1;
+		first.journey.replyMs = 1;
 		await clock.advanceAsync(5_000);
 		expect(outcome()).toBe("LEADERSHIP_LOST");
 		expect(first.machine.items).toEqual(second.machine.items);

@@ -1,6 +1,6 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { checkFormat, encodeHead, encodeRecord, type Keys, layoutVersion } from "./layout.ts";
+import { checkFormat, encodeHead, encodeRecord, type LogKeys, layoutVersion } from "./layout.ts";
 import { emptyLogPosition } from "./replica.ts";
 
 /** Maximum number of attempts for a call that etcd rejects. */
@@ -12,12 +12,12 @@ const attemptsMax = 3;
  */
 export async function prepareLog(
 	{ client, prefix, datacenter }: { readonly client: EtcdClient; readonly prefix: string; readonly datacenter: string },
-	keys: Keys,
+	keys: LogKeys,
 ): Promise<void> {
-	const get = { type: "get", key: keys.format } as const;
+	const readFormatKey = { type: "get", key: keys.format } as const;
 	const {
 		read: [[format] = []],
-	} = await retryIfRefused(() => client.transact({ success: [get] }));
+	} = await retryIfRefused(() => client.transact({ success: [readFormatKey] }));
 	if (format !== undefined) return checkFormat(format.value, { prefix, datacenter });
 
 	// Create the log. If another server has just done so, the comparison fails, and its format is checked instead.
@@ -31,7 +31,7 @@ export async function prepareLog(
 				{ type: "put", key: keys.format, value: encodeRecord({ layout: layoutVersion, datacenter }) },
 				{ type: "put", key: keys.head, value: encodeHead(emptyLogPosition) },
 			],
-			failure: [get],
+			failure: [readFormatKey],
 		}),
 	);
 

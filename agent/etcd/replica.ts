@@ -4,7 +4,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Committed, StateMachine } from "../raft/index.ts";
 import { type Batch, decodeBatch } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { decodeHead, decodeRecord, type Keys, type Position, type SnapshotHead } from "./layout.ts";
+import { decodeHead, decodeRecord, type LogKeys, type Position, type SnapshotHead } from "./layout.ts";
 import { decodeRestore } from "./restore-entry.ts";
 import { readParts } from "./snapshot-parts.ts";
 
@@ -25,7 +25,7 @@ export type Outcomes<Result> = readonly (Committed<Result> | DiscoError)[];
 
 interface ReplicaOptions<Result> {
 	readonly client: EtcdClient;
-	readonly keys: Keys;
+	readonly keys: LogKeys;
 	readonly machine: StateMachine<Result>;
 	readonly clock: Clock;
 	/** Called after each batch that was applied. */
@@ -80,7 +80,7 @@ export class Replica<Result> {
 		await this.#tasks
 			.run(async () => {
 				this.#waitingCount--;
-				if (this.#follows(batch)) await this.#apply(batch);
+				if (this.#isNext(batch)) await this.#apply(batch);
 			})
 			.catch(() => undefined);
 	}
@@ -89,7 +89,7 @@ export class Replica<Result> {
 	catchUp(): Promise<void> {
 		return this.#tasks.run(async () => {
 			let isCaughtUp = false;
-			while (!isCaughtUp) isCaughtUp = await this.#readNext();
+			while (!isCaughtUp) isCaughtUp = await this.#applyNextBatches();
 		});
 	}
 
@@ -102,17 +102,17 @@ export class Replica<Result> {
 		});
 	}
 
-	#follows({ firstIndex, previous }: Batch): boolean {
+	#isNext({ firstIndex, previous }: Batch): boolean {
 		return firstIndex === this.#position.index + 1 && previous === this.#position.batch;
 	}
 
 	/**
 	 * Reads and applies the next few batches. Returns true if there were none, which means that the state is up to date.
 	 */
-	async #readNext(): Promise<boolean> {
+	async #applyNextBatches(): Promise<boolean> {
 		const { client, keys, clock } = this.#options;
 		const { index, batch: id } = this.#position;
-		const log = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
+		const batchRange = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
 
 		const {
 			read: [[headKey] = [], batches = []],
@@ -120,7 +120,7 @@ export class Replica<Result> {
 			{
 				success: [
 					{ type: "get", key: keys.head },
-					{ type: "get", ...log },
+					{ type: "get", ...batchRange },
 				],
 			},
 			{ timeoutMs: readTimeoutMs },
@@ -132,7 +132,7 @@ export class Replica<Result> {
 		if (head.index === index && head.batch === id) return true;
 
 		const next = batches.map(({ key, value }) => decodeBatch(key, value));
-		const continuesHere = next[0] !== undefined && this.#follows(next[0]);
+		const continuesHere = next[0] !== undefined && this.#isNext(next[0]);
 		if (!continuesHere) {
 			await this.#reload();
 			return false;
@@ -140,7 +140,7 @@ export class Replica<Result> {
 
 		for (const batch of next) {
 			// Stop at a gap. The next call then starts at the gap, and reloads the state or reports the damage.
-			if (!this.#follows(batch)) break;
+			if (!this.#isNext(batch)) break;
 			await this.#apply(batch);
 			await pause(0, clock);
 		}
@@ -160,26 +160,26 @@ export class Replica<Result> {
 				{ type: "get", key: this.#lastKey ?? keys.head },
 			],
 		});
-		const [[found] = [], [last] = []] = read;
+		const [[snapshotKey] = [], [lastBatchKey] = []] = read;
 
-		const snapshot = found === undefined ? undefined : decodeRecord<SnapshotHead>(found.value);
+		const snapshot = snapshotKey === undefined ? undefined : decodeRecord<SnapshotHead>(snapshotKey.value);
 		const { index, batch } = snapshot ?? emptyLogPosition;
 
 		// There are two normal reasons for the gap: a newer snapshot has replaced the batches, or etcd was restored from a
 		// backup, in which case it no longer has this server's last batch. If neither applies, the log is damaged.
-		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === previous.batch;
+		const hasOurLastBatch = this.#lastKey !== undefined && lastBatchKey && decodeBatch(lastBatchKey.key, lastBatchKey.value).id === previous.batch;
 		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
-		if (isSnapshotCurrent || (isInLog === true && index <= previous.index))
+		if (isSnapshotCurrent || (hasOurLastBatch === true && index <= previous.index))
 			throw new DiscoError(
 				"LOG_CORRUPT",
 				`the log in etcd is incomplete: no batch follows entry ${previous.index}; restore a backup of etcd`,
 			);
 
 		onReload(previous, index <= previous.index);
-		const refusal = await this.#restore(
+		const restoreError = await this.#restore(
 			snapshot === undefined ? this.#emptySnapshot : readParts({ client, keys }, snapshot, revision),
 		);
-		if (refusal !== undefined) throw refusal;
+		if (restoreError !== undefined) throw restoreError;
 
 		this.#position = { index, batch };
 		this.#lastKey = undefined;
@@ -226,9 +226,9 @@ export class Replica<Result> {
 	async #applyRestore(index: number, data: Uint8Array): Promise<Committed<Result> | DiscoError> {
 		const { client, keys } = this.#options;
 		const { options, ...snapshot } = decodeRestore(data);
-		const refusal = await this.#restore(readParts({ client, keys }, snapshot), options);
+		const restoreError = await this.#restore(readParts({ client, keys }, snapshot), options);
 		this.#lastRestoreIndex = index;
-		return refusal ?? { index, result: undefined as Result };
+		return restoreError ?? { index, result: undefined as Result };
 	}
 
 	/**

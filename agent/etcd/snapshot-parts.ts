@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { type Keys, prefixRangeEnd } from "./layout.ts";
+import { type LogKeys, prefixRangeEnd } from "./layout.ts";
 
 /** Maximum size of a part. etcd rejects requests larger than 1.5 MiB. */
 const partBytesMax = 1024 * 1024;
@@ -16,10 +16,10 @@ export function* packIntoParts(pieces: Iterable<Uint8Array>): Generator<Uint8Arr
 
 	for (const piece of pieces)
 		for (let at = 0; at < piece.length; ) {
-			const taken = piece.subarray(at, at + partBytesMax - length);
-			part.set(taken, length);
-			length += taken.length;
-			at += taken.length;
+			const chunk = piece.subarray(at, at + partBytesMax - length);
+			part.set(chunk, length);
+			length += chunk.length;
+			at += chunk.length;
 			if (length < partBytesMax) continue;
 
 			yield part;
@@ -43,13 +43,13 @@ function partsMissing(name: string): DiscoError {
  * client's errors.
  */
 export async function* readParts(
-	{ client, keys }: { readonly client: EtcdClient; readonly keys: Keys },
+	{ client, keys }: { readonly client: EtcdClient; readonly keys: LogKeys },
 	{ name, partCount }: { readonly name: string; readonly partCount: number },
 	revision = 0,
 ): AsyncGenerator<Uint8Array, void, undefined> {
 	const rangeEnd = prefixRangeEnd(keys.parts(name));
-	for (let number = 0; number < partCount; ) {
-		const key = keys.part(name, number);
+	for (let partNumber = 0; partNumber < partCount; ) {
+		const key = keys.part(name, partNumber);
 		const {
 			read: [parts = []],
 		} = await client.transact(
@@ -59,9 +59,9 @@ export async function* readParts(
 
 		if (parts.length === 0) throw partsMissing(name);
 		for (const part of parts) {
-			if (part.key !== keys.part(name, number)) throw partsMissing(name);
+			if (part.key !== keys.part(name, partNumber)) throw partsMissing(name);
 			yield part.value;
-			number++;
+			partNumber++;
 		}
 	}
 }

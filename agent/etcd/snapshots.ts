@@ -6,7 +6,7 @@ import { type ForeignSnapshot, noLeader } from "../raft/index.ts";
 import type { Batch } from "./batch.ts";
 import type { EtcdClient, Operation } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import { encodeRecord, type Keys, prefixRangeEnd, type SnapshotHead, toHex } from "./layout.ts";
+import { encodeRecord, type LogKeys, prefixRangeEnd, type SnapshotHead, toHex } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 import type { RestoreEntry } from "./restore-entry.ts";
 import { packIntoParts, partTimeoutMs } from "./snapshot-parts.ts";
@@ -27,7 +27,7 @@ const failedPauseMs = 30_000;
 
 interface SnapshotsOptions {
 	readonly client: EtcdClient;
-	readonly keys: Keys;
+	readonly keys: LogKeys;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
@@ -53,10 +53,10 @@ export class Snapshots {
 	 * including one that is still being uploaded.
 	 */
 	readonly #tasks = new InOrder();
-	#isTaking = false;
+	#isTakingSnapshot = false;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
 	/** Index of the last snapshot that this server has written. */
-	#takenIndex = 0;
+	#lastWrittenIndex = 0;
 
 	constructor(options: SnapshotsOptions) {
 		this.#options = options;
@@ -66,25 +66,25 @@ export class Snapshots {
 	 * Called after each batch. Starts a snapshot if this server is the leader and enough has been written since the last
 	 * one.
 	 */
-	applied({ entries }: Batch): void {
+	onBatchApplied({ entries }: Batch): void {
 		for (const { data } of entries) this.#bytesSinceSnapshot += data.length;
 
 		const { replica, term, newestIndex, clock, snapshotAfterEntries = snapshotAfterEntriesDefault } = this.#options;
-		const leadership = term();
-		if (leadership === undefined || this.#isTaking) return;
+		const currentTerm = term();
+		if (currentTerm === undefined || this.#isTakingSnapshot) return;
 
-		const snapshotIndex = Math.max(this.#takenIndex, newestIndex());
+		const snapshotIndex = Math.max(this.#lastWrittenIndex, newestIndex());
 		const hasManyEntries = replica.position.index - snapshotIndex >= snapshotAfterEntries;
 		const hasManyBytes = this.#bytesSinceSnapshot >= snapshotAfterBytes;
 		const wasRestored = replica.lastRestoreIndex > snapshotIndex;
 		const isDue = hasManyEntries || hasManyBytes || wasRestored;
 		if (!isDue || clock.monotonicMs() < this.#retryAtMs) return;
 
-		this.#isTaking = true;
+		this.#isTakingSnapshot = true;
 		void this.#tasks
-			.run(() => this.#take(leadership))
+			.run(() => this.#takeSnapshot(currentTerm))
 			.finally(() => {
-				this.#isTaking = false;
+				this.#isTakingSnapshot = false;
 			});
 	}
 
@@ -92,8 +92,8 @@ export class Snapshots {
 	 * Called when a snapshot has replaced the state. Forgets the last snapshot that this server wrote, because it may no
 	 * longer exist if etcd was restored from a backup.
 	 */
-	reloaded(): void {
-		this.#takenIndex = 0;
+	onStateReloaded(): void {
+		this.#lastWrittenIndex = 0;
 	}
 
 	/**
@@ -105,7 +105,7 @@ export class Snapshots {
 			const term = this.#options.term();
 			if (term === undefined) throw noLeader();
 
-			const { name, partCount } = await this.#upload(snapshot.pieces, term, snapshot.giveWay).catch(
+			const { name, partCount } = await this.#upload(snapshot.pieces, term, snapshot.yieldToEventLoop).catch(
 				(error: unknown) => {
 					throw errorCode(error)?.startsWith("ETCD_") ? rejectedWriteError(error) : error;
 				},
@@ -117,16 +117,16 @@ export class Snapshots {
 	}
 
 	/** Takes a snapshot and writes it to etcd. Never throws. */
-	async #take(term: Term): Promise<void> {
+	async #takeSnapshot(term: Term): Promise<void> {
 		const { replica, logger, clock } = this.#options;
-		const bytes = this.#bytesSinceSnapshot;
+		const coveredBytes = this.#bytesSinceSnapshot;
 
 		try {
 			const { position, pieces } = await replica.capture();
 			const parts = await this.#upload(pieces, term);
 			await this.#commit({ ...position, ...parts }, term);
-			this.#takenIndex = position.index;
-			this.#bytesSinceSnapshot -= bytes;
+			this.#lastWrittenIndex = position.index;
+			this.#bytesSinceSnapshot -= coveredBytes;
 		} catch (error) {
 			this.#retryAtMs = clock.monotonicMs() + failedPauseMs;
 			if (errorCode(error) !== "NO_LEADER")
@@ -135,7 +135,7 @@ export class Snapshots {
 	}
 
 	/**
-	 * Writes the pieces to etcd as the parts of a snapshot with a new random name. After each part, awaits `giveWay`,
+	 * Writes the pieces to etcd as the parts of a snapshot with a new random name. After each part, awaits `yieldToEventLoop`,
 	 * which lets other work run.
 	 */
 	async #upload(pieces: Iterable<Uint8Array>, term: Term, giveWay?: () => Promise<void>): Promise<UploadedParts> {

@@ -15,7 +15,7 @@ it("warns once if etcd refuses its status, and forgets the size", async () => {
 		return { version: "3.6.11", databaseBytes: 5, hasNoSpace: false };
 	};
 
-	const client = { ...new MemoryEtcd(clock).client(() => ({ requestMs: 1, answerMs: 1 })), status };
+	const client = { ...new MemoryEtcd(clock).client(() => ({ requestMs: 1, replyMs: 1 })), status };
 	const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
 	const space = new SpaceMonitor({ client, clock, logger });
 	space.start();

@@ -17,7 +17,7 @@ export class SpaceMonitor {
 	#timer: Timer | undefined;
 	#isClosed = false;
 	#isLarge = false;
-	#isRefused = false;
+	#isPermissionDenied = false;
 	status = unknownStatus;
 
 	constructor(options: { readonly client: EtcdClient; readonly clock: Clock; readonly logger: Logger }) {
@@ -38,9 +38,9 @@ export class SpaceMonitor {
 		const { client, clock, logger } = this.#options;
 		try {
 			this.#report(await client.status());
-			this.#isRefused = false;
+			this.#isPermissionDenied = false;
 		} catch (error) {
-			if (/permission denied/i.test(errorMessage(error))) this.#reportRefusal();
+			if (/permission denied/i.test(errorMessage(error))) this.#reportPermissionDenied();
 			else logger.debug("failed to read the status of etcd", { error: errorMessage(error) });
 		}
 		if (!this.#isClosed) this.#timer = clock.after(pollIntervalMs, () => void this.#poll());
@@ -50,12 +50,12 @@ export class SpaceMonitor {
 	 * Warns once that this user may not read etcd's status. etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show it only to the
 	 * `root` role.
 	 */
-	#reportRefusal(): void {
-		if (!this.#isRefused)
+	#reportPermissionDenied(): void {
+		if (!this.#isPermissionDenied)
 			this.#options.logger.warn(
 				"etcd does not allow this user to read its status, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or monitor etcd's own metrics",
 			);
-		this.#isRefused = true;
+		this.#isPermissionDenied = true;
 		this.status = unknownStatus;
 	}
 

@@ -3,7 +3,7 @@ import { type DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { leadershipLost, logUnavailable, noLeader } from "../raft/index.ts";
 import { type Batch, decodeBatch, encodeBatch } from "./batch.ts";
 import type { EtcdClient, Transaction, TransactionResult } from "./client/index.ts";
-import { decodeHead, encodeHead, type Keys, type Position } from "./layout.ts";
+import { decodeHead, encodeHead, type LogKeys, type Position } from "./layout.ts";
 
 /**
  * The timeouts of successive attempts; the last one applies to all later attempts. etcd may need seconds on a slow
@@ -11,7 +11,7 @@ import { decodeHead, encodeHead, type Keys, type Position } from "./layout.ts";
  */
 const timeoutsMs = [1_000, 2_000, 4_000] as const;
 /** The pause between attempts grows by this much each time, up to ten times this value. */
-const pauseMs = 50;
+const pauseStepMs = 50;
 
 /**
  * After an error with this code, the outcome of the attempt is unknown: etcd may have executed it, or may still do so.
@@ -26,15 +26,15 @@ const uncertainOutcomeCode = "ETCD_UNREACHABLE";
  * `NO_LEADER` and `LOG_UNAVAILABLE` mean that it is not in the log and never will be.
  */
 export async function writeBatch(
-	{ client, keys, clock }: { readonly client: EtcdClient; readonly keys: Keys; readonly clock: Clock },
+	{ client, keys, clock }: { readonly client: EtcdClient; readonly keys: LogKeys; readonly clock: Clock },
 	batch: Batch,
 	{
-		after,
+		expectedHead,
 		leaderRevision,
 		isClosed,
-	}: { readonly after: Position; readonly leaderRevision: number; readonly isClosed: () => boolean },
+	}: { readonly expectedHead: Position; readonly leaderRevision: number; readonly isClosed: () => boolean },
 ): Promise<DiscoError | undefined> {
-	const transaction = appendTransaction(keys, batch, after, leaderRevision);
+	const transaction = appendTransaction(keys, batch, expectedHead, leaderRevision);
 	let isUncertain = false;
 
 	for (let attempt = 0; !isClosed(); attempt++) {
@@ -47,19 +47,19 @@ export async function writeBatch(
 			// A rejection is final only if no earlier attempt is uncertain, because such an attempt may still succeed.
 			if (errorCode(error) === uncertainOutcomeCode) isUncertain = true;
 			else if (!isUncertain) return rejectedWriteError(error);
-			await pause(attempt === 0 ? 0 : pauseMs * Math.min(attempt, 10), clock);
+			await pause(attempt === 0 ? 0 : pauseStepMs * Math.min(attempt, 10), clock);
 		}
 	}
 
 	return leadershipLost();
 }
 
-function appendTransaction(keys: Keys, batch: Batch, after: Position, leaderRevision: number): Transaction {
+function appendTransaction(keys: LogKeys, batch: Batch, expectedHead: Position, leaderRevision: number): Transaction {
 	const key = keys.batch(batch.firstIndex);
 	return {
 		compare: [
 			{ key: keys.leader, createRevision: leaderRevision },
-			{ key: keys.head, value: encodeHead(after) },
+			{ key: keys.head, value: encodeHead(expectedHead) },
 		],
 		success: [
 			{ type: "put", key, value: encodeBatch(batch) },
@@ -78,13 +78,13 @@ function interpretFailedComparison(
 	batch: Batch,
 	{ leaderRevision, read }: { readonly leaderRevision: number } & Pick<TransactionResult, "read">,
 ): DiscoError | undefined {
-	const [[leader] = [], [head] = [], [found] = []] = read;
-	if (found !== undefined && decodeBatch(found.key, found.value).id === batch.id) return undefined;
+	const [[leader] = [], [head] = [], [storedBatch] = []] = read;
+	if (storedBatch !== undefined && decodeBatch(storedBatch.key, storedBatch.value).id === batch.id) return undefined;
 
 	const index = head === undefined ? 0 : decodeHead(head.value).index;
 	// The log has passed the batch's index, but has no batch there: the log was trimmed, or etcd was restored from a
 	// backup. Either way, the batch may have been written, so report an unknown outcome.
-	if (found === undefined && index >= batch.firstIndex) return leadershipLost();
+	if (storedBatch === undefined && index >= batch.firstIndex) return leadershipLost();
 	// If the term has ended, no delayed attempt can succeed either, because each is conditional on the term. The batch
 	// was then definitely not written, which `noLeader` reports. Otherwise, the outcome is unknown.
 	return leader?.createRevision === leaderRevision ? leadershipLost() : noLeader();

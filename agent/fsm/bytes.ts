@@ -39,7 +39,7 @@ export class ByteWriter {
 	}
 
 	byte(value: number): void {
-		this.#grow(1);
+		this.#ensureRoom(1);
 		this.#bytes[this.#length++] = value;
 	}
 
@@ -59,7 +59,7 @@ export class ByteWriter {
 
 	/** Writes an integer from 0 to 2^64-1 as 8 bytes, big-endian. */
 	uint64(value: bigint): void {
-		this.#grow(8);
+		this.#ensureRoom(8);
 		const end = this.#length + 8;
 		// Write 0 directly, without creating a `DataView`. These values are the flags of KV entries, which are usually 0.
 		if (value === 0n) for (let at = this.#length; at < end; at++) this.#bytes[at] = 0;
@@ -70,8 +70,8 @@ export class ByteWriter {
 	/** Writes a string as UTF-8, prefixed with its length in bytes. */
 	text(value: string): void {
 		// Make room for the worst case: 3 bytes of UTF-8 for each UTF-16 code unit, plus the length prefix.
-		this.#grow(value.length * 3 + 10);
-		if (value.length <= shortTextMax && this.#shortText(value)) return;
+		this.#ensureRoom(value.length * 3 + 10);
+		if (value.length <= shortTextMax && this.#tryShortAscii(value)) return;
 
 		// Most strings are shorter than 128 bytes, so their length fits into one byte. Leave room for that byte and encode
 		// in place. If the length needs more bytes, move the string afterwards.
@@ -87,7 +87,7 @@ export class ByteWriter {
 	}
 
 	/** Writes a short ASCII string. Returns false if it contains any other character. */
-	#shortText(value: string): boolean {
+	#tryShortAscii(value: string): boolean {
 		const bytes = this.#bytes;
 		const at = this.#length + 1;
 		for (let position = 0; position < value.length; position++) {
@@ -109,7 +109,7 @@ export class ByteWriter {
 
 	/** Writes bytes without a length prefix. */
 	raw(value: Uint8Array): void {
-		this.#grow(value.length);
+		this.#ensureRoom(value.length);
 		this.#bytes.set(value, this.#length);
 		this.#length += value.length;
 	}
@@ -143,7 +143,7 @@ export class ByteWriter {
 	}
 
 	/** Enlarges the buffer if necessary, so that `count` more bytes fit. */
-	#grow(count: number): void {
+	#ensureRoom(count: number): void {
 		const needed = this.#length + count;
 		if (needed <= this.#bytes.length) return;
 		const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
@@ -155,14 +155,14 @@ export class ByteWriter {
 /** Reads what a `ByteWriter` wrote. Every method fails with `BYTES_CUT_SHORT` if the data ends too early. */
 export class ByteReader {
 	readonly #bytes: Uint8Array;
-	#at = 0;
+	#offset = 0;
 
 	constructor(bytes: Uint8Array) {
 		this.#bytes = bytes;
 	}
 
-	get leftBytes(): number {
-		return this.#bytes.length - this.#at;
+	get remainingBytes(): number {
+		return this.#bytes.length - this.#offset;
 	}
 
 	byte(): number {
@@ -194,11 +194,11 @@ export class ByteReader {
 		const length = this.number();
 		if (length === 0) return "";
 		const from = this.#advance(length);
-		return this.#shortText(from, length) ?? decoder.decode(this.#bytes.subarray(from, from + length));
+		return this.#tryShortAscii(from, length) ?? decoder.decode(this.#bytes.subarray(from, from + length));
 	}
 
 	/** Reads a short ASCII string. Returns undefined if the string is long or contains any other character. */
-	#shortText(from: number, length: number): string | undefined {
+	#tryShortAscii(from: number, length: number): string | undefined {
 		const codes = codesByLength[length];
 		if (codes === undefined) return undefined;
 		for (let at = 0; at < length; at++) {
@@ -221,9 +221,9 @@ export class ByteReader {
 
 	/** Moves past `count` bytes, and returns the offset at which they start. */
 	#advance(count: number): number {
-		if (count > this.leftBytes) throw new DiscoError("BYTES_CUT_SHORT", "the data ends in the middle of a value");
-		const at = this.#at;
-		this.#at += count;
+		if (count > this.remainingBytes) throw new DiscoError("BYTES_CUT_SHORT", "the data ends in the middle of a value");
+		const at = this.#offset;
+		this.#offset += count;
 		return at;
 	}
 }

@@ -7,7 +7,7 @@ import type {
 	EnrollmentChange,
 	KvHistoryRule,
 	KvWrite,
-	PastCounts,
+	HistoryCounts,
 	PreparedQueryContent,
 	Registration,
 	SessionContent,
@@ -49,7 +49,7 @@ export type Command =
 	 * Sets the KV history rules or, with `kept`, instead prunes the oldest revisions and tombstones down to those counts.
 	 * Versions up to 0.2.0 ignore `kept` and set the rules, so a pruning command must carry the current rules.
 	 */
-	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: PastCounts }
+	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: HistoryCounts }
 	/** Creates the CA. Has no effect if a CA already exists. */
 	| { readonly kind: "authority"; readonly content: CaContent }
 	/** Applies the changes atomically. */
@@ -152,7 +152,7 @@ export function encodeCommand(command: Command): Uint8Array {
 	}
 
 	// Do not keep a large buffer for later commands.
-	if (sharedWriter.capacityBytes > sharedBytesMax) sharedWriter = new ByteWriter();
+	if (sharedWriter.capacityBytes > sharedWriterBytesMax) sharedWriter = new ByteWriter();
 	return writer.take();
 }
 
@@ -176,7 +176,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 		case commandTypes["query-delete"]:
 			return { kind: "query-delete", id: reader.text() };
 		case commandTypes.coordinates:
-			return decodeCoordinates(reader);
+			return decodeCoordinatesOrLeader(reader);
 		case commandTypes.autopilot:
 			return { kind: "autopilot", ...JSON.parse(reader.text()) };
 		case commandTypes.txn:
@@ -185,7 +185,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 			return {
 				kind: "kv-history-rules",
 				rules: JSON.parse(reader.text()),
-				...(reader.leftBytes === 0 ? {} : { kept: JSON.parse(reader.text()) }),
+				...(reader.remainingBytes === 0 ? {} : { kept: JSON.parse(reader.text()) }),
 			};
 		case commandTypes.authority:
 			return { kind: "authority", content: JSON.parse(reader.text()) };
@@ -199,9 +199,9 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 /** Decodes a command of the type that `coordinates` and `leader` share. Only `leader` has data after the list. */
-function decodeCoordinates(reader: ByteReader): Command {
+function decodeCoordinatesOrLeader(reader: ByteReader): Command {
 	const updates = JSON.parse(reader.text());
-	if (reader.leftBytes === 0) return { kind: "coordinates", updates };
+	if (reader.remainingBytes === 0) return { kind: "coordinates", updates };
 	const node = reader.text();
 	return { kind: "leader", node, origin: { timeMs: 0, author: "", ...decodeOrigin(reader).origin } };
 }
@@ -216,10 +216,10 @@ function encodeOrigin(writer: ByteWriter, origin: WriteOrigin | undefined): void
 }
 
 function decodeOrigin(reader: ByteReader): { readonly origin?: WriteOrigin } {
-	if (reader.leftBytes === 0) return {};
+	if (reader.remainingBytes === 0) return {};
 	const timeMs = reader.number();
 	const author = reader.text();
-	return { origin: reader.leftBytes === 0 ? { timeMs, author } : { timeMs, author, note: reader.text() } };
+	return { origin: reader.remainingBytes === 0 ? { timeMs, author } : { timeMs, author, note: reader.text() } };
 }
 
 /**
@@ -227,12 +227,12 @@ function decodeOrigin(reader: ByteReader): { readonly origin?: WriteOrigin } {
  * replaced if it grows large.
  */
 let sharedWriter = new ByteWriter();
-const sharedBytesMax = 64 * 1024;
+const sharedWriterBytesMax = 64 * 1024;
 
 /** Returns an empty writer whose buffer is usually large enough for the command. */
 function writerFor(command: Command): ByteWriter {
 	const valueBytes = command.kind === "kv" && "value" in command.write ? command.write.value.length : 0;
-	if (valueBytes > sharedBytesMax / 2) return new ByteWriter(valueBytes + 4 * 1024);
+	if (valueBytes > sharedWriterBytesMax / 2) return new ByteWriter(valueBytes + 4 * 1024);
 	sharedWriter.reset();
 	return sharedWriter;
 }

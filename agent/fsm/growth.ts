@@ -18,15 +18,15 @@ import { decodeSnapshot } from "./snapshot-encoding.ts";
  * A change to an existing check's output does not count as growth if the output is at most this long, so that checks
  * can still be updated when the state is full. It is the default output limit plus room for the truncation note.
  */
-const freeOutputMax = 4_096 + 256;
+const uncountedOutputMax = 4_096 + 256;
 
 /** The transaction verbs that store data, and so can grow the state. */
 const verbsThatStore = new Set(["set", "cas", "lock", "unlock"]);
 
-type Stored = Pick<StateStore, "catalogRecords" | "storedKey" | "storedQuery">;
+type StoredRecords = Pick<StateStore, "catalogRecords" | "storedKey" | "storedQuery">;
 
 const missing = () => undefined;
-const nothingStored: Stored = {
+const emptyStore: StoredRecords = {
 	catalogRecords: { node: missing, service: missing, check: missing },
 	storedKey: missing,
 	storedQuery: missing,
@@ -37,14 +37,14 @@ const nothingStored: Stored = {
  * replaces no existing record.
  */
 export function growthUpperBound(command: Command): number {
-	return estimateGrowth(nothingStored, command);
+	return estimateGrowth(emptyStore, command);
 }
 
 /**
  * Estimates how many bytes a command adds to `StateStore.sizeBytes`, assuming that its conditions (such as cas) hold.
  * Returns 0 for a command that does not grow the state.
  */
-export function estimateGrowth(store: Stored, command: Command): number {
+export function estimateGrowth(store: StoredRecords, command: Command): number {
 	switch (command.kind) {
 		case "kv":
 			return "value" in command.write ? keyGrowth(store, command.write) : 0;
@@ -131,7 +131,7 @@ function snapshotRecordBytes(record: SnapshotRecord): number {
 	}
 }
 
-function operationGrowth(store: Stored, operation: TxnOperation): number {
+function operationGrowth(store: StoredRecords, operation: TxnOperation): number {
 	if (!verbsThatStore.has(operation.verb)) return 0;
 	switch (operation.kind) {
 		case "kv":
@@ -147,35 +147,35 @@ function operationGrowth(store: Stored, operation: TxnOperation): number {
 	}
 }
 
-function registrationGrowth(store: Stored, registration: Registration): number {
+function registrationGrowth(store: StoredRecords, registration: Registration): number {
 	const { skipNodeUpdate, service, checks, ...node } = registration;
-	const isNodeKept = skipNodeUpdate && store.catalogRecords.node(node.node) !== undefined;
+	const isNodeUnchanged = skipNodeUpdate && store.catalogRecords.node(node.node) !== undefined;
 	return (
-		(isNodeKept ? 0 : nodeGrowth(store, node)) +
+		(isNodeUnchanged ? 0 : nodeGrowth(store, node)) +
 		(service === undefined ? 0 : serviceGrowth(store, node.node, service)) +
 		sumBy(checks, (check) => checkGrowth(store, node.node, check))
 	);
 }
 
-function keyGrowth(store: Stored, write: { readonly key: string; readonly value: Uint8Array }): number {
+function keyGrowth(store: StoredRecords, write: { readonly key: string; readonly value: Uint8Array }): number {
 	const existing = store.storedKey(write.key);
 	return Math.max(0, keyBytes(write) - (existing === undefined ? 0 : keyBytes(existing)));
 }
 
-function nodeGrowth(store: Stored, node: NodeContent): number {
+function nodeGrowth(store: StoredRecords, node: NodeContent): number {
 	return recordGrowth(store.catalogRecords.node(node.node), node, recordBytes);
 }
 
-function serviceGrowth(store: Stored, node: string, service: ServiceContent): number {
+function serviceGrowth(store: StoredRecords, node: string, service: ServiceContent): number {
 	return recordGrowth(store.catalogRecords.service(node, service.id), { ...service, node }, serviceBytes);
 }
 
-function checkGrowth(store: Stored, node: string, check: CheckContent): number {
+function checkGrowth(store: StoredRecords, node: string, check: CheckContent): number {
 	const existing = store.catalogRecords.check(node, check.checkId);
 	if (existing === undefined) return checkBytes({ ...check, node });
 
 	const { status, serviceName, serviceTags } = existing;
-	const output = check.output.length <= freeOutputMax ? existing.output : check.output;
+	const output = check.output.length <= uncountedOutputMax ? existing.output : check.output;
 	// The store copies a check's service name and tags from the service, so measure with the stored ones.
 	const serviceFields = check.serviceId === "" ? {} : { serviceName, serviceTags };
 	// A change between standard statuses does not count as growth either, so measure with the stored status.

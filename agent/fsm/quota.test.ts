@@ -155,8 +155,8 @@ it("forgets the oldest revisions and tombstones when they need more than a quart
 		await write(deleteTree(`${at}/`));
 	}
 	await new Promise((resolve) => setImmediate(resolve));
-	expect(store.pastBytes).toBeLessThanOrEqual(25_000);
-	expect(store.pastCounts().revisions).toBeGreaterThan(0);
+	expect(store.historyBytes).toBeLessThanOrEqual(25_000);
+	expect(store.historyCounts().revisions).toBeGreaterThan(0);
 	expect(store.kvHistoryRules()).toHaveLength(1);
 });
 

@@ -4,24 +4,24 @@ import type { Command } from "./command.ts";
 import { estimateGrowth, growthUpperBound, isEssentialCommand, measureSnapshot } from "./growth.ts";
 
 /** Commands that the cluster needs to manage itself may exceed the quota by this fraction. */
-const reserveShare = 0.1;
+const reserveFraction = 0.1;
 /**
  * Key history and tombstones may use this fraction of the quota, in addition to the quota. They do not count toward the
  * quota itself, because a delete creates them, and deleting keys must always free up space.
  */
-const historyShare = 0.25;
+const historyFraction = 0.25;
 /** Maximum number of revisions that one command prunes. Pruning this many takes a few milliseconds. */
 const prunedRevisionsMax = 4_096;
 /**
  * If a write is rejected while more than this fraction of the quota is in use, the state is reported as full. With less
  * in use, a rejection only means that the write was unusually large.
  */
-const fullShare = 0.9;
+const fullFraction = 0.9;
 /**
  * While usage stays below this fraction of the quota, a write reserves room as if it replaced no existing record. That
  * overestimates its growth, but avoids looking up the records.
  */
-const roughEstimateShare = 0.5;
+const roughEstimateFraction = 0.5;
 
 export interface QuotaDependencies {
 	readonly store: StateStore;
@@ -48,7 +48,7 @@ export class StateQuota {
 	 */
 	#undecidedBytes = 0;
 	/** The size of the state when a write was last rejected. */
-	#refusedAtBytes = Number.POSITIVE_INFINITY;
+	#sizeAtLastRejection = Number.POSITIVE_INFINITY;
 	#isPruning = false;
 
 	constructor(deps: QuotaDependencies) {
@@ -62,7 +62,7 @@ export class StateQuota {
 	get usedShare(): number {
 		const { store, bytesMax } = this.#deps;
 		const share = store.sizeBytes / bytesMax();
-		const isRejectingWrites = share >= fullShare && store.sizeBytes >= this.#refusedAtBytes;
+		const isRejectingWrites = share >= fullFraction && store.sizeBytes >= this.#sizeAtLastRejection;
 		return isRejectingWrites ? Math.max(1, share) : share;
 	}
 
@@ -79,14 +79,14 @@ export class StateQuota {
 			reservedBytes = this.#reserve(command);
 		}
 
-		if (reservedBytes === undefined && store.uncounting !== undefined) {
+		if (reservedBytes === undefined && store.pendingSizeUpdate !== undefined) {
 			// The keys of a large recursive delete are still being subtracted from the size. Wait for that, and try again.
-			await store.uncounting;
+			await store.pendingSizeUpdate;
 			reservedBytes = this.#reserve(command);
 		}
 
 		if (reservedBytes === undefined) {
-			this.#refusedAtBytes = store.sizeBytes;
+			this.#sizeAtLastRejection = store.sizeBytes;
 			throw stateFull(
 				`the state is full: it uses ${formatMebibytes(store.sizeBytes)} of its ${formatMebibytes(bytesMax())} quota, and this write does not fit; delete keys or services,`,
 			);
@@ -111,11 +111,11 @@ export class StateQuota {
 		const { store, bytesMax } = this.#deps;
 		const upperBoundBytes = growthUpperBound(command);
 		const usedBytes = store.sizeBytes + this.#pendingBytes + this.#undecidedBytes;
-		const isFarBelowQuota = usedBytes + upperBoundBytes <= bytesMax() * roughEstimateShare;
+		const isFarBelowQuota = usedBytes + upperBoundBytes <= bytesMax() * roughEstimateFraction;
 		const growthBytes = isFarBelowQuota ? upperBoundBytes : estimateGrowth(store, command);
 		if (growthBytes === 0) return 0;
 
-		const limitBytes = bytesMax() * (isEssentialCommand(command) ? 1 + reserveShare : 1);
+		const limitBytes = bytesMax() * (isEssentialCommand(command) ? 1 + reserveFraction : 1);
 		if (usedBytes + growthBytes > limitBytes) return undefined;
 		this.#pendingBytes += growthBytes;
 		return growthBytes;
@@ -128,7 +128,7 @@ export class StateQuota {
 	async admitSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		const sizeBytes = await measureSnapshot(pieces);
 		const quotaBytes = this.#deps.bytesMax();
-		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveShare), this.#deps.store.sizeBytes)) return;
+		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveFraction), this.#deps.store.sizeBytes)) return;
 		throw stateFull(
 			`the snapshot needs ${formatMebibytes(sizeBytes)}, but the state's quota is ${formatMebibytes(quotaBytes)};`,
 		);
@@ -136,7 +136,7 @@ export class StateQuota {
 
 	#isHistoryTooLarge(): boolean {
 		const { store, bytesMax } = this.#deps;
-		return store.pastBytes > bytesMax() * historyShare;
+		return store.historyBytes > bytesMax() * historyFraction;
 	}
 
 	/** Prunes the oldest revisions and tombstones until the rest fit. Never throws. */
@@ -147,11 +147,11 @@ export class StateQuota {
 		try {
 			for (await store.settled(); this.#isHistoryTooLarge(); await store.settled()) {
 				// Prune to 80% of the limit, so that pruning is not needed again soon.
-				const keptShare = (0.8 * bytesMax() * historyShare) / store.pastBytes;
-				const { revisions, tombstones } = store.pastCounts();
+				const fractionToKeep = (0.8 * bytesMax() * historyFraction) / store.historyBytes;
+				const { revisions, tombstones } = store.historyCounts();
 				const kept = {
-					revisions: Math.max(Math.floor(revisions * keptShare), revisions - prunedRevisionsMax),
-					tombstones: Math.floor(tombstones * keptShare),
+					revisions: Math.max(Math.floor(revisions * fractionToKeep), revisions - prunedRevisionsMax),
+					tombstones: Math.floor(tombstones * fractionToKeep),
 				};
 				await propose({ kind: "kv-history-rules", rules: store.kvHistoryRules(), kept });
 			}

@@ -74,39 +74,39 @@ export async function decodeSnapshot(
 	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 	restore: StateRestore,
 ): Promise<void> {
-	let rest: Uint8Array = new Uint8Array(0);
-	let started = false;
-	let ended = false;
+	let buffered: Uint8Array = new Uint8Array(0);
+	let hasReadVersion = false;
+	let hasReadEnd = false;
 
 	for await (const piece of pieces) {
-		rest = rest.length === 0 ? piece : concat(rest, piece);
-		if (!started && rest.length > 0) {
-			if (!readableFormatVersions.includes(rest[0] as number)) throw unknownVersion(rest[0]);
-			rest = rest.subarray(1);
-			started = true;
+		buffered = buffered.length === 0 ? piece : concat(buffered, piece);
+		if (!hasReadVersion && buffered.length > 0) {
+			if (!readableFormatVersions.includes(buffered[0] as number)) throw unknownVersion(buffered[0]);
+			buffered = buffered.subarray(1);
+			hasReadVersion = true;
 		}
 
-		while (!ended) {
-			const taken = takeRecord(rest);
-			if (taken === undefined) break;
-			rest = rest.subarray(taken.sizeBytes);
-			if (taken.record === undefined) ended = true;
-			else restore.add(taken.record);
+		while (!hasReadEnd) {
+			const decoded = decodeFirstRecord(buffered);
+			if (decoded === undefined) break;
+			buffered = buffered.subarray(decoded.sizeBytes);
+			if (decoded.record === undefined) hasReadEnd = true;
+			else restore.add(decoded.record);
 		}
 	}
 
-	if (!ended) throw invalidSnapshot("it is truncated");
+	if (!hasReadEnd) throw invalidSnapshot("it is truncated");
 }
 
 /** Decodes a whole snapshot, record by record. Fails like `decodeSnapshot`. */
 export function* decodeSnapshotRecords(state: Uint8Array): Generator<SnapshotRecord> {
 	if (!readableFormatVersions.includes(state[0] ?? 0)) throw unknownVersion(state[0]);
 	for (let at = 1; ; ) {
-		const taken = takeRecord(state.subarray(at));
-		if (taken === undefined) throw invalidSnapshot("it is truncated");
-		if (taken.record === undefined) return;
-		yield taken.record;
-		at += taken.sizeBytes;
+		const decoded = decodeFirstRecord(state.subarray(at));
+		if (decoded === undefined) throw invalidSnapshot("it is truncated");
+		if (decoded.record === undefined) return;
+		yield decoded.record;
+		at += decoded.sizeBytes;
 	}
 }
 
@@ -117,7 +117,7 @@ function unknownVersion(version: number | undefined): DiscoError {
 /**
  * Decodes the first record, or returns undefined if it is still incomplete. For the end marker, `record` is undefined.
  */
-function takeRecord(
+function decodeFirstRecord(
 	bytes: Uint8Array,
 ): { readonly sizeBytes: number; readonly record: SnapshotRecord | undefined } | undefined {
 	if (bytes.length === 0) return undefined;
@@ -126,10 +126,10 @@ function takeRecord(
 	if (kind === undefined) throw newerDataError(`a snapshot with records of type ${bytes[0]}`);
 	if (kind === "end") return { sizeBytes: 1, record: undefined };
 
-	const frame = findContentRange(bytes);
-	if (frame === undefined) return undefined;
-	const reader = new ByteReader(bytes.subarray(frame.from, frame.to));
-	return { sizeBytes: frame.to, record: decodeRecord(kind, reader) };
+	const contentRange = findContentRange(bytes);
+	if (contentRange === undefined) return undefined;
+	const reader = new ByteReader(bytes.subarray(contentRange.from, contentRange.to));
+	return { sizeBytes: contentRange.to, record: decodeRecord(kind, reader) };
 }
 
 /** Decodes a record. Any error means that the snapshot is damaged. */

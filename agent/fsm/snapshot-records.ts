@@ -47,8 +47,8 @@ export function readRecord(kind: SnapshotRecord["kind"], reader: ByteReader): Sn
 function withNewerFields(record: SnapshotRecord): SnapshotRecord {
 	if (record.kind === "session") return { kind: "session", value: completeSession(record.value) };
 	if (record.kind !== "indexes") return record;
-	const absent: Pick<StateIndexes, "queries" | "coordinates"> = { queries: 0, coordinates: 0 };
-	return { kind: "indexes", value: { ...absent, ...record.value } };
+	const defaults: Pick<StateIndexes, "queries" | "coordinates"> = { queries: 0, coordinates: 0 };
+	return { kind: "indexes", value: { ...defaults, ...record.value } };
 }
 
 /** Adds empty lists of checks to a session that was written by a version that did not store them. */
@@ -104,7 +104,7 @@ function readRevision(reader: ByteReader): KvRevision {
 	const deleted = reader.byte() === 0;
 	const revision = { key, index, timeMs, author, flags, ...(deleted ? {} : { value: reader.bytes() }) };
 
-	if (reader.leftBytes === 0) return revision;
+	if (reader.remainingBytes === 0) return revision;
 	const note = reader.text();
 	const replacedAt = reader.number();
 	return Object.assign(revision, note === "" ? {} : { note }, replacedAt === 0 ? {} : { replacedAt });

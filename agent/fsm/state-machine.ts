@@ -39,15 +39,15 @@ export interface StateStoreMachine {
 }
 
 /** Encodes restore options that preserve the cluster's current membership instead of taking it from the snapshot. */
-export function encodeRestoreOptions(kept: KeptEnrollment): Uint8Array {
-	return new TextEncoder().encode(JSON.stringify(kept));
+export function encodeRestoreOptions(enrollment: KeptEnrollment): Uint8Array {
+	return new TextEncoder().encode(JSON.stringify(enrollment));
 }
 
 export function createStateMachine(store: StateStore): StateStoreMachine {
 	return {
 		apply: (index, command) => {
 			const result = applyCommand(store, index, decodeCommand(command));
-			store.noteGrowth();
+			store.reportGrowth();
 			return result;
 		},
 		complete: () => store.completeWrite(),

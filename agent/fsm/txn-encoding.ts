@@ -21,7 +21,7 @@ export function encodeTxnOperations(writer: ByteWriter, operations: readonly Txn
 /** Decodes the operations of a transaction. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT` or `BYTES_INVALID`. */
 export function decodeTxnOperations(reader: ByteReader): readonly TxnOperation[] {
 	const operations: TxnOperation[] = [];
-	for (let left = reader.number(); left > 0; left--) operations.push(decodeOperation(reader));
+	for (let remaining = reader.number(); remaining > 0; remaining--) operations.push(decodeOperation(reader));
 	return operations;
 }
 

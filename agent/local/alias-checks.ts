@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
-import { aliasOutcome } from "./alias.ts";
+import { computeAliasOutcome } from "./alias.ts";
 import type { LocalCheck, ReportCheck } from "./local-agent.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { followRemoteAlias } from "./remote-alias.ts";
@@ -32,7 +32,7 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 	/** The functions that stop watching a remote node, by the ID of the alias check. */
 	const remoteWatches = new Map<string, () => void>();
 
-	function isOwnNode(name: string): boolean {
+	function isLocalNode(name: string): boolean {
 		return name === "" || name.toLowerCase() === nodeName.toLowerCase();
 	}
 
@@ -45,12 +45,12 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 	 * Reports the status of an alias check that follows this node or one of its services. Does nothing for other checks.
 	 */
 	function update({ registered: { alias }, current: { checkId } }: LocalCheck): void {
-		if (alias === undefined || !isOwnNode(alias.node)) return;
+		if (alias === undefined || !isLocalNode(alias.node)) return;
 
 		const { serviceId } = alias;
 		// The empty service ID selects the node's checks, which also count for each of its services.
 		const followed = [...table.checksOf(serviceId), ...(serviceId === "" ? [] : table.checksOf(""))];
-		const { status, output } = aliasOutcome(
+		const { status, output } = computeAliasOutcome(
 			alias,
 			table.services.has(serviceId),
 			followed.map((check) => check.current),
@@ -67,7 +67,7 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 			stop(checkId);
 			if (alias === undefined) return;
 
-			if (isOwnNode(alias.node)) {
+			if (isLocalNode(alias.node)) {
 				update(check);
 				return;
 			}

@@ -26,18 +26,18 @@ export interface AliasOutcome {
  * Returns the status of an alias check, which is the worst status among the checks of the service and its node. The
  * alias check itself (`aliasCheckId`) is ignored. The output texts are the same as in Consul.
  */
-export function aliasOutcome(
+export function computeAliasOutcome(
 	target: AliasTarget,
 	serviceExists: boolean,
 	checks: Iterable<FollowedCheck>,
-	self: string,
+	aliasCheckId: string,
 ): AliasOutcome {
 	if (target.serviceId !== "" && !serviceExists) {
 		return { status: "critical", output: `Service ${target.serviceId} could not be found on node ${target.node}` };
 	}
 
 	const relevant = [...checks].filter(
-		({ checkId, serviceId }) => checkId !== self && (serviceId === target.serviceId || serviceId === ""),
+		({ checkId, serviceId }) => checkId !== aliasCheckId && (serviceId === target.serviceId || serviceId === ""),
 	);
 	if (relevant.length === 0) return { status: "passing", output: "No checks found." };
 

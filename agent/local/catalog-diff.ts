@@ -27,28 +27,28 @@ export interface UnitChanges {
  * (`check_update_interval`).
  */
 export function diffUnit(
-	wanted: CatalogUnit,
-	present: CatalogUnit,
+	desired: CatalogUnit,
+	actual: CatalogUnit,
 	ignoreOutput: (checkId: string) => boolean,
 ): UnitChanges {
 	// The catalog removes a service's checks together with the service, so they need no separate removals.
-	if (wanted.service === undefined && present.service !== undefined) {
+	if (desired.service === undefined && actual.service !== undefined) {
 		return { deregisterService: true, deregisterChecks: [] };
 	}
 
-	const checks = [...wanted.checks.values()].filter((check) => {
-		const known = present.checks.get(check.checkId);
-		return known === undefined || !sameCheck(check, known, ignoreOutput(check.checkId));
+	const checks = [...desired.checks.values()].filter((check) => {
+		const stored = actual.checks.get(check.checkId);
+		return stored === undefined || !sameCheck(check, stored, ignoreOutput(check.checkId));
 	});
 	const serviceDiffers =
-		wanted.service !== undefined && (present.service === undefined || !sameService(wanted.service, present.service));
-	const deregisterChecks = [...present.checks.keys()].filter((checkId) => !wanted.checks.has(checkId));
+		desired.service !== undefined && (actual.service === undefined || !sameService(desired.service, actual.service));
+	const deregisterChecks = [...actual.checks.keys()].filter((checkId) => !desired.checks.has(checkId));
 
 	const needsRegistration = checks.length > 0 || serviceDiffers;
 	if (!needsRegistration) return { deregisterService: false, deregisterChecks };
 
 	// Always send the service together with its checks, because the catalog rejects checks of an unknown service.
-	const register = wanted.service === undefined ? { checks } : { service: wanted.service, checks };
+	const register = desired.service === undefined ? { checks } : { service: desired.service, checks };
 	return { register, deregisterService: false, deregisterChecks };
 }
 

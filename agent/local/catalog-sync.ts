@@ -8,7 +8,7 @@ import type { RegistrationTable } from "./registration-table.ts";
 import { createUnitWrites, isRetryable, retryPauseMs } from "./unit-writes.ts";
 import { nodeUnit } from "./wanted-unit.ts";
 
-export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "mayOutputWait"> {
+export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "isOutputDelayed"> {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
@@ -46,7 +46,7 @@ export interface CatalogSync {
 	 * Starts a batch of writes. The returned `write` resolves without waiting for the catalog. Call `waitForWrites`
 	 * afterwards to wait for all of them, for at most `syncWaitMs` in total.
 	 */
-	batch(): { readonly write: CatalogSync["write"]; readonly written: () => Promise<void> };
+	batch(): { readonly write: CatalogSync["write"]; readonly waitForWrites: () => Promise<void> };
 	/**
 	 * Writes the new result of a check. If only the output changed, the write is delayed, because probes that print the
 	 * time would otherwise cause a write on every run. The first output is not delayed.
@@ -84,7 +84,7 @@ const scalingThreshold = 128;
  * Returns the time between two full comparisons. The load on the servers grows with the number of agents, so each
  * doubling above 128 agents adds one interval, as described in Consul's documentation.
  */
-export function comparisonPauseMs(intervalMs: number, clusterSize: number): number {
+export function scaleComparisonIntervalMs(intervalMs: number, clusterSize: number): number {
 	if (clusterSize <= scalingThreshold) return intervalMs;
 	return intervalMs * (1 + Math.ceil(Math.log2(clusterSize / scalingThreshold)));
 }
@@ -92,8 +92,8 @@ export function comparisonPauseMs(intervalMs: number, clusterSize: number): numb
 export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	const { identity, table, endpoints, clock, random, logger } = options;
 	const outputWaitMs = options.outputWaitMs ?? outputWaitMsDefault;
-	const outputs = createOutputDelays(clock, random, outputWaitMs);
-	const writer = createCatalogWriter({ ...options, mayOutputWait: outputs.isWaiting });
+	const outputDelays = createOutputDelays(clock, random, outputWaitMs);
+	const writer = createCatalogWriter({ ...options, isOutputDelayed: outputDelays.isWaiting });
 
 	let isBehind = false;
 	let onCaughtUp = () => {};
@@ -112,7 +112,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	}
 
 	/** Waits for `done`, but no longer than `syncWaitMs`. A timeout is not an error. */
-	async function waitFor(done: Promise<unknown>): Promise<void> {
+	async function waitWithTimeout(done: Promise<unknown>): Promise<void> {
 		let timer: Timer | undefined;
 		const timeout = new Promise<void>((resolve) => {
 			timer = clock.after(options.syncWaitMs ?? syncWaitMsDefault, resolve);
@@ -138,7 +138,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		if (closed) return true;
 
 		const services = node.value?.services ?? [];
-		copyTags(table, services);
+		adoptOverriddenTags(table, services);
 		writer.observeNode(node.value?.node);
 
 		const skipLeaderRecords = options.own === undefined;
@@ -165,7 +165,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 					endCatchUp();
 
 					const intervalMs = options.compareIntervalMs ?? compareIntervalMsDefault;
-					scheduleComparison(comparisonPauseMs(intervalMs, options.clusterSize()) * (1 + random.next()));
+					scheduleComparison(scaleComparisonIntervalMs(intervalMs, options.clusterSize()) * (1 + random.next()));
 				},
 				(error: unknown) => {
 					failures++;
@@ -181,13 +181,13 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	}
 
 	return {
-		write: (changed, checkIds) => waitFor(pushAll(changed, checkIds)),
+		write: (changed, checkIds) => waitWithTimeout(pushAll(changed, checkIds)),
 
 		batch() {
 			const writes: Promise<unknown>[] = [];
 			return {
 				write: async (changed, checkIds) => void writes.push(pushAll(changed, checkIds)),
-				written: () => waitFor(Promise.all(writes)),
+				waitForWrites: () => waitWithTimeout(Promise.all(writes)),
 			};
 		},
 
@@ -195,15 +195,15 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 			const push = () => void units.push(serviceId, [checkId]);
 			const isOnlyOutputUpdate = before.status === status && before.output !== "";
 			if (isOnlyOutputUpdate && outputWaitMs > 0) {
-				outputs.delay(checkId, push);
+				outputDelays.delay(checkId, push);
 				return;
 			}
 
-			outputs.cancel(checkId);
+			outputDelays.cancel(checkId);
 			push();
 		},
 
-		forgetOutput: outputs.cancel,
+		forgetOutput: outputDelays.cancel,
 		compare: async () => void (await compare()),
 
 		start(urgent) {
@@ -215,12 +215,12 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		},
 
 		isBehind: () => isBehind,
-		awaitCatchUp: () => waitFor(caughtUp),
+		awaitCatchUp: () => waitWithTimeout(caughtUp),
 
 		close() {
 			closed = true;
 			nextComparison?.cancel();
-			outputs.close();
+			outputDelays.close();
 			units.close();
 		},
 	};
@@ -229,7 +229,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 /**
  * Copies tags from the catalog to the table for services with `EnableTagOverride`, whose tags other clients may change.
  */
-function copyTags(table: RegistrationTable, present: readonly ServiceRecord[]): void {
+function adoptOverriddenTags(table: RegistrationTable, present: readonly ServiceRecord[]): void {
 	for (const { id, tags } of present) {
 		const local = table.services.get(id);
 		if (local?.content.enableTagOverride !== true) continue;
@@ -240,7 +240,7 @@ function copyTags(table: RegistrationTable, present: readonly ServiceRecord[]): 
 /**
  * The service that each server registers for itself. It belongs to the node's unit instead of having a unit of its own.
  */
-const ownServiceId = "consul";
+const serverServiceId = "consul";
 /** The check that the leader maintains from gossip. */
 const gossipCheckId = "serfHealth";
 
@@ -255,14 +255,14 @@ function groupByUnit(
 ): Map<string, PresentUnit> {
 	const units = new Map<string, PresentUnit>();
 	const ensureUnit = (serviceId: string) => {
-		const name = serviceId === ownServiceId ? nodeUnit : serviceId;
+		const name = serviceId === serverServiceId ? nodeUnit : serviceId;
 		const unit = units.get(name) ?? { checks: new Map<string, CheckContent>() };
 		units.set(name, unit);
 		return unit;
 	};
 
 	for (const service of services) {
-		if (!skipLeaderRecords || service.id !== ownServiceId) ensureUnit(service.id).service = service;
+		if (!skipLeaderRecords || service.id !== serverServiceId) ensureUnit(service.id).service = service;
 	}
 	for (const check of checks) {
 		if (!skipLeaderRecords || check.checkId !== gossipCheckId)

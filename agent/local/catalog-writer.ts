@@ -4,7 +4,7 @@ import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { type CatalogUnit, diffUnit, isInSync, sameMap, type UnitChanges } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createRegistrationTokens } from "./registration-tokens.ts";
-import { nodeUnit, type OwnRegistrations, wantedUnit } from "./wanted-unit.ts";
+import { nodeUnit, type OwnRegistrations, buildDesiredUnit } from "./wanted-unit.ts";
 
 /** The fields of this node's record in the catalog. */
 export interface NodeIdentity {
@@ -38,7 +38,7 @@ export interface CatalogWriterOptions {
 	 * Returns true if the write of the check's new output is being delayed, so a different output in the catalog does not
 	 * count as a difference.
 	 */
-	readonly mayOutputWait: (checkId: string) => boolean;
+	readonly isOutputDelayed: (checkId: string) => boolean;
 }
 
 /**
@@ -68,7 +68,7 @@ export interface CatalogWriter {
 const writesInFlightMax = 128;
 
 export function createCatalogWriter(options: CatalogWriterOptions): CatalogWriter {
-	const { identity, own, table, endpoints, mayOutputWait } = options;
+	const { identity, own, table, endpoints, isOutputDelayed } = options;
 	const tokens = createRegistrationTokens(table, options.tokens ?? noAgentTokens);
 
 	/** Whether the node's record in the catalog is up to date. */
@@ -94,9 +94,9 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 
 	async function writeChanges(unit: string, present: PresentUnit, checkIds?: ReadonlySet<string>): Promise<void> {
 		const changes = diffUnit(
-			wantedUnit(table, own, unit, checkIds),
-			checkIds === undefined ? present : onlyChecks(present, checkIds),
-			mayOutputWait,
+			buildDesiredUnit(table, own, unit, checkIds),
+			checkIds === undefined ? present : pickChecks(present, checkIds),
+			isOutputDelayed,
 		);
 
 		const { register } = changes;
@@ -130,9 +130,9 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		const token = tokens.forUnit(unit);
 		const byToken = new Map<string, CheckContent[]>([[token, []]]);
 		for (const check of checks) {
-			const others = byToken.get(tokens.forCheck(check));
-			if (others === undefined) byToken.set(tokens.forCheck(check), [check]);
-			else others.push(check);
+			const sameTokenChecks = byToken.get(tokens.forCheck(check));
+			if (sameTokenChecks === undefined) byToken.set(tokens.forCheck(check), [check]);
+			else sameTokenChecks.push(check);
 		}
 
 		for (const [groupToken, group] of byToken) {
@@ -214,7 +214,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	return {
 		write: (unit, present, checkIds) => withWriteSlot(() => writeChanges(unit, present, checkIds)),
 		differs: (unit, present) =>
-			(unit === nodeUnit && !nodeInSync) || !isInSync(diffUnit(wantedUnit(table, own, unit), present, mayOutputWait)),
+			(unit === nodeUnit && !nodeInSync) || !isInSync(diffUnit(buildDesiredUnit(table, own, unit), present, isOutputDelayed)),
 		observeNode(record) {
 			nodeInSync = record !== undefined && isSameNode(identity, record);
 			isNodeDenied = false;
@@ -228,7 +228,7 @@ function isDenied(error: unknown): boolean {
 }
 
 /** Returns a copy of the unit that contains only the given checks. */
-function onlyChecks(unit: PresentUnit, checkIds: Iterable<string>): CatalogUnit {
+function pickChecks(unit: PresentUnit, checkIds: Iterable<string>): CatalogUnit {
 	const checks = new Map<string, CheckContent>();
 	for (const id of checkIds) {
 		const check = unit.checks.get(id);
@@ -237,13 +237,13 @@ function onlyChecks(unit: PresentUnit, checkIds: Iterable<string>): CatalogUnit 
 	return { ...unit, checks };
 }
 
-function isSameNode(wanted: NodeIdentity, present: NodeRecord): boolean {
+function isSameNode(desired: NodeIdentity, present: NodeRecord): boolean {
 	return (
-		wanted.id === present.id &&
-		wanted.address === present.address &&
-		sameMap(wanted.taggedAddresses, present.taggedAddresses ?? {}) &&
-		sameMap(wanted.meta, present.meta ?? {}) &&
-		wanted.locality?.region === present.locality?.region &&
-		wanted.locality?.zone === present.locality?.zone
+		desired.id === present.id &&
+		desired.address === present.address &&
+		sameMap(desired.taggedAddresses, present.taggedAddresses ?? {}) &&
+		sameMap(desired.meta, present.meta ?? {}) &&
+		desired.locality?.region === present.locality?.region &&
+		desired.locality?.zone === present.locality?.zone
 	);
 }

@@ -65,7 +65,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		if (closed || check === undefined) return;
 
 		const before = check.current;
-		const current = record(check, status, options.discardOutput === true ? "" : output);
+		const current = recordResult(check, status, options.discardOutput === true ? "" : output);
 		if (current === before) return;
 
 		if (before.status !== status) logStatus(logger, current);
@@ -74,7 +74,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	}
 
 	/** Stores a result in the table, and returns the check's new content, or the same object if nothing has changed. */
-	function record(check: LocalCheck, status: CheckStatus, output: string): CheckContent {
+	function recordResult(check: LocalCheck, status: CheckStatus, output: string): CheckContent {
 		const before = check.current;
 		if (before.status === status && before.output === output) return before;
 
@@ -89,7 +89,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 
 	async function reportTtl(checkId: string, status: CheckStatus, fullOutput: string): Promise<void> {
 		const check = table.checks.get(checkId);
-		if (check === undefined) throw unknownCheck(checkId);
+		if (check === undefined) throw unknownCheckError(checkId);
 		const { kind, ttlMs, outputSizeBytesMax } = check.registered;
 		if (kind !== "ttl") throw new DiscoError("CHECK_NOT_TTL", `CheckID "${checkId}" does not have associated TTL`);
 
@@ -98,7 +98,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		runner.renew(checkId, ttlMs, output);
 
 		const before = check.current;
-		const current = record(check, status, output);
+		const current = recordResult(check, status, output);
 		await storeReport({ checkId, status, output, expiresAtMs: clock.nowMs() + ttlMs }, ttlMs);
 
 		if (current === before) return;
@@ -119,18 +119,18 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		await store.saveTtlState(state);
 	}
 
-	function forgetTimers(checkId: string): void {
+	function cancelTimers(checkId: string): void {
 		sync.forgetOutput(checkId);
 		deregistration.forget(checkId);
 	}
 
 	return {
-		add(given, { restored }) {
-			const check = withOutputLimit(given, options.outputSizeBytesMax ?? outputSizeBytesDefault);
+		add(requestedCheck, { restored }) {
+			const check = withOutputLimit(requestedCheck, options.outputSizeBytesMax ?? outputSizeBytesDefault);
 			const { checkId, serviceId } = check.current;
 			const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
 
-			forgetTimers(checkId);
+			cancelTimers(checkId);
 			table.setCheck(check);
 			deregistration.watch(check);
 
@@ -145,7 +145,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 
 			runner.stop(checkId);
 			aliases.stop(checkId);
-			forgetTimers(checkId);
+			cancelTimers(checkId);
 			storedReports.delete(checkId);
 			table.removeCheck(checkId);
 
@@ -171,7 +171,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	};
 }
 
-export function unknownCheck(id: string): DiscoError {
+export function unknownCheckError(id: string): DiscoError {
 	return new DiscoError("CHECK_UNKNOWN", `this agent has no check with ID "${id}"; use the check's ID, not its name`);
 }
 
@@ -202,6 +202,6 @@ function limitOutput(output: string, sizeBytesMax: number): string {
 	const bytes = new TextEncoder().encode(output);
 	if (bytes.length <= sizeBytesMax) return output;
 
-	const kept = new TextDecoder().decode(bytes.subarray(0, sizeBytesMax));
-	return `${kept} ... (captured ${sizeBytesMax} of ${bytes.length} bytes)`;
+	const truncated = new TextDecoder().decode(bytes.subarray(0, sizeBytesMax));
+	return `${truncated} ... (captured ${sizeBytesMax} of ${bytes.length} bytes)`;
 }

@@ -9,7 +9,7 @@ import { withoutOldAddresses } from "./old-addresses.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
-import { type ContainerRule, createUnconfirmedCheck, isStored, needsConfirmation } from "./unconfirmed.ts";
+import { type ContainerRule, createUnconfirmedCheck, isStoredOnDisk, needsConfirmation } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
 
@@ -56,7 +56,7 @@ export interface RunningLocalAgent extends LocalAgent {
 	 * Wraps the endpoints for this agent's clients, so that they do not return those possibly outdated addresses before
 	 * `caughtUp` resolves.
 	 */
-	withoutOldAddresses<Own extends Endpoints>(endpoints: Own): Own;
+	withoutOldAddresses<Wrapped extends Endpoints>(endpoints: Wrapped): Wrapped;
 	/**
 	 * Calls `change`, which can make many changes without waiting for the catalog after each one. Resolves when `change`
 	 * has finished. The result is a function that waits until all of the changes are in the catalog.
@@ -119,19 +119,19 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 			withoutOldAddresses(endpoints, { ...options, nodeName: identity.node, table, sync }),
 
 		async inBatch(change) {
-			const { write, written } = sync.batch();
+			const { write, waitForWrites } = sync.batch();
 			const batch = createRegistrations({ table, store, health, sync: { write } });
 			await change({
 				...batch,
 				dropOthers: (keep, includeApi, pause) => dropOthers(table, batch, keep, { includeApi, pause }),
 			});
-			return written;
+			return waitForWrites;
 		},
 
 		storedCount() {
 			if (store.isChanging()) return undefined;
 			const services = [...table.services.values()].filter(({ source }) => source === "api");
-			return services.length + [...table.checks.values()].filter(isStored).length;
+			return services.length + [...table.checks.values()].filter(isStoredOnDisk).length;
 		},
 
 		async saveAgain() {
@@ -144,7 +144,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 
 			for (const id of [...table.checks.keys()]) {
 				const check = table.checks.get(id);
-				if (check !== undefined && isStored(check)) await store.saveCheck(check);
+				if (check !== undefined && isStoredOnDisk(check)) await store.saveCheck(check);
 			}
 		},
 
@@ -165,20 +165,20 @@ async function dropOthers(
 	keep: KeptRegistrations,
 	{ includeApi, pause }: { readonly includeApi: boolean; readonly pause: Pause | undefined },
 ): Promise<void> {
-	const isDropped = ({ source }: { readonly source: string }) => source === "file" || includeApi;
+	const isRemovable = ({ source }: { readonly source: string }) => source === "file" || includeApi;
 
 	for (const [id, service] of [...table.services]) {
-		if (keep.serviceIds.has(id) || !isDropped(service)) continue;
+		if (keep.serviceIds.has(id) || !isRemovable(service)) continue;
 		await pause?.();
 		// A client may have replaced or removed the service in the meantime.
 		const latest = table.services.get(id);
-		if (latest !== undefined && isDropped(latest)) await registrations.deregisterService(id);
+		if (latest !== undefined && isRemovable(latest)) await registrations.deregisterService(id);
 	}
 
 	for (const [id, check] of [...table.checks]) {
 		// The check may have been removed with its service.
 		if (!table.checks.has(id) || keep.checkIds.has(id) || keep.serviceIds.has(check.current.serviceId)) continue;
-		if (isDropped(table.checks.get(id) ?? check)) await registrations.deregisterCheck(id);
+		if (isRemovable(table.checks.get(id) ?? check)) await registrations.deregisterCheck(id);
 		await pause?.();
 	}
 }

@@ -11,7 +11,7 @@ import type { CheckPlan } from "../registration/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
 import { checkContent, serviceContent } from "../state/testing/records.ts";
-import { comparisonPauseMs } from "./catalog-sync.ts";
+import { scaleComparisonIntervalMs } from "./catalog-sync.ts";
 import {
 	createDiskStore,
 	createLocalAgent,
@@ -383,7 +383,7 @@ describe("local agent", () => {
 		[512, 180_000],
 		[5_000, 420_000],
 	])("compares less often in a cluster of %d", (size, pauseMs) => {
-		expect(comparisonPauseMs(60_000, size)).toBe(pauseMs);
+		expect(scaleComparisonIntervalMs(60_000, size)).toBe(pauseMs);
 	});
 
 	it("acknowledges a registration without a leader after a while, and writes it later", async () => {

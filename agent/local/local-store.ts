@@ -87,10 +87,10 @@ export function createDiskStore(
 	/** Number of pending operations on services and checks. */
 	let changeCount = 0;
 
-	function inOrder(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
+	function enqueue(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
 		// TTL states do not count for `isChanging`.
-		const change = kind === "state" ? 0 : 1;
-		changeCount += change;
+		const countedChange = kind === "state" ? 0 : 1;
+		changeCount += countedChange;
 
 		const operations = pendingByPath.get(path) ?? new InOrder();
 		pendingByPath.set(path, operations);
@@ -98,7 +98,7 @@ export function createDiskStore(
 
 		const settled = operations.idle();
 		void settled.then(() => {
-			changeCount -= change;
+			changeCount -= countedChange;
 			// Remove the queue, unless another operation has been added to it in the meantime.
 			if (operations.idle() === settled) pendingByPath.delete(path);
 		});
@@ -107,7 +107,7 @@ export function createDiskStore(
 
 	const remove = (kind: keyof typeof dirs, id: string) => {
 		const path = recordPath(kind, id);
-		return inOrder(kind, path, () => disk.remove(path));
+		return enqueue(kind, path, () => disk.remove(path));
 	};
 
 	async function save(kind: keyof typeof dirs, id: string, value: unknown): Promise<void> {
@@ -115,9 +115,9 @@ export function createDiskStore(
 		const path = recordPath(kind, id);
 		const write = () => disk.writeAtomic(path, new TextEncoder().encode(text), 0o600);
 
-		await inOrder(kind, path, () =>
+		await enqueue(kind, path, () =>
 			write().catch(async (error: unknown) => {
-				if (errorCode(error) !== "ENOENT") throw notStored(path, error);
+				if (errorCode(error) !== "ENOENT") throw notStoredError(path, error);
 				// The directory does not exist: this is the first record of its kind, or the directory was deleted.
 				await disk.makeDir(dirs[kind]);
 				await write();
@@ -142,17 +142,17 @@ export function createDiskStore(
 			if (bytes === undefined) continue;
 
 			const value = parseFile(path, kind, bytes, foreign);
-			if (value === undefined) await setAside(kind, path);
+			if (value === undefined) await renameDamagedFile(kind, path);
 			else values.push(value as Value);
 		}
 		return values;
 	}
 
-	async function setAside(kind: keyof typeof dirs, path: string): Promise<void> {
-		const kept = `${path}.damaged`;
-		logger.error(`${path} is damaged, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, { kept });
+	async function renameDamagedFile(kind: keyof typeof dirs, path: string): Promise<void> {
+		const damagedPath = `${path}.damaged`;
+		logger.error(`${path} is damaged, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, { kept: damagedPath });
 		try {
-			await disk.rename(path, kept);
+			await disk.rename(path, damagedPath);
 		} catch (error) {
 			logger.warn("failed to rename a damaged file", { path, error: errorMessage(error) });
 		}
@@ -177,11 +177,11 @@ export function createDiskStore(
 	};
 }
 
-function notStored(path: string, error: unknown): DiscoError {
-	const why = errorCode(error) === "ENOSPC" ? "the disk is full" : errorMessage(error);
+function notStoredError(path: string, error: unknown): DiscoError {
+	const reason = errorCode(error) === "ENOSPC" ? "the disk is full" : errorMessage(error);
 	return new DiscoError(
 		"REGISTRATION_NOT_STORED",
-		`failed to write ${path}: ${why}. The registration lasts only until this agent stops; register again once the agent can write to disk`,
+		`failed to write ${path}: ${reason}. The registration lasts only until this agent stops; register again once the agent can write to disk`,
 		{ cause: error },
 	);
 }
@@ -204,7 +204,7 @@ function parseFile(
 	}
 
 	if (typeof parsed !== "object" || parsed === null) return undefined;
-	if (!("version" in parsed)) return foreignRecord(kind, parsed, foreign);
+	if (!("version" in parsed)) return parseForeignRecord(kind, parsed, foreign);
 	if (typeof parsed.version === "number" && parsed.version > formatVersion) {
 		throw new DiscoError(
 			"LOCAL_STATE_CORRUPT",
@@ -216,7 +216,7 @@ function parseFile(
 	return parsed.version === formatVersion ? recordParsers[kind](value) : undefined;
 }
 
-function foreignRecord(kind: keyof typeof recordParsers, file: unknown, foreign: ForeignRecords | undefined): unknown {
+function parseForeignRecord(kind: keyof typeof recordParsers, file: unknown, foreign: ForeignRecords | undefined): unknown {
 	try {
 		return recordParsers[kind](foreign?.[kind](file));
 	} catch {

@@ -5,7 +5,7 @@ import { type CheckPlan, maintenanceContent } from "../registration/index.ts";
  * Returns the plan for the maintenance check of a service, or of the node if no service is given. The check never runs
  * a probe, so all intervals and limits are 0.
  */
-export function maintenanceCheck(service: ServiceContent | undefined, reason: string): CheckPlan {
+export function createMaintenancePlan(service: ServiceContent | undefined, reason: string): CheckPlan {
 	return {
 		kind: "maintenance",
 		content: maintenanceContent(service, reason),

@@ -16,7 +16,7 @@ interface Dependencies extends ContainerRule {
  * contains such an instance therefore waits for the update and is then repeated. It fails with `NO_LEADER` if the
  * update takes too long.
  */
-export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps: Dependencies): Own {
+export function withoutOldAddresses<Wrapped extends Endpoints>(endpoints: Wrapped, deps: Dependencies): Wrapped {
 	const { nodeName, table, sync } = deps;
 	if (!sync.isBehind()) return endpoints;
 	const { health } = endpoints;

@@ -6,7 +6,7 @@ import { type ContainerRule, needsConfirmation } from "./unconfirmed.ts";
  * gossip pool. The first `load` of the returned store returns the same result without reading the disk again. Fails
  * with the errors of `LocalStore.load`.
  */
-export async function readAhead(store: LocalStore, rule: ContainerRule) {
+export async function preloadRegistrations(store: LocalStore, rule: ContainerRule) {
 	// An array, so that the first `load` can pop the result and release its memory.
 	const loaded = [await store.load()];
 	return {

@@ -40,12 +40,12 @@ export function createRegistrationTable(): RegistrationTable {
 	const listeners = new Set<() => void>();
 
 	function removeFromIndexes(checkId: string): void {
-		const known = checks.get(checkId);
-		if (known === undefined) return;
+		const existing = checks.get(checkId);
+		if (existing === undefined) return;
 
-		const siblings = checksByService.get(known.current.serviceId);
+		const siblings = checksByService.get(existing.current.serviceId);
 		siblings?.delete(checkId);
-		if (siblings?.size === 0) checksByService.delete(known.current.serviceId);
+		if (siblings?.size === 0) checksByService.delete(existing.current.serviceId);
 		aliases.delete(checkId);
 	}
 

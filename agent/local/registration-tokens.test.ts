@@ -46,7 +46,7 @@ function setUp(agentTokens = tokens) {
 		table,
 		endpoints,
 		tokens: agentTokens,
-		mayOutputWait: () => false,
+		isOutputDelayed: () => false,
 	});
 	const addService = (id: string, token: string, source: "api" | "file" = "api") =>
 		table.setService({ content: serviceContent(id), token, source });

@@ -13,7 +13,7 @@ export interface RegistrationTokens {
 	forUnit(unit: string): string;
 	forCheck(check: CheckContent): string;
 	/** Remembers the tokens of a registration, because they are needed to deregister it after it has left the table. */
-	remember(unit: string, written: readonly CheckContent[]): void;
+	remember(unit: string, writtenChecks: readonly CheckContent[]): void;
 	/** Returns the remembered token for deregistering a service or a check, and forgets it. */
 	forRemovedService(id: string): string;
 	forRemovedCheck(id: string): string;
@@ -29,8 +29,8 @@ export function createRegistrationTokens(table: RegistrationTable, tokens: Agent
 	 * The tokens of the registrations in the catalog. Registrations without their own token have no entry, so on most
 	 * agents these maps are empty.
 	 */
-	const services = new Map<string, string>();
-	const checks = new Map<string, string>();
+	const serviceTokens = new Map<string, string>();
+	const checkTokens = new Map<string, string>();
 
 	function effectiveToken(registration: { readonly token: string; readonly source: Source }): string {
 		return registration.token || defaultToken(registration.source);
@@ -40,9 +40,9 @@ export function createRegistrationTokens(table: RegistrationTable, tokens: Agent
 		return source === "file" ? tokens.forFileRegistrations() : tokens.forRequests();
 	}
 
-	function takeToken(known: Map<string, string>, id: string): string {
-		const token = known.get(id);
-		known.delete(id);
+	function takeToken(tokensById: Map<string, string>, id: string): string {
+		const token = tokensById.get(id);
+		tokensById.delete(id);
 		return token ?? tokens.forAgent();
 	}
 
@@ -57,17 +57,17 @@ export function createRegistrationTokens(table: RegistrationTable, tokens: Agent
 			return check === undefined ? tokens.forAgent() : effectiveToken(check);
 		},
 
-		remember(unit, written) {
-			setOrDelete(services, unit, table.services.get(unit)?.token);
-			for (const { checkId } of written) setOrDelete(checks, checkId, table.checks.get(checkId)?.token);
+		remember(unit, writtenChecks) {
+			setOrDelete(serviceTokens, unit, table.services.get(unit)?.token);
+			for (const { checkId } of writtenChecks) setOrDelete(checkTokens, checkId, table.checks.get(checkId)?.token);
 		},
 
-		forRemovedService: (id) => takeToken(services, id),
-		forRemovedCheck: (id) => takeToken(checks, id),
+		forRemovedService: (id) => takeToken(serviceTokens, id),
+		forRemovedCheck: (id) => takeToken(checkTokens, id),
 	};
 }
 
-function setOrDelete(known: Map<string, string>, id: string, token = ""): void {
-	if (token === "") known.delete(id);
-	else known.set(id, token);
+function setOrDelete(tokensById: Map<string, string>, id: string, token = ""): void {
+	if (token === "") tokensById.delete(id);
+	else tokensById.set(id, token);
 }

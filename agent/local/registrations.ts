@@ -2,12 +2,12 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, inheritedServiceFields, maintenanceId, type Source } from "../registration/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
-import { type CheckHealth, unknownCheck } from "./check-health.ts";
+import { type CheckHealth, unknownCheckError } from "./check-health.ts";
 import type { LocalAgent, LocalCheck, LocalService } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
-import { maintenanceCheck } from "./maintenance.ts";
+import { createMaintenancePlan } from "./maintenance.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { isStored, unconfirmedCheckId } from "./unconfirmed.ts";
+import { isStoredOnDisk, unconfirmedCheckId } from "./unconfirmed.ts";
 
 export interface RegistrationDependencies {
 	readonly table: RegistrationTable;
@@ -41,28 +41,28 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		return sync.write(units, checkIds);
 	}
 
-	async function eraseCheck(id: string): Promise<void> {
+	async function removeCheckFiles(id: string): Promise<void> {
 		await Promise.all([store.removeCheck(id), store.removeTtlState(id)]);
 	}
 
 	const registerService: LocalAgent["registerService"] = async (content, plans, options) => {
 		const { token, source = "api" } = options;
 		const service: LocalService = { content, token, source };
-		const added = plans.map((plan) => newCheck(table, withServiceFields(plan, content), token, source));
-		const addedIds = new Set(added.map(({ current }) => current.checkId));
-		const replaced = options.replaceExistingChecks ? replacedChecks(table, content.id, addedIds) : [];
+		const addedChecks = plans.map((plan) => createCheck(table, withServiceFields(plan, content), token, source));
+		const addedIds = new Set(addedChecks.map(({ current }) => current.checkId));
+		const replacedIds = options.replaceExistingChecks ? findReplacedCheckIds(table, content.id, addedIds) : [];
 
 		table.setService(service);
-		for (const id of replaced) health.remove(id);
+		for (const id of replacedIds) health.remove(id);
 		// Registering a restored container again confirms its address, so the check that kept it critical is removed.
 		if (table.checks.has(unconfirmedCheckId(content.id))) health.remove(unconfirmedCheckId(content.id));
-		const refreshed = copyToChecks(table, content);
-		for (const check of added) health.add(check, { restored: false });
+		const updatedChecks = copyServiceFieldsToChecks(table, content);
+		for (const check of addedChecks) health.add(check, { restored: false });
 		health.serviceChanged(content.id);
 
 		if (source === "api") {
-			const changed = [...refreshed.filter(({ current }) => !addedIds.has(current.checkId)), ...added];
-			await Promise.all([store.saveService(service), ...replaced.map(eraseCheck), ...changed.map(store.saveCheck)]);
+			const changed = [...updatedChecks.filter(({ current }) => !addedIds.has(current.checkId)), ...addedChecks];
+			await Promise.all([store.saveService(service), ...replacedIds.map(removeCheckFiles), ...changed.map(store.saveCheck)]);
 		}
 		await publish([content.id]);
 	};
@@ -78,22 +78,22 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		}
 
 		const completePlan = service === undefined ? plan : withServiceFields(plan, service.content);
-		await addCheck(newCheck(table, completePlan, token, source));
+		await addCheck(createCheck(table, completePlan, token, source));
 	};
 
 	async function addCheck(check: LocalCheck): Promise<void> {
 		const { checkId, serviceId } = check.current;
 		const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
 		health.add(check, { restored: false });
-		if (isStored(check)) await store.saveCheck(check);
+		if (isStoredOnDisk(check)) await store.saveCheck(check);
 		await publish(new Set([serviceId, previousServiceId]), [checkId]);
 	}
 
 	async function deregisterCheck(id: string): Promise<void> {
 		const check = table.checks.get(id);
-		if (check === undefined) throw unknownCheck(id);
+		if (check === undefined) throw unknownCheckError(id);
 		health.remove(id);
-		await eraseCheck(id);
+		await removeCheckFiles(id);
 		await publish([check.current.serviceId], [id]);
 	}
 
@@ -106,7 +106,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		const id = maintenanceId(service?.content.id);
 		// As in Consul, enabling maintenance twice keeps the first reason, and disabling it twice succeeds.
 		if (table.checks.has(id) === enable) return;
-		if (enable) await addCheck(newCheck(table, maintenanceCheck(service?.content, reason), token, "api"));
+		if (enable) await addCheck(createCheck(table, createMaintenancePlan(service?.content, reason), token, "api"));
 		else await deregisterCheck(id);
 	}
 
@@ -114,12 +114,12 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		registerService,
 
 		async deregisterService(id) {
-			if (!table.removeService(id)) throw unknownService(id);
+			if (!table.removeService(id)) throw unknownServiceError(id);
 			const checkIds = [...table.checksOf(id)].map(({ current }) => current.checkId);
 			for (const checkId of checkIds) health.remove(checkId);
 			health.serviceChanged(id);
 
-			await Promise.all([store.removeService(id), ...checkIds.map(eraseCheck)]);
+			await Promise.all([store.removeService(id), ...checkIds.map(removeCheckFiles)]);
 			await publish([id]);
 		},
 
@@ -128,7 +128,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 
 		async serviceMaintenance(id, enable, reason, token) {
 			const service = table.services.get(id);
-			if (service === undefined) throw unknownService(id);
+			if (service === undefined) throw unknownServiceError(id);
 			await setMaintenance(service, enable, reason, token);
 		},
 
@@ -136,7 +136,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 	};
 }
 
-function unknownService(id: string): DiscoError {
+function unknownServiceError(id: string): DiscoError {
 	return new DiscoError(
 		"SERVICE_UNKNOWN",
 		`this agent has no service with ID "${id}"; use the service's ID, not its name`,
@@ -147,9 +147,9 @@ function unknownService(id: string): DiscoError {
  * Creates a check for the table. As in Consul, a check that is already registered keeps its status and output, even if
  * its definition has changed.
  */
-function newCheck(table: RegistrationTable, registered: CheckPlan, token: string, source: Source): LocalCheck {
-	const known = table.checks.get(registered.content.checkId)?.current;
-	const result: Partial<CheckContent> = known === undefined ? {} : { status: known.status, output: known.output };
+function createCheck(table: RegistrationTable, registered: CheckPlan, token: string, source: Source): LocalCheck {
+	const existing = table.checks.get(registered.content.checkId)?.current;
+	const result: Partial<CheckContent> = existing === undefined ? {} : { status: existing.status, output: existing.output };
 	return { registered, current: Object.freeze({ ...registered.content, ...result }), token, source };
 }
 
@@ -162,14 +162,14 @@ function withServiceFields(plan: CheckPlan, service: ServiceContent): CheckPlan 
  * Returns the IDs of the checks that are removed when a service is registered with `replaceExistingChecks`: all of its
  * checks except the newly added ones and the maintenance check.
  */
-function replacedChecks(table: RegistrationTable, serviceId: string, addedIds: ReadonlySet<string>): string[] {
+function findReplacedCheckIds(table: RegistrationTable, serviceId: string, addedIds: ReadonlySet<string>): string[] {
 	return [...table.checksOf(serviceId)]
 		.map(({ current }) => current.checkId)
 		.filter((checkId) => !addedIds.has(checkId) && checkId !== maintenanceId(serviceId));
 }
 
 /** Copies the name and tags of a service to its checks. Returns the checks that changed. */
-function copyToChecks(table: RegistrationTable, service: ServiceContent): LocalCheck[] {
+function copyServiceFieldsToChecks(table: RegistrationTable, service: ServiceContent): LocalCheck[] {
 	const copied = inheritedServiceFields(service);
 	const changed = [...table.checksOf(service.id)]
 		.filter(

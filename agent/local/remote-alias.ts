@@ -2,7 +2,7 @@ import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Endpoints } from "../endpoints/index.ts";
-import { type AliasOutcome, type AliasTarget, aliasOutcome } from "./alias.ts";
+import { type AliasOutcome, type AliasTarget, computeAliasOutcome } from "./alias.ts";
 
 export interface RemoteAliasOptions {
 	readonly endpoints: Endpoints;
@@ -22,7 +22,7 @@ const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
  * in the catalog with blocking queries. Reports the status immediately and after each change, until the returned
  * function is called. `localNodeName` is the name of this agent's node.
  */
-export function followRemoteAlias(target: AliasTarget, self: string, options: RemoteAliasOptions): () => void {
+export function followRemoteAlias(target: AliasTarget, localNodeName: string, options: RemoteAliasOptions): () => void {
 	const { endpoints, clock, random } = options;
 	const controller = new AbortController();
 	let timer: Timer | undefined;
@@ -41,14 +41,14 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 			options.report(
 				isAliasedNodeMissing
 					? { status: "critical", output: `Node ${target.node} could not be found` }
-					: aliasOutcome(target, serviceExists, checks.value, self),
+					: computeAliasOutcome(target, serviceExists, checks.value, localNodeName),
 			);
 
 			// The index goes backwards when a snapshot is restored. In that case, start again from the lowest index, so that
 			// the next query does not block.
-			const next = checks.index < minIndex ? 0 : checks.index;
+			const nextIndex = checks.index < minIndex ? 0 : checks.index;
 			// Query at most once every 100 ms, however often the node changes.
-			timer = clock.after(100, () => void poll(Math.max(1, next)));
+			timer = clock.after(100, () => void poll(Math.max(1, nextIndex)));
 		} catch (error) {
 			if (controller.signal.aborted) return;
 			options.report({

@@ -12,7 +12,7 @@ export async function restoreRegistrations(
 	const stored = await store.load();
 	for (const service of stored.services) table.setService(service);
 
-	const reports = new Map(stored.ttlStates.map((state) => [state.checkId, state]));
+	const ttlStates = new Map(stored.ttlStates.map((state) => [state.checkId, state]));
 	for (const check of stored.checks) {
 		const { checkId, serviceId } = check.current;
 		if (serviceId !== "" && !table.services.has(serviceId)) {
@@ -29,19 +29,19 @@ export async function restoreRegistrations(
 			continue;
 		}
 
-		const report = reports.get(checkId);
+		const ttlState = ttlStates.get(checkId);
 		// A machine without a battery-backed clock may boot in 1970, which puts the stored expiry decades into the future.
 		// The remaining time is therefore capped at the TTL.
-		const leftMs = report === undefined ? 0 : Math.min(check.registered.ttlMs, report.expiresAtMs - clock.nowMs());
-		if (report === undefined || leftMs <= 0) {
+		const leftMs = ttlState === undefined ? 0 : Math.min(check.registered.ttlMs, ttlState.expiresAtMs - clock.nowMs());
+		if (ttlState === undefined || leftMs <= 0) {
 			health.add(check, { restored: true });
 			continue;
 		}
 
 		// The TTL has not expired yet, so the check resumes with its last reported status.
-		const { status, output } = report;
+		const { status, output } = ttlState;
 		health.add({ ...check, current: Object.freeze({ ...check.current, status, output }) }, { restored: true });
-		health.restoreTtl(report, leftMs);
+		health.restoreTtl(ttlState, leftMs);
 	}
 }
 

@@ -25,9 +25,9 @@ type Validator = (value: unknown) => boolean;
 type Fields = Readonly<Record<string, Field>>;
 
 interface Field {
-	readonly fits: Validator;
+	readonly isValid: Validator;
 	/** The default for a missing field. If there is no default, the field is required unless `isOptional` is true. */
-	readonly missing?: unknown;
+	readonly defaultValue?: unknown;
 	readonly isOptional?: boolean;
 }
 
@@ -37,42 +37,42 @@ const isTextList: Validator = (value) => Array.isArray(value) && value.every(isT
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
 	typeof value === "object" && value !== null && !Array.isArray(value);
 const recordOf =
-	(fits: Validator): Validator =>
+	(isValid: Validator): Validator =>
 	(value) =>
-		isRecord(value) && Object.values(value).every(fits);
+		isRecord(value) && Object.values(value).every(isValid);
 const orNull =
-	(fits: Validator): Validator =>
+	(isValid: Validator): Validator =>
 	(value) =>
-		value === null || fits(value);
+		value === null || isValid(value);
 const hasShape =
 	(fields: Fields): Validator =>
 	(value) =>
 		completeRecord(value, fields) !== undefined;
 
-const required = (fits: Validator): Field => ({ fits });
-const optional = (fits: Validator): Field => ({ fits, isOptional: true });
-const text: Field = { fits: isText, missing: "" };
-const number: Field = { fits: isNumber, missing: 0 };
-const flag: Field = { fits: (value) => typeof value === "boolean", missing: false };
-const textListOrNull: Field = { fits: orNull(isTextList), missing: null };
+const required = (isValid: Validator): Field => ({ isValid });
+const optional = (isValid: Validator): Field => ({ isValid, isOptional: true });
+const textField: Field = { isValid: isText, defaultValue: "" };
+const numberField: Field = { isValid: isNumber, defaultValue: 0 };
+const booleanField: Field = { isValid: (value) => typeof value === "boolean", defaultValue: false };
+const nullableTextListField: Field = { isValid: orNull(isTextList), defaultValue: null };
 
 const statuses = ["passing", "warning", "critical"];
 const kinds: readonly string[] = [...Object.keys(checkKinds), "maintenance"];
 
 const serviceFields: Fields = {
-	...fieldsLike(recordContent(serviceMsgpack.zero)),
+	...deriveFields(recordContent(serviceMsgpack.zero)),
 	id: required(isText),
 	service: required((value) => isText(value) && value !== ""),
 	taggedAddresses: {
-		fits: orNull(recordOf(hasShape({ address: required(isText), port: required(isNumber) }))),
-		missing: null,
+		isValid: orNull(recordOf(hasShape({ address: required(isText), port: required(isNumber) }))),
+		defaultValue: null,
 	},
-	meta: { fits: orNull(recordOf(isText)), missing: null },
+	meta: { isValid: orNull(recordOf(isText)), defaultValue: null },
 	ports: optional((value) => Array.isArray(value) && value.length > 0 && value.every(isRecord)),
 	socketPath: optional(isText),
 	weights: {
-		fits: hasShape({ passing: required(isNumber), warning: required(isNumber) }),
-		missing: { passing: 1, warning: 1 },
+		isValid: hasShape({ passing: required(isNumber), warning: required(isNumber) }),
+		defaultValue: { passing: 1, warning: 1 },
 	},
 	locality: optional(isRecord),
 	proxy: optional(isRecord),
@@ -80,32 +80,32 @@ const serviceFields: Fields = {
 };
 
 const checkFields: Fields = {
-	...fieldsLike(emptyCheck),
+	...deriveFields(emptyCheck),
 	checkId: required(isText),
-	status: { fits: isText, missing: "critical" },
+	status: { isValid: isText, defaultValue: "critical" },
 };
 
 /** Derives field definitions from a record whose fields all have their zero values. */
-function fieldsLike(empty: object): Fields {
-	return Object.fromEntries(Object.entries(empty).map(([name, value]) => [name, fieldLike(value)]));
+function deriveFields(empty: object): Fields {
+	return Object.fromEntries(Object.entries(empty).map(([name, value]) => [name, deriveField(value)]));
 }
 
 /**
  * Returns a field that has the type of this zero value, and uses the value as its default. `null` stands for a list of
  * strings.
  */
-function fieldLike(empty: unknown): Field {
-	if (typeof empty === "string") return text;
-	if (typeof empty === "number") return number;
-	if (typeof empty === "boolean") return flag;
-	return empty === null ? textListOrNull : { fits: isRecord, missing: empty };
+function deriveField(empty: unknown): Field {
+	if (typeof empty === "string") return textField;
+	if (typeof empty === "number") return numberField;
+	if (typeof empty === "boolean") return booleanField;
+	return empty === null ? nullableTextListField : { isValid: isRecord, defaultValue: empty };
 }
 
 const planFields: Fields = {
 	kind: required((value) => kinds.includes(value as string)),
 	intervalMs: required(isNumber),
-	timeoutMs: number,
-	ttlMs: number,
+	timeoutMs: numberField,
+	ttlMs: numberField,
 	http: optional(
 		hasShape({
 			url: required(isText),
@@ -120,23 +120,23 @@ const planFields: Fields = {
 	docker: optional(hasShape({ containerId: required(isText) })),
 	args: optional(isTextList),
 	alias: optional(hasShape({ node: required(isText), serviceId: required(isText) })),
-	successBeforePassing: number,
-	failuresBeforeWarning: number,
-	failuresBeforeCritical: number,
-	deregisterCriticalServiceAfterMs: number,
-	outputSizeBytesMax: number,
-	definition: { fits: isRecord, missing: {} },
+	successBeforePassing: numberField,
+	failuresBeforeWarning: numberField,
+	failuresBeforeCritical: numberField,
+	deregisterCriticalServiceAfterMs: numberField,
+	outputSizeBytesMax: numberField,
+	definition: { isValid: isRecord, defaultValue: {} },
 };
 
 const stateFields: Fields = {
 	checkId: required(isText),
 	status: required((value) => statuses.includes(value as string)),
-	output: text,
+	output: textField,
 	expiresAtMs: required(isNumber),
 };
 
 export function parseStoredService(value: unknown): LocalService | undefined {
-	const record = completeRecord(value, { token: text });
+	const record = completeRecord(value, { token: textField });
 	const content = completeRecord(record?.["content"], serviceFields);
 	return content === undefined ? undefined : ({ ...record, content, source: "api" } as unknown as LocalService);
 }
@@ -146,7 +146,7 @@ export function parseStoredService(value: unknown): LocalService | undefined {
  * restart.
  */
 export function parseStoredCheck(value: unknown): LocalCheck | undefined {
-	const record = completeRecord(value, { token: text });
+	const record = completeRecord(value, { token: textField });
 	const plan = completeRecord(record?.["plan"], planFields);
 	const content = completeRecord(plan?.["content"], checkFields);
 	const current = completeRecord(record?.["content"], checkFields);
@@ -168,11 +168,11 @@ function completeRecord(value: unknown, fields: Fields): Readonly<Record<string,
 	if (!isRecord(value)) return undefined;
 
 	const completed: Record<string, unknown> = { ...value };
-	for (const [name, { fits, missing, isOptional }] of Object.entries(fields)) {
-		const given = value[name];
-		if (given !== undefined) {
-			if (!fits(given)) return undefined;
-		} else if (missing !== undefined) completed[name] = missing;
+	for (const [name, { isValid, defaultValue, isOptional }] of Object.entries(fields)) {
+		const fieldValue = value[name];
+		if (fieldValue !== undefined) {
+			if (!isValid(fieldValue)) return undefined;
+		} else if (defaultValue !== undefined) completed[name] = defaultValue;
 		else if (isOptional !== true) return undefined;
 	}
 

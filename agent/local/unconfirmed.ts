@@ -6,7 +6,7 @@ import {
 } from "../../lib/catalog/container-instances.ts";
 import type { ServiceContent } from "../endpoints/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
-import { maintenanceCheck } from "./maintenance.ts";
+import { createMaintenancePlan } from "./maintenance.ts";
 
 /**
  * After a restart, a container's stored address may be outdated. Its service is therefore "unconfirmed", and has a
@@ -44,7 +44,7 @@ export function unconfirmedCheckId(serviceId: string): string {
  * probe.
  */
 export function createUnconfirmedCheck({ content: service, token }: LocalService): LocalCheck {
-	const plan = maintenanceCheck(service, unconfirmedCheck.notes);
+	const plan = createMaintenancePlan(service, unconfirmedCheck.notes);
 	const content = { ...plan.content, checkId: unconfirmedCheckId(service.id), name: unconfirmedCheck.name, type: "" };
 	return { registered: { ...plan, content }, current: Object.freeze(content), token, source: "api" };
 }
@@ -54,6 +54,6 @@ export function createUnconfirmedCheck({ content: service, token }: LocalService
  * that mark services as unconfirmed are not stored, because after a downgrade, an older version would load them and
  * never remove them.
  */
-export function isStored({ source, current }: LocalCheck): boolean {
+export function isStoredOnDisk({ source, current }: LocalCheck): boolean {
 	return source === "api" && current.checkId !== unconfirmedCheckId(current.serviceId);
 }

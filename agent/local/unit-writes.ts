@@ -37,12 +37,12 @@ interface UnitState {
 	 * Whether `present` was ever read from the catalog. If not, the catalog may hold additional entries from before the
 	 * agent started.
 	 */
-	isCompared: boolean;
+	wasReadFromCatalog: boolean;
 	/** The IDs of the checks that the next write must compare, or "all" for the whole unit. */
 	pending: Set<string> | "all";
 	/** `version` counts the changes. `settledVersion` is the last change that the catalog has accepted or rejected. */
 	version: number;
-	doneVersion: number;
+	settledVersion: number;
 	running: boolean;
 	failures: number;
 	retry: Timer | undefined;
@@ -90,18 +90,18 @@ export function createUnitWrites(
 		const version = ++state.version;
 
 		const done = new Promise<void>((resolve) => state.waiters.push({ version, resolve }));
-		void run(unit, state);
+		void writePending(unit, state);
 		return done;
 	}
 
 	/** Writes the unit until no change is pending, or until a write fails and a retry is scheduled. */
-	async function run(unit: string, state: UnitState): Promise<void> {
+	async function writePending(unit: string, state: UnitState): Promise<void> {
 		if (state.running) return;
 		state.running = true;
 		state.retry?.cancel();
 		state.retry = undefined;
 
-		while (!closed && state.doneVersion < state.version) {
+		while (!closed && state.settledVersion < state.version) {
 			const version = state.version;
 			const checkIds = state.pending === "all" ? undefined : state.pending;
 			state.pending = new Set();
@@ -127,13 +127,13 @@ export function createUnitWrites(
 				if (!isFailing && state.failures === 1)
 					logger.info("failed to update the catalog; trying again", { unit, error: errorMessage(error) });
 				isFailing = true;
-				state.retry = clock.after(retryPauseMs(state.failures, random, isUrgent()), () => void run(unit, state));
+				state.retry = clock.after(retryPauseMs(state.failures, random, isUrgent()), () => void writePending(unit, state));
 				break;
 			}
 		}
 
 		state.running = false;
-		if (unit !== nodeUnit) forgetIfGone(unit, state);
+		if (unit !== nodeUnit) forgetIfRemoved(unit, state);
 	}
 
 	/** Retries all failed writes immediately, because the catalog is accepting writes again. */
@@ -143,14 +143,14 @@ export function createUnitWrites(
 		// everything after each success would defeat the backoff.
 		if (clock.monotonicMs() - retriedAllAtMs < retryMsMax) return;
 		retriedAllAtMs = clock.monotonicMs();
-		for (const [unit, state] of states) if (state.retry !== undefined) void run(unit, state);
+		for (const [unit, state] of states) if (state.retry !== undefined) void writePending(unit, state);
 	}
 
 	/** Frees the memory of a unit that was removed from the catalog. */
-	function forgetIfGone(unit: string, state: UnitState): void {
-		const { present, running, doneVersion, version } = state;
+	function forgetIfRemoved(unit: string, state: UnitState): void {
+		const { present, running, settledVersion, version } = state;
 		const isEmpty = present.service === undefined && present.checks.size === 0;
-		const isIdle = !running && doneVersion >= version;
+		const isIdle = !running && settledVersion >= version;
 		if (isEmpty && isIdle && !writer.differs(unit, present)) states.delete(unit);
 	}
 
@@ -166,12 +166,12 @@ export function createUnitWrites(
 					// it.
 					if (state.running || state.version !== (versionsBefore.get(unit) ?? 0)) continue;
 					state.present = found.get(unit) ?? { checks: new Map() };
-					state.isCompared = true;
+					state.wasReadFromCatalog = true;
 				}
 
-				const isComplete = [...found.keys()].every((unit) => getOrCreateState(unit).isCompared);
+				const isComplete = [...found.keys()].every((unit) => getOrCreateState(unit).wasReadFromCatalog);
 				const differing = [...states].filter(([unit, { present }]) => writer.differs(unit, present));
-				for (const [unit, state] of states) forgetIfGone(unit, state);
+				for (const [unit, state] of states) forgetIfRemoved(unit, state);
 
 				await Promise.all(differing.map(([unit]) => push(unit)));
 				return isComplete;
@@ -191,10 +191,10 @@ export function createUnitWrites(
 function newState(): UnitState {
 	return {
 		present: { checks: new Map() },
-		isCompared: false,
+		wasReadFromCatalog: false,
 		pending: new Set(),
 		version: 0,
-		doneVersion: 0,
+		settledVersion: 0,
 		running: false,
 		failures: 0,
 		retry: undefined,
@@ -204,7 +204,7 @@ function newState(): UnitState {
 
 /** Marks the changes up to `version` as settled, and resolves the `push` calls that are waiting for them. */
 function settle(state: UnitState, version: number): void {
-	state.doneVersion = Math.max(state.doneVersion, version);
+	state.settledVersion = Math.max(state.settledVersion, version);
 	for (let first = state.waiters[0]; first !== undefined && first.version <= version; first = state.waiters[0]) {
 		state.waiters.shift();
 		first.resolve();

@@ -21,7 +21,7 @@ export const nodeUnit = "";
  * Returns a unit as it should appear in the catalog, or an empty unit if its service was removed. If `checkIds` is
  * given, only those checks are included.
  */
-export function wantedUnit(
+export function buildDesiredUnit(
 	table: RegistrationTable,
 	own: OwnRegistrations | undefined,
 	unit: string,

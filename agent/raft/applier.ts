@@ -41,7 +41,7 @@ interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	 * Called when the applier has paused and is ready to continue. The callback must arrange another call to
 	 * `applyCommitted`.
 	 */
-	readonly onMore: () => void;
+	readonly onResume: () => void;
 	readonly onFailed: (error: unknown) => void;
 	readonly onSnapshotFailed?: (error: unknown) => void;
 	readonly onProgress?: (progress: RecoveryProgress) => void;
@@ -55,9 +55,9 @@ export class Applier<Result> {
 	readonly #schedule: SnapshotSchedule;
 	#appliedIndex: number;
 	#indexOffset: number;
-	#waits: { readonly index: number; readonly waiting: Waiter }[] = [];
+	#waits: { readonly index: number; readonly waiter: Waiter }[] = [];
 	#snapshotting: Promise<void> | undefined;
-	#retryAtMs = Number.NEGATIVE_INFINITY;
+	#snapshotRetryAtMs = Number.NEGATIVE_INFINITY;
 	/** Set while a snapshot is being restored or a large command is still being applied. */
 	#busy: Promise<void> | undefined;
 
@@ -86,12 +86,12 @@ export class Applier<Result> {
 	 * Applies the committed entries. Errors from the state machine propagate, because the log cannot continue after them.
 	 */
 	applyCommitted(): void {
-		const { raft, clock, onMore } = this.#options;
+		const { raft, clock, onResume } = this.#options;
 		if (this.#busy !== undefined) return;
 
 		for (let count = 0; this.#appliedIndex < raft.commitIndex; count++) {
 			if (count === sliceEntriesMax) {
-				clock.after(0, onMore);
+				clock.after(0, onResume);
 				break;
 			}
 
@@ -104,19 +104,19 @@ export class Applier<Result> {
 		}
 
 		if (this.#appliedIndex === raft.commitIndex) this.#progress.done();
-		else this.#progress.at({ stage: "applied", entryCount: this.#appliedIndex, ofCount: raft.commitIndex });
+		else this.#progress.update({ stage: "applied", entryCount: this.#appliedIndex, totalCount: raft.commitIndex });
 		this.#settleWaits();
 		this.#maybeSnapshot();
 	}
 
 	/** Resolves `waiter` when everything through `index` is applied. */
-	whenApplied(index: number, waiting: Waiter): void {
-		if (this.#appliedIndex >= index) waiting.resolve();
-		else this.#waits.push({ index, waiting });
+	whenApplied(index: number, waiter: Waiter): void {
+		if (this.#appliedIndex >= index) waiter.resolve();
+		else this.#waits.push({ index, waiter });
 	}
 
 	rejectWaits(error: DiscoError): void {
-		for (const { waiting } of this.#waits.splice(0)) waiting.reject(error);
+		for (const { waiter } of this.#waits.splice(0)) waiter.reject(error);
 	}
 
 	/**
@@ -132,7 +132,7 @@ export class Applier<Result> {
 	installed(head: SnapshotHead): void {
 		this.#appliedIndex = head.index;
 		this.#indexOffset = head.indexOffset;
-		this.#schedule.began();
+		this.#schedule.snapshotStarted();
 		this.#assembler.abandon();
 		this.#settleWaits();
 	}
@@ -161,7 +161,7 @@ export class Applier<Result> {
 	#continueAfter(promise: Promise<void>): void {
 		this.#busy = promise.then(() => {
 			this.#busy = undefined;
-			this.#options.onMore();
+			this.#options.onResume();
 		}, this.#options.onFailed);
 	}
 
@@ -170,31 +170,31 @@ export class Applier<Result> {
 	 * in that case, because the following entries must wait.
 	 */
 	#applyRestore(entry: Entry): boolean {
-		const whole = this.#assembler.add(entry.data);
-		const done = (error?: DiscoError) => {
+		const assembled = this.#assembler.add(entry.data);
+		const markApplied = (error?: DiscoError) => {
 			this.#appliedIndex = entry.index;
 			const committed = { index: entry.index + this.#indexOffset, result: undefined as Result };
 			this.#options.proposals.applied(entry.index, entry.term, error ?? committed);
 		};
 
-		if (whole === undefined || whole === "discarded") {
+		if (assembled === undefined || assembled === "discarded") {
 			// Either more entries of this snapshot follow, or its earlier entries were discarded after a change of leader. In
 			// the second case, fail the proposal so that the caller does not assume that the snapshot was restored.
-			done(whole === undefined ? undefined : leadershipLost());
+			markApplied(assembled === undefined ? undefined : leadershipLost());
 			return true;
 		}
 
-		const restored = this.#replaceState(whole).then(
+		const restored = this.#replaceState(assembled).then(
 			() => {
 				// Later writes must get higher indexes than anything in the restored state.
-				this.#indexOffset = Math.max(this.#indexOffset, whole.newestIndex + 1 - entry.index);
-				done();
+				this.#indexOffset = Math.max(this.#indexOffset, assembled.newestIndex + 1 - entry.index);
+				markApplied();
 			},
 			(error: unknown) => {
 				// An invalid snapshot fails on every server, so the state stays the same everywhere and only the proposal
 				// fails. After any other error (such as data from a newer version), other servers may have restored it, so this
 				// server must stop rather than diverge.
-				if (error instanceof DiscoError && !isNewerData(error)) done(error);
+				if (error instanceof DiscoError && !isNewerData(error)) markApplied(error);
 				else this.#options.onFailed(error);
 			},
 		);
@@ -214,21 +214,21 @@ export class Applier<Result> {
 		if (this.#waits.length === 0) return;
 		const due = this.#waits.filter(({ index }) => index <= this.#appliedIndex);
 		this.#waits = this.#waits.filter(({ index }) => index > this.#appliedIndex);
-		for (const { waiting } of due) waiting.resolve();
+		for (const { waiter } of due) waiter.resolve();
 	}
 
 	#maybeSnapshot(): void {
 		const { raft, clock } = this.#options;
-		const isNeededByFollower = raft.snapshotWanted && clock.monotonicMs() >= this.#retryAtMs;
+		const isNeededByFollower = raft.snapshotWanted && clock.monotonicMs() >= this.#snapshotRetryAtMs;
 		const isDue = isNeededByFollower || this.#schedule.isDue;
 		if (!isDue || this.#snapshotting !== undefined) return;
 
 		const current = this.currentSnapshot();
 		if (current === undefined) return;
 
-		this.#schedule.began();
+		this.#schedule.snapshotStarted();
 		this.#snapshotting = this.#takeSnapshot(current.head, current.pieces).finally(() => {
-			this.#schedule.ended();
+			this.#schedule.snapshotFinished();
 			this.#snapshotting = undefined;
 		});
 	}
@@ -266,7 +266,7 @@ export class Applier<Result> {
 				return Math.min(head.index, raft.compactedIndex);
 			});
 		} catch (error) {
-			this.#retryAtMs = clock.monotonicMs() + snapshotRetryMs;
+			this.#snapshotRetryAtMs = clock.monotonicMs() + snapshotRetryMs;
 			this.#options.onSnapshotFailed?.(error);
 		}
 	}

@@ -3,7 +3,7 @@ import type { Server } from "./core/index.ts";
 import { RaftStore } from "./raft-store.ts";
 
 /** The snapshot takes the place of the new log's first entry, in the first term. */
-const first = { index: 1, term: 1 };
+const firstPosition = { index: 1, term: 1 };
 
 /**
  * Creates the log of a new cluster that starts from an existing state. `dir` must not exist. `newestIndex` is the
@@ -19,9 +19,9 @@ export async function beginWithState(
 ): Promise<void> {
 	const { store } = await RaftStore.open(options);
 	try {
-		await store.saveHardState({ term: first.term, votedFor: undefined });
+		await store.saveHardState({ term: firstPosition.term, votedFor: undefined });
 		const configuration = { servers: [server] };
-		const head = { ...first, configuration, configurationIndex: first.index, indexOffset: newestIndex };
+		const head = { ...firstPosition, configuration, configurationIndex: firstPosition.index, indexOffset: newestIndex };
 		await store.recoverSnapshot(head, pieces);
 	} finally {
 		await store.close();

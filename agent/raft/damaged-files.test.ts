@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Configuration, Entry } from "./core/index.ts";
 import { RaftStore, type SnapshotHead } from "./raft-store.ts";
-import { storedServers } from "./stored-servers.ts";
+import { readStoredServers } from "./stored-servers.ts";
 
 const dir = "raft";
 const server = (id: string) => ({ id, address: `${id}:1`, voter: true });
@@ -95,7 +95,7 @@ describe.each(damages)("a file that is %s", (_, damage) => {
 
 it("the log tells the servers, wherever they are written", async () => {
 	const options = { dir, random: fakeRandom(1), onRepaired: () => undefined };
-	expect(await storedServers({ ...options, disk: await stored(three) })).toEqual(three.servers);
-	expect(await storedServers({ ...options, disk: await stored(alone, true) })).toEqual(alone.servers);
-	expect(await storedServers({ ...options, disk: new FakeDisk() })).toEqual([]);
+	expect(await readStoredServers({ ...options, disk: await stored(three) })).toEqual(three.servers);
+	expect(await readStoredServers({ ...options, disk: await stored(alone, true) })).toEqual(alone.servers);
+	expect(await readStoredServers({ ...options, disk: new FakeDisk() })).toEqual([]);
 });

@@ -18,7 +18,7 @@ interface FullDiskOptions {
 /** Retries writes that fail because the disk is full, until there is space. */
 export class FullDisk {
 	readonly #options: FullDiskOptions;
-	#problem: DiscoError | undefined;
+	#writeError: DiscoError | undefined;
 	/** Ends the current pause between two attempts early. */
 	#endPause: () => void = () => undefined;
 	#stopped = false;
@@ -28,8 +28,8 @@ export class FullDisk {
 	}
 
 	/** The error that new proposals fail with while the disk is full. */
-	get problem(): DiscoError | undefined {
-		return this.#problem;
+	get writeError(): DiscoError | undefined {
+		return this.#writeError;
 	}
 
 	/**
@@ -45,7 +45,7 @@ export class FullDisk {
 				break;
 			} catch (error) {
 				if (!fullCodes.has(errorCode(error) ?? "")) throw error;
-				this.#problem = diskFull(dir, error);
+				this.#writeError = diskFull(dir, error);
 				onAttempt(failedCount);
 			}
 
@@ -53,8 +53,8 @@ export class FullDisk {
 			if (this.#stopped) throw logClosed();
 		}
 
-		if (this.#problem === undefined) return;
-		this.#problem = undefined;
+		if (this.#writeError === undefined) return;
+		this.#writeError = undefined;
 		onAttempt(0);
 	}
 

@@ -33,8 +33,8 @@ export async function readHardState(disk: Disk, dir: string): Promise<StoredHard
 	const bytes = await disk.read(`${dir}/${fileName}`);
 	if (bytes === undefined) return undefined;
 
-	const [json = "", found] = new TextDecoder().decode(bytes).split("\n");
-	if (found !== checksum(json)) return undefined;
+	const [json = "", storedChecksum] = new TextDecoder().decode(bytes).split("\n");
+	if (storedChecksum !== checksum(json)) return undefined;
 
 	const stored = JSON.parse(json) as StoredHardState & { readonly votedFor: string };
 	return { ...stored, votedFor: stored.votedFor === "" ? undefined : stored.votedFor };
@@ -51,7 +51,7 @@ const termsSkipped = 1_000;
  * anyone else, so it continues with a term that it has never used. With several servers, this throws `LOG_CORRUPT`,
  * because voting twice in one term could produce two leaders.
  */
-export function hardStateWithoutFile(
+export function replaceLostHardState(
 	dir: string,
 	{ servers, lastTerm }: { readonly servers: readonly Server[]; readonly lastTerm: number },
 ): HardState {

@@ -26,5 +26,5 @@ export type { RaftTransport, StateStream } from "./raft-transport.ts";
 export type { Committed, ForeignSnapshot, LogState, ReplicatedLog, StateMachine } from "./replicated-log.ts";
 export { entrySizeBytesMax, pendingBytesMax, pendingProposalsMax } from "./replicated-log.ts";
 export { serveRaftStream } from "./serve-stream.ts";
-export { storedServers } from "./stored-servers.ts";
+export { readStoredServers } from "./stored-servers.ts";
 export { StreamTransport } from "./stream-transport.ts";

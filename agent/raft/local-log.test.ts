@@ -30,9 +30,9 @@ const failing = (operation: DiskOperation, code: string) => (tried: DiskOperatio
 testEngine({
 	name: "local log",
 	make: (machine) => new LocalLog({ disk: new FakeDisk(), dir: "raft", random: fakeRandom(1), machine }),
-	refusedUsesIndex: false,
+	rejectedRestoreAdvancesIndex: false,
 });
-testEngine({ name: "memory log", make: (machine) => new MemoryLog({ machine }), refusedUsesIndex: false });
+testEngine({ name: "memory log", make: (machine) => new MemoryLog({ machine }), rejectedRestoreAdvancesIndex: false });
 
 describe("the local log", () => {
 	it("groups what waits into one append and one sync", async () => {

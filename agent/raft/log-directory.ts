@@ -62,7 +62,7 @@ export async function writeRaftLayout(disk: Disk, dir: string): Promise<void> {
 }
 
 /** Returns the names of the log files that should be in the directory but are missing. */
-export async function missingFiles(disk: Disk, dir: string, { segments, snapshots }: LogFiles): Promise<string[]> {
+export async function findMissingFiles(disk: Disk, dir: string, { segments, snapshots }: LogFiles): Promise<string[]> {
 	const presentNames = await disk.list(dir);
 	const expected = [
 		layoutFile,
@@ -81,18 +81,18 @@ export async function missingFiles(disk: Disk, dir: string, { segments, snapshot
 export async function openLogDir(
 	disk: Disk,
 	dir: string,
-	knownFormat = localFormat,
+	expectedFormat = localFormat,
 	upgrade?: () => Promise<void>,
 ): Promise<LogFiles> {
 	await disk.makeDir(dir);
 	const layout = await readLogLayout(disk, dir);
 	const names = await disk.list(dir);
 
-	const hasPreviousLayout =
+	const needsUpgrade =
 		layout === localFormat || names.some((name) => parseFileNumber(name, stagedPrefix) !== undefined);
-	if (upgrade !== undefined && hasPreviousLayout) {
+	if (upgrade !== undefined && needsUpgrade) {
 		await upgrade();
-		return openLogDir(disk, dir, knownFormat);
+		return openLogDir(disk, dir, expectedFormat);
 	}
 
 	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${dir}/${name}`);
@@ -100,14 +100,14 @@ export async function openLogDir(
 
 	const path = `${dir}/${layoutFile}`;
 	if (layout === undefined && files.segments.length + files.snapshots.length > 0)
-		throw unknownFormat(path, "(missing)", JSON.stringify(knownFormat));
-	if (layout !== undefined && layout !== knownFormat)
-		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(knownFormat));
+		throw unknownFormat(path, "(missing)", JSON.stringify(expectedFormat));
+	if (layout !== undefined && layout !== expectedFormat)
+		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(expectedFormat));
 
 	// Write the layout file if the directory is new, or if the file is missing, has its old name or was blanked by a
 	// power failure.
 	if (layout === undefined || !names.includes(layoutFile) || isBlank((await disk.read(path)) ?? new Uint8Array())) {
-		await disk.writeAtomic(path, new TextEncoder().encode(`${knownFormat}\n`));
+		await disk.writeAtomic(path, new TextEncoder().encode(`${expectedFormat}\n`));
 		if (names.includes(previousLayoutFile)) await disk.remove(`${dir}/${previousLayoutFile}`);
 	}
 	if (!names.includes("peers.info")) await disk.writeAtomic(`${dir}/peers.info`, new TextEncoder().encode(peersInfo));
@@ -121,11 +121,11 @@ export async function openLogDir(
  */
 export async function readLogLayout(disk: Disk, dir: string): Promise<string | undefined> {
 	const path = `${dir}/${layoutFile}`;
-	const found = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
-	if (found === undefined || isBlank(found)) return inferLayout(await disk.list(dir));
+	const content = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
+	if (content === undefined || isBlank(content)) return inferLayout(await disk.list(dir));
 
-	const line = new TextDecoder().decode(found.subarray(0, layoutBytesMax));
-	if (found.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
+	const line = new TextDecoder().decode(content.subarray(0, layoutBytesMax));
+	if (content.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
 
 	throw new DiscoError(
 		"LOG_FORMAT_UNKNOWN",
@@ -139,8 +139,8 @@ export async function readLogLayout(disk: Disk, dir: string): Promise<string | u
  * match that of our layout file, so that another program's zero-filled database is not mistaken for it.
  */
 function isBlank(bytes: Uint8Array): boolean {
-	const isOurs = [0, localFormat.length + 1, raftFormat.length + 1].includes(bytes.length);
-	return isOurs && bytes.every((byte) => byte === 0);
+	const hasExpectedLength = [0, localFormat.length + 1, raftFormat.length + 1].includes(bytes.length);
+	return hasExpectedLength && bytes.every((byte) => byte === 0);
 }
 
 /**

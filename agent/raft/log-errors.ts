@@ -54,7 +54,7 @@ export function diskFull(dir: string, cause: unknown): DiscoError {
 }
 
 /** Returns the error for a write that has waited too long for disk space. It may still be committed later. */
-export function waitedForSpace(dir: string): DiscoError {
+export function diskSpaceTimeout(dir: string): DiscoError {
 	return new DiscoError(
 		"LOG_FULL",
 		`no space left on the disk for ${dir}; the write may be applied once there is space, so read again to check`,

@@ -58,12 +58,12 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 		return this.#index;
 	}
 
-	async restore({ pieces, newestIndex, options, giveWay }: ForeignSnapshot): Promise<number> {
+	async restore({ pieces, newestIndex, options, yieldToEventLoop }: ForeignSnapshot): Promise<number> {
 		this.#assertRunning();
 		await this.#completing;
 
 		// Commands that are proposed while the pieces are being read apply to the old state and are discarded with it.
-		await this.#machine.restore(paced(pieces, giveWay), options);
+		await this.#machine.restore(paced(pieces, yieldToEventLoop), options);
 		this.#index = Math.max(this.#index, newestIndex) + 1;
 		return this.#index;
 	}

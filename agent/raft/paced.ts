@@ -9,7 +9,7 @@ const sliceBytes = 512 * 1024;
  */
 export async function* paced(
 	pieces: Iterable<Uint8Array>,
-	giveWay: () => Promise<void>,
+	yieldToEventLoop: () => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
 	let sincePauseBytes = 0;
 	for (const piece of pieces) {
@@ -18,7 +18,7 @@ export async function* paced(
 		sincePauseBytes += piece.length;
 		if (sincePauseBytes < sliceBytes) continue;
 		sincePauseBytes = 0;
-		await giveWay();
+		await yieldToEventLoop();
 	}
 }
 

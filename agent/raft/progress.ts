@@ -9,7 +9,7 @@ export interface RecoveryProgress {
 	/** The number of entries that have been read or applied so far. */
 	readonly entryCount: number;
 	/** The total number of entries, or undefined if it is not known. */
-	readonly ofCount?: number;
+	readonly totalCount?: number;
 }
 
 /** Reports the progress of a task every two seconds. Reports nothing for shorter tasks. */
@@ -25,7 +25,7 @@ export class ProgressReporter {
 	}
 
 	/** Records the current progress, and reports it if a report is due. */
-	at(progress: RecoveryProgress): void {
+	update(progress: RecoveryProgress): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#reportAtMs ??= nowMs + reportEveryMs;
 		if (nowMs < this.#reportAtMs) return;

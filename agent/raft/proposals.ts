@@ -25,11 +25,11 @@ export class Proposals<Result> {
 	/** Sorted by index, which is also the order in which they settle. A map would be several times slower. */
 	#list: Proposal<Result>[] = [];
 	/** Number of proposals at the beginning of the list that are settled. */
-	#settled = 0;
+	#settledCount = 0;
 	#sizeBytes = 0;
 
 	get count(): number {
-		return this.#list.length - this.#settled;
+		return this.#list.length - this.#settledCount;
 	}
 
 	hasRoom(sizeBytes: number): boolean {
@@ -55,10 +55,10 @@ export class Proposals<Result> {
 	 */
 	applied(index: number, term: number, outcome: Committed<Result> | DiscoError): void {
 		for (;;) {
-			const proposal = this.#list[this.#settled];
+			const proposal = this.#list[this.#settledCount];
 			if (proposal === undefined || proposal.index > index) return;
 
-			this.#settled++;
+			this.#settledCount++;
 			this.#sizeBytes -= proposal.sizeBytes;
 
 			// The result of an earlier proposal is unknown, because its entry was skipped when a snapshot was installed. A
@@ -71,18 +71,18 @@ export class Proposals<Result> {
 	}
 
 	rejectAll(error: DiscoError): void {
-		const all = this.#list.slice(this.#settled);
+		const pending = this.#list.slice(this.#settledCount);
 		this.#list = [];
-		this.#settled = 0;
+		this.#settledCount = 0;
 		this.#sizeBytes = 0;
-		for (const { reject } of all) reject(error);
+		for (const { reject } of pending) reject(error);
 	}
 
 	/** Frees the settled proposals. */
 	#trim(): void {
 		if (this.count === 0) this.#list.length = 0;
-		else if (this.#settled >= settledMax) this.#list.splice(0, this.#settled);
+		else if (this.#settledCount >= settledMax) this.#list.splice(0, this.#settledCount);
 		else return;
-		this.#settled = 0;
+		this.#settledCount = 0;
 	}
 }

@@ -307,7 +307,7 @@ describe("the log of several servers", () => {
 		const machine = servers.machines.get(older);
 		const unknown = new DiscoError("DATA_NEWER", "a newer version wrote it");
 		if (machine !== undefined) machine.restore = () => Promise.reject(unknown);
-		const snapshot = { pieces: [bytes("[]")], newestIndex: 900, giveWay: async () => undefined };
+		const snapshot = { pieces: [bytes("[]")], newestIndex: 900, yieldToEventLoop: async () => undefined };
 		await servers.during(leader.restore(snapshot));
 		await servers.clock.advanceAsync(200);
 		expect(failures).toEqual([expect.objectContaining({ code: "DATA_NEWER" })]);
@@ -355,7 +355,7 @@ describe("the log of several servers", () => {
 
 		const state: [number, string][] = [[900, "restored"]];
 		const pieces = [...JSON.stringify(state)].map(bytes);
-		const snapshot = { pieces, newestIndex: 900, giveWay: async () => undefined };
+		const snapshot = { pieces, newestIndex: 900, yieldToEventLoop: async () => undefined };
 		const index = await servers.during(leader.restore(snapshot));
 		expect(index).toBeGreaterThan(900);
 
@@ -403,7 +403,7 @@ describe("the log of several servers", () => {
 				.match(/.{1,500000}/g)
 				?.map(bytes) ?? [];
 
-		await servers.during(leader.restore({ pieces, newestIndex: 900, giveWay: async () => undefined }));
+		await servers.during(leader.restore({ pieces, newestIndex: 900, yieldToEventLoop: async () => undefined }));
 		expect(turns).toBe(1);
 	});
 

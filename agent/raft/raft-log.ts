@@ -14,7 +14,7 @@ import {
 import { Proposals } from "./proposals.ts";
 import { RaftLoop, type RaftLoopOptions } from "./raft-loop.ts";
 import type { Committed, ForeignSnapshot, LogState, ReplicatedLog } from "./replicated-log.ts";
-import { restoreCommands } from "./restore-entries.ts";
+import { encodeRestoreEntries } from "./restore-entries.ts";
 
 /** Limits the log's size in memory while it cannot be compacted. Above this size, proposals fail with `LOG_BUSY`. */
 const logBytesMax = 512 * 1024 * 1024;
@@ -55,10 +55,10 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	/** The term in which this server is the leader, or 0. */
 	#leadingTerm = 0;
 	/** The last value that `onLeading` was called with. */
-	#established = false;
+	#reportedLeading = false;
 	#startedMs = 0;
 	/** The configuration changes that are waiting to be committed. */
-	#changes: { readonly index: number; readonly term: number; readonly waiting: Waiter }[] = [];
+	#pendingChanges: { readonly index: number; readonly term: number; readonly waiter: Waiter }[] = [];
 
 	constructor(options: RaftLogOptions<Result>) {
 		this.#options = options;
@@ -87,7 +87,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 * nothing on a server that has a log or has seen a term. Fails with `CONFIGURATION_INVALID`.
 	 */
 	bootstrap(configuration: Configuration): boolean {
-		return this.#requireLoop().with((raft) => raft.bootstrap(configuration));
+		return this.#requireLoop().withCore((raft) => raft.bootstrap(configuration));
 	}
 
 	/** Handles a request from another server. `state` holds the bytes that follow a snapshot request. */
@@ -109,11 +109,11 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	async verifyLeader(): Promise<void> {
 		const loop = this.#requireLoop();
 		return new Promise((resolve, reject) =>
-			loop.with((raft) => raft.askLeadership({ resolve, reject } satisfies Waiter)),
+			loop.withCore((raft) => raft.verifyLeadership({ resolve, reject } satisfies Waiter)),
 		);
 	}
 
-	async restore({ giveWay, ...snapshot }: ForeignSnapshot): Promise<number> {
+	async restore({ yieldToEventLoop, ...snapshot }: ForeignSnapshot): Promise<number> {
 		let lastIndex = 0;
 		let inFlight: Promise<Committed<Result>>[] = [];
 		const waitForInFlight = async () => {
@@ -121,14 +121,14 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			inFlight = [];
 		};
 
-		for (const data of restoreCommands(snapshot)) {
+		for (const data of encodeRestoreEntries(snapshot)) {
 			const proposed = this.#propose("restore", data);
 			// `waitForInFlight` reports the error later. This handler keeps it from counting as an unhandled rejection in the
 			// meantime.
 			proposed.catch(() => undefined);
 			inFlight.push(proposed);
 			if (inFlight.length === restoreInFlightMax) await waitForInFlight();
-			await giveWay();
+			await yieldToEventLoop();
 		}
 
 		await waitForInFlight();
@@ -142,10 +142,10 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 */
 	async changeConfiguration(change: ConfigurationChange, previousIndex = 0): Promise<number> {
 		const loop = this.#requireLoop();
-		const index = loop.with((raft) => raft.changeConfiguration(change, previousIndex));
+		const index = loop.withCore((raft) => raft.changeConfiguration(change, previousIndex));
 		const { term } = loop.raft;
 		return new Promise((resolve, reject) => {
-			this.#changes.push({ index, term, waiting: { resolve: () => resolve(index), reject } });
+			this.#pendingChanges.push({ index, term, waiter: { resolve: () => resolve(index), reject } });
 		});
 	}
 
@@ -156,7 +156,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	async transferLeadership(target?: string): Promise<void> {
 		const loop = this.#requireLoop();
 		return new Promise((resolve, reject) =>
-			loop.with((raft) => raft.transferLeadership(target, { resolve, reject } satisfies Waiter)),
+			loop.withCore((raft) => raft.transferLeadership(target, { resolve, reject } satisfies Waiter)),
 		);
 	}
 
@@ -170,9 +170,9 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 	state(): LogState {
 		const loop = this.#loop;
-		const alive = loop?.isRunning === true;
+		const isRunning = loop?.isRunning === true;
 		const { clock } = this.#options;
-		if (loop === undefined || !alive) {
+		if (loop === undefined || !isRunning) {
 			const role = this.#failure === undefined ? "stopped" : "failed";
 			return { ...emptyState, role, lastContactMs: clock.monotonicMs() - this.#startedMs };
 		}
@@ -195,7 +195,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 	/** Whether writes are waiting for disk space. */
 	get isDiskFull(): boolean {
-		return this.#loop?.fullDisk.problem !== undefined;
+		return this.#loop?.fullDisk.writeError !== undefined;
 	}
 
 	/** Whether this server started without a log and does not have the cluster's entries yet. */
@@ -231,8 +231,8 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 	async #propose(type: "command" | "barrier" | "restore", data: Uint8Array): Promise<Committed<Result>> {
 		const loop = this.#requireLoop();
-		const { problem } = loop.fullDisk;
-		if (problem !== undefined) throw problem;
+		const { writeError } = loop.fullDisk;
+		if (writeError !== undefined) throw writeError;
 		if (!this.#proposals.hasRoom(data.length) || loop.raft.logSizeBytes > logBytesMax)
 			throw logBusy(this.#proposals.count);
 
@@ -279,25 +279,25 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	#notifyLeading(isLeading: boolean): void {
-		if (isLeading === this.#established) return;
-		this.#established = isLeading;
+		if (isLeading === this.#reportedLeading) return;
+		this.#reportedLeading = isLeading;
 		this.#options.onLeading?.(isLeading);
 	}
 
 	#settleChanges(commitIndex: number): void {
-		if (this.#changes.length === 0) return;
-		const due = this.#changes.filter(({ index }) => index <= commitIndex);
-		this.#changes = this.#changes.filter(({ index }) => index > commitIndex);
-		for (const { index, term, waiting } of due) {
+		if (this.#pendingChanges.length === 0) return;
+		const due = this.#pendingChanges.filter(({ index }) => index <= commitIndex);
+		this.#pendingChanges = this.#pendingChanges.filter(({ index }) => index > commitIndex);
+		for (const { index, term, waiter } of due) {
 			// A different term means that another leader overwrote the entry.
-			if (this.#loop?.raft.termAt(index) === term) waiting.resolve();
-			else waiting.reject(leadershipLost());
+			if (this.#loop?.raft.termAt(index) === term) waiter.resolve();
+			else waiter.reject(leadershipLost());
 		}
 	}
 
 	#rejectUncommitted(error: DiscoError): void {
 		this.#proposals.rejectAll(error);
-		for (const { waiting } of this.#changes.splice(0)) waiting.reject(error);
+		for (const { waiter } of this.#pendingChanges.splice(0)) waiter.reject(error);
 	}
 
 	#rejectAll(error: DiscoError): void {

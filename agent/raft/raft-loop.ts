@@ -14,7 +14,7 @@ import {
 	raftRules,
 } from "./core/index.ts";
 import { FullDisk } from "./full-disk.ts";
-import { isNewerData, logFailed, noLeader, transferFailed, waitedForSpace } from "./log-errors.ts";
+import { isNewerData, logFailed, noLeader, transferFailed, diskSpaceTimeout } from "./log-errors.ts";
 import { createYielder, paced } from "./paced.ts";
 import { ProgressReporter, type RecoveryProgress } from "./progress.ts";
 import type { Proposals } from "./proposals.ts";
@@ -22,7 +22,7 @@ import { RaftStore, type SnapshotHead, type StoredSnapshot } from "./raft-store.
 import type { RaftTransport } from "./raft-transport.ts";
 import { recoverPeers } from "./recover-peers.ts";
 import type { StateMachine } from "./replicated-log.ts";
-import { receiveState, stateStream } from "./state-stream.ts";
+import { receiveState, createStateStream } from "./state-stream.ts";
 import { upgradeLocalLog } from "./upgrade-local.ts";
 
 export interface RaftLoopOptions<Result> {
@@ -121,26 +121,26 @@ export class RaftLoop<Result> {
 	 */
 	#isWriting = false;
 	/** A snapshot from the leader that has been received completely and is waiting to be installed. */
-	#arrived: ReceivedSnapshot | undefined;
-	#receiving = false;
+	#receivedSnapshot: ReceivedSnapshot | undefined;
+	#isReceivingSnapshot = false;
 	/**
 	 * Set while a snapshot is being installed or the directory is being rewritten. No entries are applied during that
 	 * time.
 	 */
-	#installing = false;
+	#isReplacingLog = false;
 	/** Whether files were deleted from the log directory, so that it must be rewritten. */
 	#rewriteDue = false;
 	/**
 	 * When the most recent timer was due, and when the core's clock was last updated. `#tick` uses both to detect a
 	 * stall.
 	 */
-	#dueMs = Number.POSITIVE_INFINITY;
-	#tickedMs = 0;
+	#timerDueAtMs = Number.POSITIVE_INFINITY;
+	#lastTickAtMs = 0;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
 
 	private constructor(
 		options: RaftLoopOptions<Result>,
-		parts: {
+		deps: {
 			readonly raft: Raft;
 			readonly store: RaftStore;
 			readonly head: SnapshotHead | undefined;
@@ -149,32 +149,32 @@ export class RaftLoop<Result> {
 		},
 	) {
 		this.#options = options;
-		this.#store = parts.store;
-		this.#proposals = parts.proposals;
+		this.#store = deps.store;
+		this.#proposals = deps.proposals;
 		this.fullDisk = new FullDisk({ ...options, onAttempt: (failedCount) => this.#onDiskFullAttempt(failedCount) });
-		this.#onStep = parts.onStep;
+		this.#onStep = deps.onStep;
 
-		this.raft = parts.raft;
-		const onMore = () => this.poke();
+		this.raft = deps.raft;
+		const onResume = () => this.scheduleStep();
 		const onFailed = (error: unknown) => this.#fail(error);
-		this.applier = new Applier({ ...options, ...parts, onMore, onFailed });
+		this.applier = new Applier({ ...options, ...deps, onResume, onFailed });
 	}
 
 	/** Starts the loop. Fails like `ReplicatedLog.start`, and with `PEERS_INVALID`. */
 	static async start<Result>(
 		options: RaftLoopOptions<Result>,
-		parts: {
+		deps: {
 			readonly proposals: Proposals<Result>;
 			readonly onStep: (failure: DiscoError | undefined) => void;
 		},
 	): Promise<RaftLoop<Result>> {
 		const { self, timings, random, rules = raftRules, clock } = options;
-		const reading = new ProgressReporter(clock, options.onProgress);
+		const readProgress = new ProgressReporter(clock, options.onProgress);
 		const storeOptions = {
 			...options,
 			upgrade: () => upgradeLocalLog(options),
-			giveWay: createYielder(clock),
-			onRead: (entryCount: number) => reading.at({ stage: "read", entryCount }),
+			yieldToEventLoop: createYielder(clock),
+			onRead: (entryCount: number) => readProgress.update({ stage: "read", entryCount }),
 		};
 
 		const open = () => RaftStore.open(storeOptions);
@@ -186,8 +186,8 @@ export class RaftLoop<Result> {
 			const { appendEntriesMax = appendEntriesMaxDefault } = options;
 			const limits = { appendEntriesMax, appendBytesMax, inFlightMax };
 			const raft = new Raft({ self, timings, limits, random, rules }, restored, clock.monotonicMs());
-			const loop = new RaftLoop(options, { ...parts, raft, store, head: snapshot?.head });
-			loop.poke();
+			const loop = new RaftLoop(options, { ...deps, raft, store, head: snapshot?.head });
+			loop.scheduleStep();
 			return loop;
 		} catch (error) {
 			await store.close();
@@ -203,10 +203,10 @@ export class RaftLoop<Result> {
 	 * Updates the core's time, calls `action` with the core, and schedules a step for the resulting outputs. Errors from
 	 * `action` propagate.
 	 */
-	with<Value>(act: (raft: Raft) => Value): Value {
+	withCore<Value>(action: (raft: Raft) => Value): Value {
 		this.#tick();
-		this.poke();
-		return act(this.raft);
+		this.scheduleStep();
+		return action(this.raft);
 	}
 
 	/** Appends an entry to the log and returns its index. Throws the errors of `Raft.propose`. */
@@ -215,30 +215,30 @@ export class RaftLoop<Result> {
 		this.#tick();
 		// If this server has no followers and is already writing, there is nothing to send, and a step follows that write
 		// anyway. Not scheduling another one saves one step per entry under load.
-		if (!this.#isWriting || !raft.leadsAlone) this.poke();
+		if (!this.#isWriting || !raft.leadsAlone) this.scheduleStep();
 		return raft.propose(type, data);
 	}
 
 	/** Handles a request from another server. `state` holds the bytes that follow a snapshot request. */
 	handle(request: Request, state: AsyncIterable<Uint8Array> | undefined, reply: (response: Response) => void): void {
-		this.#guarded(() => {
+		this.#runOrFail(() => {
 			this.#tick();
 			const { term, lastIndex } = this.raft;
 			// The log must not change while a snapshot is replacing the state, so reject new entries. The leader will retry.
-			if (this.#installing && request.kind === "append" && request.entries.length > 0)
+			if (this.#isReplacingLog && request.kind === "append" && request.entries.length > 0)
 				reply({ term, success: false, lastIndex, noRetryBackoff: false });
 			else this.raft.receive(request, { reply, state } satisfies IncomingRequest);
 		});
-		this.poke();
+		this.scheduleStep();
 	}
 
 	/** Schedules a step for the core's outputs. Several calls in the same turn of the event loop cause only one step. */
-	poke(): void {
+	scheduleStep(): void {
 		if (this.#isStepScheduled || !this.#running) return;
 		this.#isStepScheduled = true;
 		void Promise.resolve().then(() => {
 			this.#isStepScheduled = false;
-			if (this.#running) this.#guarded(() => this.#step());
+			if (this.#running) this.#runOrFail(() => this.#step());
 		});
 	}
 
@@ -250,13 +250,13 @@ export class RaftLoop<Result> {
 		// A server that has not joined a cluster yet has nothing to rewrite.
 		if (this.raft.lastIndex === 0) return [];
 
-		const first = await this.#store.missingFiles();
+		const missingAtFirst = await this.#store.missingFiles();
 		// Check twice, because the log itself may have removed or created a file while the directory was being listed.
-		const missing = first.length === 0 ? [] : (await this.#store.missingFiles()).filter((name) => first.includes(name));
+		const missing = missingAtFirst.length === 0 ? [] : (await this.#store.missingFiles()).filter((name) => missingAtFirst.includes(name));
 		if (missing.length === 0 || !this.#running) return [];
 
 		this.#rewriteDue = true;
-		this.poke();
+		this.scheduleStep();
 		return missing;
 	}
 
@@ -273,8 +273,8 @@ export class RaftLoop<Result> {
 	#tick(): void {
 		const nowMs = this.#options.clock.monotonicMs();
 		// Measure from the later of the two times, so that the same stall is not reported again by the next tick.
-		const dueMs = Math.max(this.#dueMs, this.#tickedMs);
-		this.#tickedMs = nowMs;
+		const dueMs = Math.max(this.#timerDueAtMs, this.#lastTickAtMs);
+		this.#lastTickAtMs = nowMs;
 		if (nowMs - dueMs > stallMs) this.raft.stalled(nowMs);
 		this.raft.tick(nowMs);
 	}
@@ -282,17 +282,17 @@ export class RaftLoop<Result> {
 	#step(): void {
 		this.#tick();
 		this.#handleOutputs(this.raft.takeOutputs());
-		if (!this.#installing) this.applier.applyCommitted();
+		if (!this.#isReplacingLog) this.applier.applyCommitted();
 		this.#onStep(undefined);
 		this.raft.forgetApplied(this.applier.appliedIndex);
-		if (this.#storing === undefined) this.#storing = this.#keepStoring();
-		this.#schedule(this.raft.nextDueMs());
+		if (this.#storing === undefined) this.#storing = this.#storePending();
+		this.#setTimer(this.raft.nextDueMs());
 	}
 
 	/** Stores all pending batches, and then any received snapshot. Never throws. */
-	async #keepStoring(): Promise<void> {
+	async #storePending(): Promise<void> {
 		try {
-			while (this.#running && (await this.#storeNext())) this.poke();
+			while (this.#running && (await this.#storeNext())) this.scheduleStep();
 		} catch (error) {
 			this.#fail(error);
 		}
@@ -315,11 +315,11 @@ export class RaftLoop<Result> {
 			return true;
 		}
 
-		const arrived = this.#arrived;
-		if (arrived === undefined) return false;
-		this.#arrived = undefined;
-		this.#receiving = false;
-		await this.#install(arrived);
+		const received = this.#receivedSnapshot;
+		if (received === undefined) return false;
+		this.#receivedSnapshot = undefined;
+		this.#isReceivingSnapshot = false;
+		await this.#install(received);
 		return true;
 	}
 
@@ -340,11 +340,11 @@ export class RaftLoop<Result> {
 	#onDiskFullAttempt(failedCount: number): void {
 		if (failedCount <= 1) this.#options.onDiskFull?.(failedCount === 1);
 		if (failedCount === 0) return;
-		if (failedCount > 1) this.#proposals.rejectAll(waitedForSpace(this.#options.dir));
+		if (failedCount > 1) this.#proposals.rejectAll(diskSpaceTimeout(this.#options.dir));
 
 		if (this.raft.role !== "leader") return;
 		try {
-			this.with((raft) => raft.transferLeadership(undefined, noopWaiter));
+			this.withCore((raft) => raft.transferLeadership(undefined, noopWaiter));
 		} catch (error) {
 			// Expected if there is no other voter, the previous transfer is still running, or this server has just stepped
 			// down.
@@ -360,7 +360,7 @@ export class RaftLoop<Result> {
 		const { raft, applier } = this;
 		if (applier.currentSnapshot() === undefined) return;
 
-		this.#installing = true;
+		this.#isReplacingLog = true;
 		try {
 			await applier.idle();
 			// More entries may have been committed while we waited for a snapshot to finish. They must be applied first.
@@ -370,8 +370,8 @@ export class RaftLoop<Result> {
 			// Write only the entries that were stored before. The log in memory can be shorter than the stored one if a new
 			// leader has just truncated it, so take the lower of the two last indexes.
 			const lastIndex = Math.min(this.#store.lastIndex, raft.lastIndex);
-			const entries = Array.from({ length: lastIndex - head.index }, (_, at) => {
-				const entry = raft.entryAt(head.index + 1 + at);
+			const entries = Array.from({ length: lastIndex - head.index }, (_, offset) => {
+				const entry = raft.entryAt(head.index + 1 + offset);
 				assert(entry !== undefined, "entries that are not applied are in memory");
 				return entry;
 			});
@@ -383,8 +383,8 @@ export class RaftLoop<Result> {
 			raft.snapshotTaken(head, Math.min(head.index, raft.compactedIndex));
 			this.#rewriteDue = false;
 		} finally {
-			this.#installing = false;
-			this.poke();
+			this.#isReplacingLog = false;
+			this.scheduleStep();
 		}
 	}
 
@@ -423,12 +423,12 @@ export class RaftLoop<Result> {
 		} catch {}
 
 		if (!this.#running) return;
-		this.#guarded(() => {
+		this.#runOrFail(() => {
 			this.#tick();
 			if (response === undefined) this.raft.callFailed(call.id);
-			else this.raft.answered(call.id, response);
+			else this.raft.callReplied(call.id, response);
 		});
-		this.poke();
+		this.scheduleStep();
 	}
 
 	async #send(call: Call): Promise<Response | undefined> {
@@ -436,7 +436,7 @@ export class RaftLoop<Result> {
 		if (call.request.kind !== "snapshot") return transport.call(call);
 		const snapshot = await this.#snapshotToSend(call.request.snapshot.index);
 		if (snapshot === undefined) return undefined;
-		return transport.call(call, stateStream(snapshot));
+		return transport.call(call, createStateStream(snapshot));
 	}
 
 	/**
@@ -456,19 +456,19 @@ export class RaftLoop<Result> {
 
 	/** Receives a snapshot from the leader. A second snapshot that arrives in the meantime is rejected. Never throws. */
 	async #receive(incoming: IncomingRequest, request: SnapshotRequest): Promise<void> {
-		const busy = this.#receiving;
-		this.#receiving = true;
+		const wasReceiving = this.#isReceivingSnapshot;
+		this.#isReceivingSnapshot = true;
 
 		try {
-			if (busy || incoming.state === undefined)
+			if (wasReceiving || incoming.state === undefined)
 				throw new DiscoError("SNAPSHOT_BUSY", "another snapshot is already being received");
 			const { pieces, indexOffset } = await receiveState(incoming.state);
-			this.#arrived = { incoming, request, head: { ...request.snapshot, indexOffset }, pieces };
+			this.#receivedSnapshot = { incoming, request, head: { ...request.snapshot, indexOffset }, pieces };
 		} catch {
-			this.#receiving = busy;
-			if (this.#running) this.#guarded(() => this.raft.installFailed(incoming));
+			this.#isReceivingSnapshot = wasReceiving;
+			if (this.#running) this.#runOrFail(() => this.raft.installFailed(incoming));
 		}
-		this.poke();
+		this.scheduleStep();
 	}
 
 	/**
@@ -476,7 +476,7 @@ export class RaftLoop<Result> {
 	 * because a snapshot that cannot be read must not replace the stored one.
 	 */
 	async #install({ incoming, request, head, pieces }: ReceivedSnapshot): Promise<void> {
-		this.#installing = true;
+		this.#isReplacingLog = true;
 		try {
 			await this.applier.idle();
 			if (!this.#running || !this.raft.stillNeeded(incoming, request)) return;
@@ -494,28 +494,28 @@ export class RaftLoop<Result> {
 			this.raft.installed(incoming, request);
 			this.applier.installed(head);
 		} finally {
-			this.#installing = false;
+			this.#isReplacingLog = false;
 		}
 	}
 
 	/** Sets the timer for the next step, unless it is already set to fire by `dueMs`. */
-	#schedule(dueMs: number): void {
+	#setTimer(dueMs: number): void {
 		if (!this.#running || (this.#timer !== undefined && this.#timer.dueMs <= dueMs)) return;
 		this.#timer?.timer.cancel();
 
 		const delayMs = Math.max(0, dueMs - this.#options.clock.monotonicMs());
 		const timer = this.#options.clock.after(delayMs, () => {
 			this.#timer = undefined;
-			this.poke();
+			this.scheduleStep();
 		});
 		this.#timer = { timer, dueMs };
-		this.#dueMs = dueMs;
+		this.#timerDueAtMs = dueMs;
 	}
 
 	/** Runs `action`, and stops the loop permanently if it throws. */
-	#guarded(act: () => void): void {
+	#runOrFail(action: () => void): void {
 		try {
-			act();
+			action();
 		} catch (error) {
 			this.#fail(error);
 		}

@@ -112,7 +112,7 @@ describe("Raft's store", () => {
 			disk,
 			dir,
 			random: fakeRandom(1),
-			giveWay: async () => {
+			yieldToEventLoop: async () => {
 				pauses++;
 			},
 			onRead: (entries) => read.push(entries),

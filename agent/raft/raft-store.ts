@@ -2,10 +2,10 @@ import { InOrder } from "../../lib/async/in-order.ts";
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode } from "../../lib/errors.ts";
 import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./core/index.ts";
-import { hardStateWithoutFile, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
+import { replaceLostHardState, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {
 	type LogFiles,
-	missingFiles,
+	findMissingFiles,
 	openLogDir,
 	raftFormat,
 	segmentPath,
@@ -13,7 +13,7 @@ import {
 	writeRaftLayout,
 } from "./log-directory.ts";
 import type { LogEntry, StoredEntryType } from "./segment-format.ts";
-import { logCorrupt, scanSegmentInParts } from "./segment-scan.ts";
+import { logCorrupt, scanSegmentWithPauses } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot-file.ts";
 
@@ -48,7 +48,7 @@ export interface StoreOptions {
 	/** Converts a directory that has the previous, single-server layout. */
 	readonly upgrade?: () => Promise<void>;
 	/** Called periodically while a long log is read, so that reading it does not block the event loop. */
-	readonly giveWay?: () => Promise<void>;
+	readonly yieldToEventLoop?: () => Promise<void>;
 	/** Called during startup with the number of entries read so far. */
 	readonly onRead?: (count: number) => void;
 	/** Called when a damaged file was replaced. The text names the file. */
@@ -73,8 +73,8 @@ export class RaftStore {
 
 	private constructor(options: StoreOptions, files: LogFiles, lastIndex: number, snapshotIndex: number) {
 		this.#options = options;
-		const onBegun = (firstIndex: number) => this.#recordNewestSegment(firstIndex);
-		this.#writer = new SegmentWriter({ ...options, segments: files.segments, onBegun });
+		const onSegmentCreated = (firstIndex: number) => this.#recordNewestSegment(firstIndex);
+		this.#writer = new SegmentWriter({ ...options, segments: files.segments, onSegmentCreated });
 		this.#lastIndex = lastIndex;
 		this.#snapshotIndex = snapshotIndex;
 	}
@@ -99,14 +99,14 @@ export class RaftStore {
 		const store = new RaftStore(options, files, 0, snapshot?.head.index ?? 0);
 		store.#hardState = stored;
 		const entries = await store.#recoverEntries(snapshot?.head, damaged);
-		await store.#setAsideSnapshots(damaged);
+		await store.#renameDamagedSnapshots(damaged);
 
 		let hardState: StoredHardState | undefined = stored;
 		if (hardState === undefined) {
 			const isNew = files.segments.length + files.snapshots.length === 0;
 			const servers = newestConfiguration(snapshot?.head, entries)?.servers ?? [];
 			const lastTerm = entries.at(-1)?.term ?? snapshot?.head.term ?? 0;
-			hardState = isNew ? { term: 0, votedFor: undefined } : hardStateWithoutFile(dir, { servers, lastTerm });
+			hardState = isNew ? { term: 0, votedFor: undefined } : replaceLostHardState(dir, { servers, lastTerm });
 			if (!isNew)
 				options.onRepaired?.(
 					`${dir}/vote was missing or damaged; starting a new term, because this is the only server in its cluster`,
@@ -122,7 +122,7 @@ export class RaftStore {
 	 * Renames damaged snapshots to `NAME.damaged`. Only called once it is certain that the log still has all of their
 	 * entries.
 	 */
-	async #setAsideSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
+	async #renameDamagedSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
 		const { disk, dir, onRepaired } = this.#options;
 		for (const { index } of damaged) {
 			const path = snapshotPath(dir, index);
@@ -188,7 +188,7 @@ export class RaftStore {
 	/** Writes a snapshot that the leader sent, and removes all entries. */
 	async installSnapshot(head: SnapshotHead, pieces: readonly Uint8Array[]): Promise<void> {
 		await this.#writeSnapshot(head, pieces);
-		await this.#segmentWork.run(() => this.#dropFrom(0));
+		await this.#segmentWork.run(() => this.#removeSegmentsFrom(0));
 		this.#lastIndex = head.index;
 	}
 
@@ -200,7 +200,7 @@ export class RaftStore {
 		await this.#segmentWork.run(async () => {
 			const snapshots = this.#snapshotIndex === 0 ? [] : [this.#snapshotIndex];
 			const expected = { segments: this.#writer.segments, snapshots };
-			missing = await missingFiles(this.#options.disk, this.#options.dir, expected);
+			missing = await findMissingFiles(this.#options.disk, this.#options.dir, expected);
 		});
 		return missing;
 	}
@@ -215,7 +215,7 @@ export class RaftStore {
 		await writeRaftLayout(disk, dir);
 
 		await this.#writeSnapshot(head, pieces);
-		await this.#segmentWork.run(() => this.#dropFrom(0));
+		await this.#segmentWork.run(() => this.#removeSegmentsFrom(0));
 		this.#lastIndex = head.index;
 
 		await this.saveHardState(hardState);
@@ -247,30 +247,30 @@ export class RaftStore {
 
 	/** Removes the entries from `index` onward. The removal is durable before new entries are written. */
 	async #truncateFrom(index: number): Promise<void> {
-		await this.#dropFrom(index);
+		await this.#removeSegmentsFrom(index);
 		const last = this.#writer.segments.at(-1);
-		if (last !== undefined) await this.#cutSegment(last, index);
+		if (last !== undefined) await this.#truncateSegment(last, index);
 		this.#lastIndex = index - 1;
 	}
 
 	/** Truncates the last segment, which begins with entry `segmentFirstIndex`, just before entry `index`. */
-	async #cutSegment(segmentFirstIndex: number, index: number): Promise<void> {
+	async #truncateSegment(segmentFirstIndex: number, index: number): Promise<void> {
 		const { disk, dir } = this.#options;
 		await this.#writer.closeSegment();
 		const path = segmentPath(dir, segmentFirstIndex);
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 
 		const segment = { path, firstIndex: segmentFirstIndex, last: true, throughIndex: index - 1 };
-		const scanned = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
+		const scanned = await scanSegmentWithPauses(bytes, segment, this.#options.yieldToEventLoop ?? noPause);
 		const nextIndex = segmentFirstIndex + scanned.entries.length;
-		if (nextIndex !== index) throw logCorrupt(path, scanned.wholeSizeBytes, `entry ${nextIndex} cannot be read`);
-		await this.#writer.reopenLast(scanned.wholeSizeBytes, scanned.salt);
+		if (nextIndex !== index) throw logCorrupt(path, scanned.validSizeBytes, `entry ${nextIndex} cannot be read`);
+		await this.#writer.reopenLast(scanned.validSizeBytes, scanned.salt);
 	}
 
 	/**
 	 * Removes the segments that begin at `index` or later. Starts with the last one, so that a crash cannot leave a gap.
 	 */
-	async #dropFrom(index: number): Promise<void> {
+	async #removeSegmentsFrom(index: number): Promise<void> {
 		if ((this.#writer.segments.at(-1) ?? -1) < index) return;
 		// Update the vote file first. Otherwise, after a crash, it would refer to a removed segment, and startup would
 		// fail.
@@ -282,7 +282,7 @@ export class RaftStore {
 	 * Reads all segments at startup, removes a torn end, and returns the entries that are consistent with the snapshot.
 	 */
 	async #recoverEntries(snapshot: SnapshotHead | undefined, damaged: readonly DamagedSnapshot[]): Promise<Entry[]> {
-		const { disk, dir, giveWay = noPause, onRead } = this.#options;
+		const { disk, dir, yieldToEventLoop = noPause, onRead } = this.#options;
 		const entries: Entry[] = [];
 		const snapshotIndex = snapshot?.index ?? 0;
 		const { segments } = this.#writer;
@@ -301,14 +301,14 @@ export class RaftStore {
 
 			const bytes = (await disk.read(path)) ?? new Uint8Array();
 			const segment = { path, firstIndex, last };
-			const { entries: found, wholeSizeBytes, salt } = await scanSegmentInParts(bytes, segment, giveWay);
-			for (const entry of found) entries.push(fromStoredEntry(entry));
+			const { entries: segmentEntries, validSizeBytes, salt } = await scanSegmentWithPauses(bytes, segment, yieldToEventLoop);
+			for (const entry of segmentEntries) entries.push(fromStoredEntry(entry));
 			onRead?.(entries.length);
 
 			if (!last) continue;
-			if (wholeSizeBytes === 0) await this.#dropFrom(firstIndex);
+			if (validSizeBytes === 0) await this.#removeSegmentsFrom(firstIndex);
 			else {
-				await this.#writer.reopenLast(wholeSizeBytes, salt);
+				await this.#writer.reopenLast(validSizeBytes, salt);
 				// After a process crash, entries may be readable but not synced. Sync them before they count as stored.
 				await this.#writer.sync();
 				// If the snapshot reaches into this segment, write later entries to a new one. `requireNewestSegment` tolerates
@@ -323,14 +323,14 @@ export class RaftStore {
 		if (irreplaceable !== undefined) throw irreplaceable.error;
 
 		// The entries match the snapshot if they contain its last entry with the same term, or begin right after it.
-		const atSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
+		const lastEntryOfSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
 		const matchesSnapshot =
-			snapshotIndex === 0 || atSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
+			snapshotIndex === 0 || lastEntryOfSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
 		if (!matchesSnapshot) {
 			// The entries are older than the snapshot, or were written by a deposed leader, so discard them (Raft figure 13,
 			// step 7).
 			entries.length = 0;
-			await this.#dropFrom(0);
+			await this.#removeSegmentsFrom(0);
 		}
 
 		this.#lastIndex = entries.at(-1)?.index ?? snapshotIndex;

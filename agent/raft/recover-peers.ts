@@ -22,7 +22,7 @@ interface OpenedStore {
 export async function recoverPeers<Result>(
 	options: StoreOptions & { readonly machine: StateMachine<Result>; readonly self: Peer },
 	opened: OpenedStore,
-	open: () => Promise<OpenedStore>,
+	reopen: () => Promise<OpenedStore>,
 ): Promise<OpenedStore> {
 	const { disk, dir, machine } = options;
 	const path = `${dir}/peers.json`;
@@ -41,19 +41,19 @@ export async function recoverPeers<Result>(
 	// Rebuild the state from the snapshot and all later entries.
 	if (snapshot !== undefined) await machine.restore(snapshot.pieces);
 	let indexOffset = snapshot?.head.indexOffset ?? 0;
-	const gathering = new RestoreAssembler();
+	const assembler = new RestoreAssembler();
 	for (const entry of restored.entries) {
 		if (entry.index <= (snapshot?.head.index ?? 0)) continue;
 		if (entry.type === "command") machine.apply(entry.index + indexOffset, entry.data);
 
 		// The log may contain a snapshot restore that is split into several entries. A no-op marks a new leader, which
 		// abandons an unfinished one.
-		if (entry.type === "no-op") gathering.abandon();
-		const whole = entry.type === "restore" ? gathering.add(entry.data) : undefined;
-		if (whole === undefined || whole === "discarded") continue;
-		await machine.restore(whole.pieces, whole.options);
+		if (entry.type === "no-op") assembler.abandon();
+		const assembled = entry.type === "restore" ? assembler.add(entry.data) : undefined;
+		if (assembled === undefined || assembled === "discarded") continue;
+		await machine.restore(assembled.pieces, assembled.options);
 		// Later writes must get higher indexes than anything in the restored state.
-		indexOffset = Math.max(indexOffset, whole.newestIndex + 1 - entry.index);
+		indexOffset = Math.max(indexOffset, assembled.newestIndex + 1 - entry.index);
 	}
 
 	machine.serversReplaced?.(
@@ -76,7 +76,7 @@ export async function recoverPeers<Result>(
 
 	await disk.remove(path);
 	await store.close();
-	return open();
+	return reopen();
 }
 
 function parsePeers(path: string, text: string): Configuration {
@@ -91,17 +91,17 @@ function parsePeers(path: string, text: string): Configuration {
 	}
 }
 
-function parsePeer(value: unknown, at: number): Configuration["servers"][number] {
+function parsePeer(value: unknown, position: number): Configuration["servers"][number] {
 	const peer = (value ?? {}) as { readonly id?: unknown; readonly address?: unknown; readonly non_voter?: unknown };
 	const { id, address, non_voter: nonVoter = false } = peer;
 	if (typeof id !== "string" || typeof address !== "string" || typeof nonVoter !== "boolean")
-		throw new Error(`server ${at + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`);
+		throw new Error(`server ${position + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`);
 	return { id, address, voter: !nonVoter };
 }
 
-function invalidPeers(path: string, why: string): DiscoError {
+function invalidPeers(path: string, reason: string): DiscoError {
 	return new DiscoError(
 		"PEERS_INVALID",
-		`${path}: ${why}; expected a list such as [{"id": "NODE-ID", "address": "10.0.0.1:8300", "non_voter": false}]`,
+		`${path}: ${reason}; expected a list such as [{"id": "NODE-ID", "address": "10.0.0.1:8300", "non_voter": false}]`,
 	);
 }

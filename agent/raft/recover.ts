@@ -7,7 +7,7 @@ import { logCorrupt, scanSegment } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { readSnapshot } from "./snapshot-file.ts";
 
-export interface Recovered {
+export interface RecoveredLocalLog {
 	readonly writer: SegmentWriter;
 	readonly lastIndex: number;
 	readonly lastTerm: number;
@@ -20,31 +20,31 @@ export interface Recovered {
  * Reads the single-server log of older versions: restores the newest snapshot, applies the entries after it, and
  * removes an incomplete write at the end of the last segment. Used when such a log is upgraded to Raft.
  */
-export async function recover<Result>(options: {
+export async function recoverLocalLog<Result>(options: {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
-}): Promise<Recovered> {
+}): Promise<RecoveredLocalLog> {
 	const { disk, dir, machine } = options;
 	const { segments, snapshots } = await openLogDir(disk, dir);
-	const snapshot = await restoreNewest(disk, dir, snapshots, machine);
+	const snapshot = await restoreNewestSnapshot(disk, dir, snapshots, machine);
 	const writer = new SegmentWriter({ ...options, segments });
 	await writer.removeThrough(snapshot.index);
 	// These are the segments that `removeThrough` left: those with entries after the snapshot, and always the last one.
-	const kept = segments.filter((_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1);
+	const remainingSegments = segments.filter((_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1);
 
 	let { index: lastIndex, term: lastTerm } = snapshot;
-	for (const [at, firstIndex] of kept.entries()) {
+	for (const [at, firstIndex] of remainingSegments.entries()) {
 		const path = segmentPath(dir, firstIndex);
-		const last = at === kept.length - 1;
+		const last = at === remainingSegments.length - 1;
 		// The first segment may overlap the snapshot. Each later one must begin right after the previous one.
 		const expected = at === 0 ? Math.min(firstIndex, lastIndex + 1) : lastIndex + 1;
 		if (firstIndex !== expected)
 			throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
 
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
-		const { entries, wholeSizeBytes, salt } = scanSegment(bytes, { path, firstIndex, last });
+		const { entries, validSizeBytes, salt } = scanSegment(bytes, { path, firstIndex, last });
 		for (const entry of entries) applyEntry(machine, entry, snapshot.index);
 		const newest = entries.at(-1);
 		if (newest !== undefined && newest.index > lastIndex) ({ index: lastIndex, term: lastTerm } = newest);
@@ -52,14 +52,14 @@ export async function recover<Result>(options: {
 		if (!last) continue;
 		// New entries can go into the last segment only if it has a header and does not end before the snapshot.
 		const endsBeforeSnapshot = firstIndex + entries.length <= lastIndex;
-		if (wholeSizeBytes === 0 || endsBeforeSnapshot) await writer.dropLast();
-		else await writer.reopenLast(wholeSizeBytes, salt);
+		if (validSizeBytes === 0 || endsBeforeSnapshot) await writer.dropLast();
+		else await writer.reopenLast(validSizeBytes, salt);
 	}
 
 	return { writer, lastIndex, lastTerm, snapshotIndex: snapshot.index, entryCount: lastIndex - snapshot.index };
 }
 
-async function restoreNewest<Result>(
+async function restoreNewestSnapshot<Result>(
 	disk: Disk,
 	dir: string,
 	snapshots: readonly number[],

@@ -52,7 +52,7 @@ export interface ForeignSnapshot {
 	/** Passed to `StateMachine.restore` on every server. Versions before data format 4 ignore it. */
 	readonly options?: Uint8Array;
 	/** Called between pieces to yield to the event loop, so that restoring a large state does not block it. */
-	readonly giveWay: () => Promise<void>;
+	readonly yieldToEventLoop: () => Promise<void>;
 }
 
 export interface Committed<Result> {

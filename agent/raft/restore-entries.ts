@@ -22,7 +22,7 @@ export interface AssembledSnapshot {
 }
 
 /** Yields the data of the log entries that restore a snapshot. */
-export function* restoreCommands({
+export function* encodeRestoreEntries({
 	pieces,
 	newestIndex,
 	options = new Uint8Array(),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
-import { RestoreAssembler, restoreCommands } from "./restore-entries.ts";
+import { RestoreAssembler, encodeRestoreEntries } from "./restore-entries.ts";
 import { LocalLog } from "./testing/local-log.ts";
 import { bytes, foreignSnapshot, List } from "./testing/shared-tests.ts";
 
@@ -61,7 +61,7 @@ describe("a foreign snapshot on disk", () => {
 
 it("reports a snapshot whose pieces were discarded by a new leadership", () => {
 	const gathering = new RestoreAssembler();
-	const [begin = bytes(""), piece = bytes(""), end = bytes("")] = restoreCommands({
+	const [begin = bytes(""), piece = bytes(""), end = bytes("")] = encodeRestoreEntries({
 		pieces: [bytes("x")],
 		newestIndex: 9,
 	});

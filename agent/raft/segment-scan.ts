@@ -15,7 +15,7 @@ export interface ScannedSegment {
 	 * The offset at which the complete entries end. Anything after it is a torn end (a write that a crash interrupted),
 	 * which the caller removes. 0 means that even the header is incomplete.
 	 */
-	readonly wholeSizeBytes: number;
+	readonly validSizeBytes: number;
 	readonly salt: number;
 }
 
@@ -29,31 +29,31 @@ interface Segment {
 }
 
 /** Number of entries between two pauses. Reading them takes a few milliseconds. */
-const entriesPerPart = 2_048;
+const entriesBetweenPauses = 2_048;
 
 /**
  * Reads a segment that should begin with entry `firstIndex`. Only the last segment may have a torn end. Fails with
  * `LOG_CORRUPT` (the error names the file and the offset) or `LOG_FORMAT_UNKNOWN`.
  */
 export function scanSegment(bytes: Uint8Array, segment: Segment): ScannedSegment {
-	const parts = scan(bytes, segment);
+	const steps = scan(bytes, segment);
 	for (;;) {
-		const part = parts.next();
-		if (part.done === true) return part.value;
+		const step = steps.next();
+		if (step.done === true) return step.value;
 	}
 }
 
 /** Like `scanSegment`, but periodically yields to the event loop so that other tasks can run. */
-export async function scanSegmentInParts(
+export async function scanSegmentWithPauses(
 	bytes: Uint8Array,
 	segment: Segment,
-	giveWay: () => Promise<void>,
+	yieldToEventLoop: () => Promise<void>,
 ): Promise<ScannedSegment> {
-	const parts = scan(bytes, segment);
+	const steps = scan(bytes, segment);
 	for (;;) {
-		const part = parts.next();
-		if (part.done === true) return part.value;
-		await giveWay();
+		const step = steps.next();
+		if (step.done === true) return step.value;
+		await yieldToEventLoop();
 	}
 }
 
@@ -63,7 +63,7 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	const header = decodeSegmentHeader(bytes);
 	if (header === undefined) {
 		// A crash while the last segment was being created can leave an incomplete header and nothing else.
-		if (last && bytes.length <= segmentHeaderBytes) return { entries: [], wholeSizeBytes: 0, salt: 0 };
+		if (last && bytes.length <= segmentHeaderBytes) return { entries: [], validSizeBytes: 0, salt: 0 };
 		throw logCorrupt(path, 0, "the header is damaged");
 	}
 	if (header.version !== segmentFormatVersion) throw unknownFormat(path, header.version, segmentFormatVersion);
@@ -85,37 +85,37 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		offset += segmentHeaderBytes;
 	}
 
-	let term = 0;
+	let previousTerm = 0;
 	for (;;) {
 		const entry = decodeEntry(bytes, offset, salt);
-		const expected = firstIndex + entries.length;
-		if (expected > throughIndex) return { entries, wholeSizeBytes: offset, salt };
+		const expectedIndex = firstIndex + entries.length;
+		if (expectedIndex > throughIndex) return { entries, validSizeBytes: offset, salt };
 
-		if (entry === undefined || entry.index !== expected) {
-			if (offset === bytes.length) return { entries, wholeSizeBytes: offset, salt };
+		if (entry === undefined || entry.index !== expectedIndex) {
+			if (offset === bytes.length) return { entries, validSizeBytes: offset, salt };
 
-			const unreadable = { offset, index: expected, salt };
+			const unreadable = { offset, index: expectedIndex, salt };
 			if (!last || (yield* laterBatchFollows(bytes, unreadable)))
-				throw logCorrupt(path, offset, `entry ${expected} is damaged, although later entries are intact`);
+				throw logCorrupt(path, offset, `entry ${expectedIndex} is damaged, although later entries are intact`);
 			if (!mayBeUnfinished(bytes, unreadable))
 				throw logCorrupt(
 					path,
 					offset,
-					`entry ${expected}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and all later entries; this lets a single server start without a backup)`,
+					`entry ${expectedIndex}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and all later entries; this lets a single server start without a backup)`,
 				);
-			return { entries, wholeSizeBytes: offset, salt };
+			return { entries, validSizeBytes: offset, salt };
 		}
 
-		if (entry.term < term)
+		if (entry.term < previousTerm)
 			throw logCorrupt(
 				path,
 				offset,
-				`entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`,
+				`entry ${expectedIndex} has term ${entry.term}, but the previous entry has term ${previousTerm}`,
 			);
-		term = entry.term;
+		previousTerm = entry.term;
 		entries.push(entry);
 		offset = entry.endOffset;
-		if (entries.length % entriesPerPart === 0) yield;
+		if (entries.length % entriesBetweenPauses === 0) yield;
 	}
 }
 
@@ -123,10 +123,10 @@ function decodeHeaderAt(bytes: Uint8Array, offset: number): SegmentHead | undefi
 	return decodeSegmentHeader(bytes.subarray(offset, offset + segmentHeaderBytes));
 }
 
-export function logCorrupt(path: string, offset: number, why: string): DiscoError {
+export function logCorrupt(path: string, offset: number, reason: string): DiscoError {
 	return new DiscoError(
 		"LOG_CORRUPT",
-		`${path}, offset ${offset}: ${why}. In a cluster, move the data directory aside, remove this server (run disco operator raft remove-peer -id=ID on another one) and restart it; on a single server, restore the directory from a backup`,
+		`${path}, offset ${offset}: ${reason}. In a cluster, move the data directory aside, remove this server (run disco operator raft remove-peer -id=ID on another one) and restart it; on a single server, restore the directory from a backup`,
 	);
 }
 

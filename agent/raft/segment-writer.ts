@@ -13,7 +13,7 @@ interface OpenSegment {
 	readonly file: AppendFile;
 	readonly salt: number;
 	/** The offset at which the synced batches end. */
-	wholeSizeBytes: number;
+	validSizeBytes: number;
 	/** Whether the last append failed, possibly after writing part of its batch. */
 	isUnfinished: boolean;
 }
@@ -27,10 +27,10 @@ export class SegmentWriter {
 	readonly #disk: Disk;
 	readonly #dir: string;
 	readonly #random: Random;
-	readonly #onBegun: ((firstIndex: number) => Promise<void>) | undefined;
+	readonly #onSegmentCreated: ((firstIndex: number) => Promise<void>) | undefined;
 	/** First indexes of the segments, ascending. The last segment is the one that is written to. */
 	#segments: number[];
-	#open: OpenSegment | undefined;
+	#openSegment: OpenSegment | undefined;
 	#newSegmentDue = false;
 
 	constructor(options: {
@@ -39,9 +39,9 @@ export class SegmentWriter {
 		readonly random: Random;
 		readonly segments: readonly number[];
 		/** Called after a new segment is created, before its first entries are written. */
-		readonly onBegun?: (firstIndex: number) => Promise<void>;
+		readonly onSegmentCreated?: (firstIndex: number) => Promise<void>;
 	}) {
-		this.#onBegun = options.onBegun;
+		this.#onSegmentCreated = options.onSegmentCreated;
 		this.#disk = options.disk;
 		this.#dir = options.dir;
 		this.#random = options.random;
@@ -52,12 +52,12 @@ export class SegmentWriter {
 	 * Reopens the last segment for appending, and truncates anything after its complete entries, which end at
 	 * `validSizeBytes`.
 	 */
-	async reopenLast(wholeSizeBytes: number, salt: number): Promise<void> {
+	async reopenLast(validSizeBytes: number, salt: number): Promise<void> {
 		const last = this.#segments.at(-1);
 		assert(last !== undefined, "there is a segment to reopen");
 		const file = await this.#disk.openAppend(segmentPath(this.#dir, last));
-		this.#open = { file, salt, wholeSizeBytes, isUnfinished: false };
-		if (file.sizeBytes > wholeSizeBytes) await file.truncate(wholeSizeBytes);
+		this.#openSegment = { file, salt, validSizeBytes, isUnfinished: false };
+		if (file.sizeBytes > validSizeBytes) await file.truncate(validSizeBytes);
 	}
 
 	async append(entries: readonly LogEntry[]): Promise<void> {
@@ -65,15 +65,15 @@ export class SegmentWriter {
 		assert(first !== undefined, "a batch is not empty");
 
 		await this.#removeUnfinished();
-		if (this.#newSegmentDue || (this.#open?.file.sizeBytes ?? 0) >= segmentSizeBytesMax) await this.closeSegment();
-		this.#open ??= await this.#createSegment(first.index);
+		if (this.#newSegmentDue || (this.#openSegment?.file.sizeBytes ?? 0) >= segmentSizeBytesMax) await this.closeSegment();
+		this.#openSegment ??= await this.#createSegment(first.index);
 
-		const open = this.#open;
-		const { file, salt } = open;
-		open.isUnfinished = true;
+		const segment = this.#openSegment;
+		const { file, salt } = segment;
+		segment.isUnfinished = true;
 		await file.appendSynced([encodeBatch(entries, salt)]);
-		open.isUnfinished = false;
-		open.wholeSizeBytes = file.sizeBytes;
+		segment.isUnfinished = false;
+		segment.validSizeBytes = file.sizeBytes;
 	}
 
 	/**
@@ -81,10 +81,10 @@ export class SegmentWriter {
 	 * write in any segment but the last counts as corruption.
 	 */
 	async #removeUnfinished(): Promise<void> {
-		const open = this.#open;
-		if (open?.isUnfinished !== true) return;
-		await open.file.truncate(open.wholeSizeBytes);
-		open.isUnfinished = false;
+		const segment = this.#openSegment;
+		if (segment?.isUnfinished !== true) return;
+		await segment.file.truncate(segment.validSizeBytes);
+		segment.isUnfinished = false;
 	}
 
 	/** First indexes of the segments, ascending. */
@@ -94,7 +94,7 @@ export class SegmentWriter {
 
 	/** Syncs the segment that was reopened. */
 	async sync(): Promise<void> {
-		await this.#open?.file.sync();
+		await this.#openSegment?.file.sync();
 	}
 
 	/**
@@ -107,9 +107,9 @@ export class SegmentWriter {
 
 	async closeSegment(): Promise<void> {
 		this.#newSegmentDue = false;
-		const open = this.#open;
-		this.#open = undefined;
-		await open?.file.close();
+		const segment = this.#openSegment;
+		this.#openSegment = undefined;
+		await segment?.file.close();
 	}
 
 	/** Removes the last segment, whose entries are no longer valid. */
@@ -144,7 +144,7 @@ export class SegmentWriter {
 			if (file.sizeBytes > 0) await file.truncate(0);
 			await file.append([encodeSegmentHeader({ firstIndex, salt })]);
 			await file.sync();
-			await this.#onBegun?.(firstIndex);
+			await this.#onSegmentCreated?.(firstIndex);
 		} catch (error) {
 			await file.close();
 			throw error;
@@ -152,6 +152,6 @@ export class SegmentWriter {
 
 		// The segment is already listed if an empty one was reused.
 		if (this.#segments.at(-1) !== firstIndex) this.#segments.push(firstIndex);
-		return { file, salt, wholeSizeBytes: file.sizeBytes, isUnfinished: false };
+		return { file, salt, validSizeBytes: file.sizeBytes, isUnfinished: false };
 	}
 }

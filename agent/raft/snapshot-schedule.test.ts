@@ -6,9 +6,9 @@ import { SnapshotSchedule } from "./snapshot-schedule.ts";
 async function afterSnapshot(snapshotAfterEntries?: number) {
 	const clock = new FakeClock();
 	const schedule = new SnapshotSchedule({ clock, snapshotAfterEntries });
-	schedule.began();
+	schedule.snapshotStarted();
 	await clock.advance(1_000);
-	schedule.ended();
+	schedule.snapshotFinished();
 	for (let count = 0; count < 16_384; count++) schedule.applied(100);
 	return { clock, schedule };
 }
@@ -19,7 +19,7 @@ it("lets snapshots take at most a tenth of the time", async () => {
 	expect(schedule.isDue).toBe(false);
 	await clock.advance(1);
 	expect(schedule.isDue).toBe(true);
-	schedule.began();
+	schedule.snapshotStarted();
 	expect(schedule.isDue).toBe(false);
 });
 

@@ -19,9 +19,9 @@ export interface SnapshotScheduleOptions {
 /** Decides when the log has grown enough for the next snapshot. */
 export class SnapshotSchedule {
 	readonly #options: SnapshotScheduleOptions;
-	#entries = 0;
-	#bytes = 0;
-	#beganMs = 0;
+	#entriesSinceSnapshot = 0;
+	#bytesSinceSnapshot = 0;
+	#startedAtMs = 0;
 	#pausedUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(options: SnapshotScheduleOptions) {
@@ -30,27 +30,27 @@ export class SnapshotSchedule {
 
 	get isDue(): boolean {
 		const { clock, snapshotAfterEntries, snapshotAfterBytes = afterBytesDefault } = this.#options;
-		if (this.#bytes >= snapshotAfterBytes) return true;
-		if (snapshotAfterEntries !== undefined) return this.#entries >= snapshotAfterEntries;
-		return this.#entries >= afterEntriesDefault && clock.monotonicMs() >= this.#pausedUntilMs;
+		if (this.#bytesSinceSnapshot >= snapshotAfterBytes) return true;
+		if (snapshotAfterEntries !== undefined) return this.#entriesSinceSnapshot >= snapshotAfterEntries;
+		return this.#entriesSinceSnapshot >= afterEntriesDefault && clock.monotonicMs() >= this.#pausedUntilMs;
 	}
 
 	/** Counts an applied entry of this size. */
 	applied(sizeBytes: number): void {
-		this.#entries++;
-		this.#bytes += sizeBytes;
+		this.#entriesSinceSnapshot++;
+		this.#bytesSinceSnapshot += sizeBytes;
 	}
 
 	/** Called when a snapshot of all applied entries is started. */
-	began(): void {
-		this.#entries = 0;
-		this.#bytes = 0;
-		this.#beganMs = this.#options.clock.monotonicMs();
+	snapshotStarted(): void {
+		this.#entriesSinceSnapshot = 0;
+		this.#bytesSinceSnapshot = 0;
+		this.#startedAtMs = this.#options.clock.monotonicMs();
 	}
 
 	/** Called when that snapshot has been written. */
-	ended(): void {
+	snapshotFinished(): void {
 		const nowMs = this.#options.clock.monotonicMs();
-		this.#pausedUntilMs = nowMs + pauseFactor * (nowMs - this.#beganMs);
+		this.#pausedUntilMs = nowMs + pauseFactor * (nowMs - this.#startedAtMs);
 	}
 }

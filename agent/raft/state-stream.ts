@@ -9,11 +9,11 @@ import type { StateStream } from "./raft-transport.ts";
 const headBytes = 8;
 
 /** Returns the stream that sends a stored snapshot to a follower. */
-export function stateStream({ head, pieces }: StoredSnapshot): StateStream {
-	const first = new Uint8Array(headBytes);
-	new DataView(first.buffer).setBigUint64(0, BigInt(head.indexOffset));
-	const all = [first, ...pieces];
-	return { sizeBytes: all.reduce((sum, piece) => sum + piece.length, 0), pieces: all };
+export function createStateStream({ head, pieces }: StoredSnapshot): StateStream {
+	const headPiece = new Uint8Array(headBytes);
+	new DataView(headPiece.buffer).setBigUint64(0, BigInt(head.indexOffset));
+	const allPieces = [headPiece, ...pieces];
+	return { sizeBytes: allPieces.reduce((sum, piece) => sum + piece.length, 0), pieces: allPieces };
 }
 
 /**

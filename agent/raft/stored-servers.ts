@@ -8,7 +8,7 @@ import { newestConfiguration, RaftStore } from "./raft-store.ts";
  * list to find it again. Returns an empty list if the directory has no Raft log. The log must not be open elsewhere.
  * Fails like `RaftStore.open`.
  */
-export async function storedServers(options: {
+export async function readStoredServers(options: {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly random: Random;

@@ -16,7 +16,7 @@ const responseBytesMax = 64 * 1024;
 /** The timeout for sending a snapshot grows with its size: it gets one normal call timeout per 256 KiB. */
 const snapshotBytesPerTimeout = 256 * 1024;
 
-interface Pending {
+interface PendingCall {
 	readonly call: Call;
 	readonly resolve: (response: Response) => void;
 	readonly reject: (error: DiscoError) => void;
@@ -90,7 +90,7 @@ function chooseLane({ request }: Call): string {
 class Lane {
 	readonly #clock: Clock;
 	readonly #connection: Promise<Connection>;
-	readonly #pending: Pending[] = [];
+	readonly #pending: PendingCall[] = [];
 	/** Ensures that requests are written one after the other. */
 	readonly #writes = new InOrder();
 	isClosed = false;
@@ -99,7 +99,7 @@ class Lane {
 	constructor(network: Network, clock: Clock, to: Address) {
 		this.#clock = clock;
 		this.#connection = network.connect(to, { timeoutMs: connectTimeoutMs });
-		void this.#run();
+		void this.#readReplies();
 	}
 
 	call(call: Call, state?: StateStream): Promise<Response> {
@@ -165,7 +165,7 @@ class Lane {
 		}
 	}
 
-	async #run(): Promise<void> {
+	async #readReplies(): Promise<void> {
 		try {
 			const connection = await this.#connection;
 			await connection.write(Uint8Array.of(raftByte));
@@ -215,8 +215,8 @@ function parseAddress(address: string): Address {
 	return { host, port: Number(address.slice(colon + 1)) };
 }
 
-function connectionLost(why: string): DiscoError {
-	return new DiscoError("CONNECTION_LOST", why, { retryable: true });
+function connectionLost(reason: string): DiscoError {
+	return new DiscoError("CONNECTION_LOST", reason, { retryable: true });
 }
 
 function toTransportError(error: unknown): DiscoError {

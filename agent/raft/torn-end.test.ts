@@ -3,7 +3,7 @@ import { FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Entry } from "./core/index.ts";
 import { RaftStore } from "./raft-store.ts";
 import { encodeBatch, encodeSegmentHeader, entryHeaderBytes, segmentHeaderBytes } from "./segment-format.ts";
-import { scanSegment, scanSegmentInParts } from "./segment-scan.ts";
+import { scanSegment, scanSegmentWithPauses } from "./segment-scan.ts";
 
 const dir = "raft";
 const open = (disk: FakeDisk) => RaftStore.open({ disk, dir, random: fakeRandom(1) });
@@ -131,7 +131,7 @@ async function countPauses(repeated: Uint8Array): Promise<number> {
 	const batch = encodeBatch([{ type: "command", term: 1, index: 1, command: Buffer.alloc(256 * 1024, repeated) }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 1, salt: 9 }), batch.subarray(0, -1)]);
 	let pauses = 0;
-	const { entries } = await scanSegmentInParts(file, { path: "log", firstIndex: 1, last: true }, async () => {
+	const { entries } = await scanSegmentWithPauses(file, { path: "log", firstIndex: 1, last: true }, async () => {
 		pauses++;
 	});
 	expect(entries).toEqual([]);

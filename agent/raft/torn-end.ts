@@ -12,7 +12,7 @@ import { decodeEntry, entryHeaderBytes, readEntryHeader, type StoredEntry } from
  * An entry's header holds a CRC-32 (at offset 0), the command's length (4), the term (8), the index (16) and the
  * entry's position in its batch (24), all big-endian. A batch is a group of entries that were synced together.
  */
-export interface Unreadable {
+export interface UnreadableEntry {
 	readonly offset: number;
 	/** The index that the entry should have. */
 	readonly index: number;
@@ -29,22 +29,22 @@ const sectorBytes = 512;
  * A segment has fewer bytes than this, so the indexes of two of its entries cannot be further apart. Bytes that claim a
  * more distant index are not a real entry.
  */
-const distanceMax = 2 ** 32;
+const indexDistanceMax = 2 ** 32;
 /**
  * The search for later entries pauses after it has checksummed about this many bytes, so that it does not block the
  * event loop.
  */
-const bytesPerPart = 4 * 1024 * 1024;
+const bytesBetweenPauses = 4 * 1024 * 1024;
 /**
  * The fixed cost of decoding one candidate entry, expressed in bytes. It is added to the candidate's length, so that
  * many short candidates also lead to a pause.
  */
-const attemptBytes = 1024;
+const candidateOverheadBytes = 1024;
 /**
  * The size of the largest entry that `hasFlippedBit` examines. It computes one checksum per bit, so its time grows with
  * the square of the size. More bits also make it more likely that a checksum matches by accident.
  */
-const searchedBytesMax = 1024;
+const bitFlipSearchBytesMax = 1024;
 
 /**
  * Returns true if an entry from a later batch follows the unreadable one. Such an entry was written after the
@@ -56,23 +56,23 @@ const searchedBytesMax = 1024;
  */
 export function* laterBatchFollows(
 	bytes: Uint8Array,
-	{ offset: startOffset, index, salt }: Unreadable,
+	{ offset: startOffset, index, salt }: UnreadableEntry,
 ): Generator<undefined, boolean, undefined> {
-	const lastOffset = Math.min(bytes.length - entryHeaderBytes, endOfData(bytes));
+	const lastOffset = Math.min(bytes.length - entryHeaderBytes, findEndOfData(bytes));
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	let checkedBytes = 0;
+	let bytesSincePause = 0;
 
 	for (let offset = startOffset; offset <= lastOffset; offset++) {
 		if (!mayBeEntry(bytes, offset)) continue;
 
 		const candidateIndex = view.getUint32(offset + 16) * 2 ** 32 + view.getUint32(offset + 20);
 		const distance = candidateIndex - index;
-		if (distance <= 0 || distance > distanceMax) continue;
+		if (distance <= 0 || distance > indexDistanceMax) continue;
 
 		const candidateLength = Math.min(view.getUint32(offset + 4), bytes.length - offset);
-		checkedBytes += attemptBytes + candidateLength;
-		if (checkedBytes > bytesPerPart) {
-			checkedBytes = 0;
+		bytesSincePause += candidateOverheadBytes + candidateLength;
+		if (bytesSincePause > bytesBetweenPauses) {
+			bytesSincePause = 0;
 			yield;
 		}
 
@@ -87,7 +87,7 @@ export function* laterBatchFollows(
  * Returns the offset at which the trailing zeros begin. `AppendFile.appendSynced` pads the file with zeros, and no
  * entry can start there.
  */
-function endOfData(bytes: Uint8Array): number {
+function findEndOfData(bytes: Uint8Array): number {
 	let end = bytes.length;
 	while (end > 0 && bytes[end - 1] === 0) end--;
 	return end;
@@ -110,33 +110,33 @@ function firstIndexOfBatch(entry: StoredEntry): number {
  * the entry, or one of its sectors was never written and is all zeros. If neither applies, the entry was once intact
  * and clients may rely on it, so it must not be discarded as an unfinished write.
  */
-export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: Unreadable): boolean {
+export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: UnreadableEntry): boolean {
 	const headerEnd = offset + entryHeaderBytes;
-	if (headerEnd > bytes.length || hasEmptySector(bytes, offset, headerEnd)) return true;
+	if (headerEnd > bytes.length || hasZeroedSector(bytes, offset, headerEnd)) return true;
 
 	// The header was written completely, so it must be correct. If it is not, it was damaged later.
 	const header = readEntryHeader(bytes, offset);
-	if (header.index !== index || header.length > entrySizeBytesMax || hasWrongLength(bytes, offset, salt)) return false;
+	if (header.index !== index || header.length > entrySizeBytesMax || hasFlippedLengthBit(bytes, offset, salt)) return false;
 
 	const end = headerEnd + header.length;
 	const isCutOff = end > bytes.length;
 	if (isCutOff) return true;
 
 	// An all-zero sector indicates an unfinished write, unless a single flipped bit elsewhere explains the bad checksum.
-	return hasEmptySector(bytes, offset, end) && !hasFlippedBit(bytes, offset, end, salt);
+	return hasZeroedSector(bytes, offset, end) && !hasFlippedBit(bytes, offset, end, salt);
 }
 
 /**
  * Returns whether any sector that overlaps the range from `from` to `to` is all zeros. In the first sector, the bytes
  * before `from` are ignored, because they belong to earlier entries.
  */
-function hasEmptySector(bytes: Uint8Array, from: number, to: number): boolean {
-	for (let begin = from; begin < to; begin = nextSector(begin))
-		if (bytes.subarray(begin, nextSector(begin)).every((byte) => byte === 0)) return true;
+function hasZeroedSector(bytes: Uint8Array, from: number, to: number): boolean {
+	for (let begin = from; begin < to; begin = nextSectorOffset(begin))
+		if (bytes.subarray(begin, nextSectorOffset(begin)).every((byte) => byte === 0)) return true;
 	return false;
 }
 
-function nextSector(offset: number): number {
+function nextSectorOffset(offset: number): number {
 	return (Math.floor(offset / sectorBytes) + 1) * sectorBytes;
 }
 
@@ -146,19 +146,19 @@ function nextSector(offset: number): number {
  * those may be the only bytes of the entry in its last sector.
  */
 function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: number): boolean {
-	if (end - offset > searchedBytesMax) return false;
+	if (end - offset > bitFlipSearchBytesMax) return false;
 
 	const copy = bytes.slice(offset, end);
-	for (const [at, byte] of copy.entries()) {
-		const sectorBegin = Math.max(offset, nextSector(offset + at) - sectorBytes);
+	for (const [position, byte] of copy.entries()) {
+		const sectorBegin = Math.max(offset, nextSectorOffset(offset + position) - sectorBytes);
 		// Do not flip bits in an all-zero sector. A match there could also mean that the sector was never written.
-		if (hasEmptySector(bytes, sectorBegin, sectorBegin + 1)) continue;
+		if (hasZeroedSector(bytes, sectorBegin, sectorBegin + 1)) continue;
 
 		for (let bit = 0; bit < 8; bit++) {
-			copy[at] = byte ^ (1 << bit);
+			copy[position] = byte ^ (1 << bit);
 			if (decodeEntry(copy, 0, salt) !== undefined) return true;
 		}
-		copy[at] = byte;
+		copy[position] = byte;
 	}
 	return false;
 }
@@ -167,12 +167,12 @@ function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: num
  * Returns whether the entry is intact except for one flipped bit in its length field. Such damage can make the entry
  * seem to extend beyond the end of the file, so it would otherwise be mistaken for an unfinished write.
  */
-function hasWrongLength(bytes: Uint8Array, offset: number, salt: number): boolean {
+function hasFlippedLengthBit(bytes: Uint8Array, offset: number, salt: number): boolean {
 	const view = new DataView(bytes.buffer, bytes.byteOffset + offset);
-	const stored = view.getUint32(4);
+	const storedLength = view.getUint32(4);
 
 	for (let bit = 0; bit < 32; bit++) {
-		const length = (stored ^ (1 << bit)) >>> 0;
+		const length = (storedLength ^ (1 << bit)) >>> 0;
 		const end = offset + entryHeaderBytes + length;
 		if (end > bytes.length) continue;
 

@@ -47,7 +47,7 @@ async function createPreviousLayout(random: Random, delay?: (operation: DiskOper
 		for (let at = 0; at < between(random, 0, 25); at++) await log.propose(bytes(`${life}.${at}`));
 		if (random.next() < 0.3) {
 			const pieces = [bytes(JSON.stringify([`${life} restored`]))];
-			await log.restore({ pieces, newestIndex: between(random, 1, 500), giveWay: settle });
+			await log.restore({ pieces, newestIndex: between(random, 1, 500), yieldToEventLoop: settle });
 		}
 		for (let at = 0; at < between(random, 0, 5); at++) await log.propose(bytes(`${life}.${at} later`));
 		await log.close();

@@ -11,7 +11,7 @@ import {
 	writeRaftLayout,
 } from "./log-directory.ts";
 import { writeStoredSnapshot } from "./raft-store.ts";
-import { recover } from "./recover.ts";
+import { recoverLocalLog } from "./recover.ts";
 import type { StateMachine } from "./replicated-log.ts";
 
 export interface UpgradeOptions<Result> {
@@ -34,18 +34,18 @@ export interface UpgradeOptions<Result> {
  */
 export async function upgradeLocalLog<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir } = options;
-	if ((await readLogLayout(disk, dir)) === localFormat) await convert(options);
-	await finish(disk, dir);
+	if ((await readLogLayout(disk, dir)) === localFormat) await stageRaftLog(options);
+	await activateStagedSnapshot(disk, dir);
 }
 
 /** Writes the staged snapshot and the vote file, and then switches the directory to the Raft layout. */
-async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
+async function stageRaftLog<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir, self, machine } = options;
 	// Remove any staged snapshot that an interrupted attempt left behind.
 	for (const name of await disk.list(dir))
 		if (parseFileNumber(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
 
-	const { writer, lastIndex, lastTerm } = await recover(options);
+	const { writer, lastIndex, lastTerm } = await recoverLocalLog(options);
 	await writer.closeSegment();
 
 	const configuration = { servers: [{ ...self, voter: true }] };
@@ -59,7 +59,7 @@ async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
  * Removes the old segments and snapshots, and gives the staged snapshot its final name. Does nothing if no snapshot is
  * staged.
  */
-async function finish(disk: Disk, dir: string): Promise<void> {
+async function activateStagedSnapshot(disk: Disk, dir: string): Promise<void> {
 	const names = await disk.list(dir);
 	const index = names.map((name) => parseFileNumber(name, stagedPrefix)).find((number) => number !== undefined);
 	if (index === undefined) return;

@@ -13,8 +13,8 @@ export interface ReceivedRegistration extends Omit<Registration, "checks"> {
  * Validates a catalog registration and fills in the fields that can be derived from others. Used for both HTTP requests
  * and requests from other agents. Fails with `CATALOG_INVALID` and Consul's messages.
  */
-export function completeRegistration(given: ReceivedRegistration): Registration {
-	const { node, id, address, datacenter, taggedAddresses, meta, locality, skipNodeUpdate, service, checks } = given;
+export function completeRegistration(received: ReceivedRegistration): Registration {
+	const { node, id, address, datacenter, taggedAddresses, meta, locality, skipNodeUpdate, service, checks } = received;
 	if (node === "") throw invalid("Must provide node");
 	if (address === "" && !skipNodeUpdate) throw invalid("Must provide address if SkipNodeUpdate is not set");
 	if (id !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(id)) {
@@ -42,10 +42,10 @@ function validateService(service: ServiceContent): ServiceContent {
 }
 
 function validateCheck(
-	{ node: checkNode, ...given }: ReceivedRegistration["checks"][number],
+	{ node: checkNode, ...received }: ReceivedRegistration["checks"][number],
 	node: string,
 ): CheckContent {
-	const check = completeCheck(given);
+	const check = completeCheck(received);
 	if (checkNode !== "" && checkNode !== node) {
 		throw invalid(`Node '${checkNode}' for check '${check.checkId}' doesn't match register request node '${node}'`);
 	}

@@ -16,7 +16,7 @@ import { checkInput } from "../structs/index.ts";
 import { completeDeregistration, completeRegistration } from "./catalog-entry.ts";
 import { enforceChecksLimit } from "./checks-limit.ts";
 import { localityField, parseLocality } from "./locality.ts";
-import { serviceContent } from "./service-content.ts";
+import { buildServiceContent } from "./service-content.ts";
 import { aliases, commonFields } from "./service-fields.ts";
 import { validateServiceMeta } from "./service-registration.ts";
 
@@ -74,7 +74,7 @@ type ServiceBody = Decoded<typeof serviceShape>;
  */
 export function parseRegistration(
 	body: JsonBody,
-	ownDatacenter: string,
+	localDatacenter: string,
 ): { readonly registration: Registration; readonly datacenter: string } {
 	const value = bodyValue(body);
 	enforceChecksLimit(value);
@@ -84,12 +84,12 @@ export function parseRegistration(
 		node: fields.Node ?? "",
 		id: fields.ID ?? "",
 		address: fields.Address ?? "",
-		datacenter: ownDatacenter,
+		datacenter: localDatacenter,
 		taggedAddresses: fields.TaggedAddresses ?? null,
 		meta: fields.NodeMeta ?? null,
 		...parseLocality(fields.Locality, invalid),
 		skipNodeUpdate: fields.SkipNodeUpdate ?? false,
-		...(fields.Service === undefined ? {} : { service: catalogService(fields.Service, invalid) }),
+		...(fields.Service === undefined ? {} : { service: buildCatalogService(fields.Service, invalid) }),
 		// `Check` comes last, so that it replaces a check with the same ID in `Checks`.
 		checks: [...(fields.Checks ?? []), ...(fields.Check === undefined ? [] : [fields.Check])],
 	});
@@ -104,8 +104,8 @@ export function parseRegistration(
  * Builds a service record from the fields, all of which are optional here. Invalid fields throw the error that
  * `createError` returns.
  */
-export function catalogService(fields: ServiceBody, failure: (message: string) => DiscoError): ServiceContent {
-	return serviceContent(fields.Service ?? "", fields, weightsOrDefault, failure);
+export function buildCatalogService(fields: ServiceBody, createError: (message: string) => DiscoError): ServiceContent {
+	return buildServiceContent(fields.Service ?? "", fields, weightsOrDefault, createError);
 }
 
 const weightMax = 65_535;

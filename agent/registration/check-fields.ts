@@ -19,13 +19,13 @@ import {
 
 type OptionName = keyof CheckOptions;
 /** The names of the check options that have this type, such as "duration". */
-type NameOfType<Type> = {
+type OptionNamesOfType<Type> = {
 	[Name in OptionName]: (typeof checkOptions)[Name]["type"] extends Type ? Name : never;
 }[OptionName];
 
 /** The options in a check registration, with durations in milliseconds. */
-export type CheckFields = Omit<CheckOptions, NameOfType<"duration">> & {
-	readonly [Name in NameOfType<"duration">]?: number;
+export type CheckFields = Omit<CheckOptions, OptionNamesOfType<"duration">> & {
+	readonly [Name in OptionNamesOfType<"duration">]?: number;
 };
 
 /** Decodes HTTP headers: a list of values for each name. */
@@ -63,7 +63,7 @@ const aliases: Readonly<Record<string, string>> = Object.fromEntries(
 /** Decodes one check of a registration. */
 export const checkFields = objectOf(fields, { aliases }) as Decoder<CheckFields>;
 
-const durations: ReadonlySet<string> = new Set(
+const durationOptionNames: ReadonlySet<string> = new Set(
 	options.flatMap(([name, { type }]) => (type === "duration" ? [name] : [])),
 );
 
@@ -85,8 +85,8 @@ export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(check
 	if (!isEmptyCheck(check) || !isObject(value)) return check;
 
 	for (const [memberName, member] of value) {
-		const folded = foldedName(memberName);
-		const name = [...durations].find((each) => each.toLowerCase() === folded || each === aliases[folded]);
+		const normalizedName = foldedName(memberName);
+		const name = [...durationOptionNames].find((each) => each.toLowerCase() === normalizedName || each === aliases[normalizedName]);
 		if (name !== undefined && member === "") {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",
@@ -103,6 +103,6 @@ export function toApiCheck({ Token: _, ...check }: CheckFields): CheckOptions {
 	return Object.fromEntries(
 		Object.entries(check)
 			.filter(([, value]) => value !== undefined)
-			.map(([name, value]) => [name, durations.has(name) ? formatDuration(Number(value)) : value]),
+			.map(([name, value]) => [name, durationOptionNames.has(name) ? formatDuration(Number(value)) : value]),
 	);
 }

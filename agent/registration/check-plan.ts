@@ -61,7 +61,7 @@ export function buildCheckPlan(check: CheckFields, context: CheckContext): Check
 	const kinds = selectCheckKinds({ ...check, ScriptArgs: args });
 	validateFieldCombination(check, kinds, context.allowScriptText);
 	const [kind] = kinds;
-	if (kind === undefined) throw invalid(nothingToCheck);
+	if (kind === undefined) throw invalid(nothingToCheckMessage);
 
 	const intervalMs = check.Interval ?? 0;
 	const timeoutMs = check.Timeout ?? 0;
@@ -107,7 +107,7 @@ function scriptArguments(check: CheckFields, allowScriptText: boolean): readonly
 	return ["/bin/sh", "-c", check.Script];
 }
 
-const nothingToCheck = "TTL must be > 0 for TTL checks; or specify HTTP, TCP or Args";
+const nothingToCheckMessage = "TTL must be > 0 for TTL checks; or specify HTTP, TCP or Args";
 
 /**
  * Enforces Consul's rules about mutually exclusive fields, with Consul's messages. With `lenient`, a Docker check may
@@ -115,26 +115,26 @@ const nothingToCheck = "TTL must be > 0 for TTL checks; or specify HTTP, TCP or 
  * only on Windows).
  */
 function validateFieldCombination(check: CheckFields, kinds: readonly CheckKindName[], lenient: boolean): void {
-	const interval = check.Interval ?? 0;
-	const ttl = check.TTL ?? 0;
-	const alias = kinds.includes("alias");
+	const intervalMs = check.Interval ?? 0;
+	const ttlMs = check.TTL ?? 0;
+	const isAlias = kinds.includes("alias");
 	const needsInterval = kinds.some((kind) => {
-		if (kind === "docker") return lenient && ttl <= 0;
+		if (kind === "docker") return lenient && ttlMs <= 0;
 		return kind === "script" || "needsInterval" in checkKinds[kind];
 	});
 
-	if (interval > 0 && ttl > 0) throw invalid("Interval and TTL cannot both be specified");
-	if (needsInterval && interval <= 0) {
+	if (intervalMs > 0 && ttlMs > 0) throw invalid("Interval and TTL cannot both be specified");
+	if (needsInterval && intervalMs <= 0) {
 		throw invalid("Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks");
 	}
-	if (needsInterval && alias) throw invalid("Interval cannot be set for Alias checks");
-	if (alias && ttl > 0) throw invalid("TTL must be not be set for Alias checks");
-	if (!needsInterval && !alias && ttl <= 0) throw invalid(nothingToCheck);
+	if (needsInterval && isAlias) throw invalid("Interval cannot be set for Alias checks");
+	if (isAlias && ttlMs > 0) throw invalid("TTL must be not be set for Alias checks");
+	if (!needsInterval && !isAlias && ttlMs <= 0) throw invalid(nothingToCheckMessage);
 
 	if (kinds.includes("os_service") && !lenient) throw invalid("OSService: not implemented on this operating system");
 	if ((check.OutputMaxSize ?? 0) < 0) throw invalid("OutputMaxSize must be positive");
-	const warning = check.FailuresBeforeWarning;
-	if (warning !== undefined && warning > (check.FailuresBeforeCritical ?? 0)) {
+	const failuresBeforeWarning = check.FailuresBeforeWarning;
+	if (failuresBeforeWarning !== undefined && failuresBeforeWarning > (check.FailuresBeforeCritical ?? 0)) {
 		throw invalid("FailuresBeforeWarning can't be higher than FailuresBeforeCritical");
 	}
 }
@@ -180,14 +180,14 @@ function initialStatus(check: { readonly Status?: string }): CheckStatus {
 	const status = check.Status ?? "";
 	if (status === "") return "critical";
 
-	const known = parseStatus(status);
-	if (known === undefined) {
+	const parsed = parseStatus(status);
+	if (parsed === undefined) {
 		throw new DiscoError(
 			"CHECK_INVALID",
 			`Status for checks must 'passing', 'warning', 'critical'; it is ${JSON.stringify(status)}`,
 		);
 	}
-	return known;
+	return parsed;
 }
 
 export function parseStatus(text: string): CheckStatus | undefined {

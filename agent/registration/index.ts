@@ -10,7 +10,7 @@ export {
 	type ReceivedRegistration,
 } from "./catalog-entry.ts";
 export {
-	catalogService,
+	buildCatalogService,
 	deregistrationObject,
 	parseDeregistration,
 	parseRegistration,
@@ -29,5 +29,5 @@ export { addressFields, type ServiceFields, serviceFields, toApiService } from "
 export {
 	buildServiceRegistration,
 	type ServiceRegistration,
-	standaloneCheck,
+	buildStandaloneCheck,
 } from "./service-registration.ts";

@@ -14,8 +14,8 @@ export const localityField: Decoder<LocalityFields> = objectOf(shape);
  */
 export function parseLocality(
 	{ Region: region = "", Zone: zone = "" }: LocalityFields = {},
-	failure: (message: string) => DiscoError,
+	createError: (message: string) => DiscoError,
 ): { readonly locality?: Locality } {
-	if (region === "" && zone !== "") throw failure("Invalid Locality: zone cannot be set without region");
+	if (region === "" && zone !== "") throw createError("Invalid Locality: zone cannot be set without region");
 	return region === "" ? {} : { locality: { region, zone } };
 }

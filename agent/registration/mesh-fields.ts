@@ -5,7 +5,7 @@ import {
 	integer,
 	listOf,
 	objectOf,
-	plainData,
+	toPlainData,
 	text,
 	withoutZeros,
 	withSchema,
@@ -15,7 +15,7 @@ import type { MeshFields } from "../state/index.ts";
 /** Decodes an object with any content into plain data. The first call only verifies that the value is an object. */
 const freeForm: Decoder<unknown> = withSchema({ type: "object" }, (value, field) => {
 	objectOf({}, { ignoreUnknown: true })(value, field);
-	return plainData(value);
+	return toPlainData(value);
 });
 
 /**

@@ -35,10 +35,10 @@ export function* parseServiceRegistrations(
 	}
 
 	const registrations = new Map<string, ServiceRegistration>();
-	for (const each of value as readonly Json[]) {
+	for (const element of value as readonly Json[]) {
 		if (registrations.size > 0) yield;
 		try {
-			const registration = decodeRegistration(each, rules);
+			const registration = decodeRegistration(element, rules);
 			const { id } = registration.service;
 			if (registrations.has(id)) throw invalid(`id ${JSON.stringify(id)} is in the list twice`);
 			registrations.set(id, registration);
@@ -53,8 +53,8 @@ export function* parseServiceRegistrations(
 /** Maximum number of services in one request. */
 const registrationsMax = 1_000;
 
-function decodeRegistration(given: Json, rules: RegistrationRules): ServiceRegistration {
-	const value = rules.lenient ? withoutEnvelope(given) : given;
+function decodeRegistration(json: Json, rules: RegistrationRules): ServiceRegistration {
+	const value = rules.lenient ? withoutEnvelope(json) : json;
 	enforceChecksLimit(value);
 
 	const decodeFields = rules.lenient ? lenientServiceFields : serviceFields;

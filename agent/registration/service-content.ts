@@ -12,11 +12,11 @@ type CommonFields = Decoded<typeof commonFields>;
  * Builds the record of the service named `service` from the fields. Missing fields get their defaults, and the ID may
  * be empty. Invalid fields throw the error that `createError` returns.
  */
-export function serviceContent(
+export function buildServiceContent(
 	service: string,
 	fields: CommonFields,
-	parseWeights: (given: CommonFields["Weights"]) => ServiceContent["weights"],
-	failure: (message: string) => DiscoError,
+	parseWeights: (weights: CommonFields["Weights"]) => ServiceContent["weights"],
+	createError: (message: string) => DiscoError,
 ): ServiceContent {
 	const addresses = Object.entries(fields.TaggedAddresses ?? {}).map(
 		([name, { Address: address = "", Port: port = 0 }]) => [name, { address, port }] as const,
@@ -30,11 +30,11 @@ export function serviceContent(
 		address: fields.Address ?? "",
 		taggedAddresses: addresses.length === 0 ? null : Object.fromEntries(addresses),
 		meta: fields.Meta ?? null,
-		...parseServicePorts(fields, failure),
+		...parseServicePorts(fields, createError),
 		...(fields.SocketPath ? { socketPath: fields.SocketPath } : {}),
 		weights: parseWeights(fields.Weights),
 		enableTagOverride: fields.EnableTagOverride ?? false,
-		...parseLocality(fields.Locality, failure),
+		...parseLocality(fields.Locality, createError),
 		...pickMeshFields(fields),
 	};
 }

@@ -8,7 +8,7 @@ import {
 	mapOf,
 	objectOf,
 	oneOrMany,
-	plainData,
+	toPlainData,
 	text,
 } from "../../lib/json/index.ts";
 import type { MeshFields } from "../state/index.ts";
@@ -43,7 +43,7 @@ export const commonFields = {
 	Proxy: proxyField,
 	Connect: connectField(sidecar),
 	// Newer versions of Consul have this field. Any content is accepted.
-	AI: plainData as Decoder<unknown>,
+	AI: toPlainData as Decoder<unknown>,
 	Namespace: anything,
 	Partition: anything,
 } as const;

@@ -13,12 +13,12 @@ export const portsField: Decoder<readonly PortFields[]> = listOf(objectOf(shape)
  * support only one port. Invalid ports throw the error that `createError` returns.
  */
 export function parseServicePorts(
-	{ Port: port = 0, Ports: given = [] }: { readonly Port?: number; readonly Ports?: readonly PortFields[] },
-	failure: (message: string) => DiscoError,
+	{ Port: port = 0, Ports: portFields = [] }: { readonly Port?: number; readonly Ports?: readonly PortFields[] },
+	createError: (message: string) => DiscoError,
 ): { readonly port: number; readonly ports?: readonly ServicePort[] } {
-	if (given.length === 0) return { port };
+	if (portFields.length === 0) return { port };
 
-	const ports = given.map((each) => ({
+	const ports = portFields.map((each) => ({
 		name: each.Name ?? "",
 		port: each.Port ?? 0,
 		isDefault: each.Default ?? false,
@@ -26,19 +26,19 @@ export function parseServicePorts(
 
 	const names = new Set<string>();
 	for (const each of ports) {
-		if (each.name.trim() === "") throw failure("Invalid Ports: Name cannot be empty");
-		if (each.port <= 0) throw failure(`Invalid Ports: port ${quoted(each.name)} must be greater than 0`);
-		if (names.has(each.name)) throw failure(`Invalid Ports: the name ${quoted(each.name)} must be unique`);
+		if (each.name.trim() === "") throw createError("Invalid Ports: Name cannot be empty");
+		if (each.port <= 0) throw createError(`Invalid Ports: port ${quoted(each.name)} must be greater than 0`);
+		if (names.has(each.name)) throw createError(`Invalid Ports: the name ${quoted(each.name)} must be unique`);
 		names.add(each.name);
 	}
 
-	const [main, another] = ports.filter(({ isDefault }) => isDefault);
-	if (main === undefined) throw failure("Invalid Ports: one port must have Default set to true");
-	if (another !== undefined) throw failure("Invalid Ports: only one port may have Default set to true");
+	const [defaultPort, secondDefault] = ports.filter(({ isDefault }) => isDefault);
+	if (defaultPort === undefined) throw createError("Invalid Ports: one port must have Default set to true");
+	if (secondDefault !== undefined) throw createError("Invalid Ports: only one port may have Default set to true");
 	// Responses contain both `Port` and `Ports`, and clients may send them back, so the two are allowed together if they
 	// agree.
-	if (port !== 0 && port !== main.port) throw failure("Cannot set both Port and Ports; omit Port");
-	return { port: main.port, ports };
+	if (port !== 0 && port !== defaultPort.port) throw createError("Cannot set both Port and Ports; omit Port");
+	return { port: defaultPort.port, ports };
 }
 
 function quoted(name: string): string {

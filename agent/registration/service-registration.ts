@@ -1,11 +1,11 @@
-import { metaProblem } from "../../lib/catalog/service-meta.ts";
+import { findMetaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceContent } from "../state/index.ts";
 import { type CheckFields, isEmptyCheck } from "./check-fields.ts";
 import { buildCheckPlan, type CheckPlan } from "./check-plan.ts";
 import { assertScriptsAllowed, type RegistrationRules } from "./rules.ts";
-import { serviceContent } from "./service-content.ts";
+import { buildServiceContent } from "./service-content.ts";
 import type { ServiceFields } from "./service-fields.ts";
 
 /** A service with its checks, ready for the local agent. */
@@ -27,11 +27,11 @@ export function buildServiceRegistration(fields: ServiceFields, rules: Registrat
 
 function buildService(fields: ServiceFields): ServiceContent {
 	const name = fields.Name ?? "";
-	if (name === "") throw invalid('Missing service name; specify "Name"');
-	if (isWildcardAddress(fields.Address ?? "")) throw invalid("Invalid service address");
+	if (name === "") throw invalidServiceError('Missing service name; specify "Name"');
+	if (isWildcardAddress(fields.Address ?? "")) throw invalidServiceError("Invalid service address");
 
-	const service = serviceContent(name, fields, parseWeights, invalid);
-	if (service.meta !== null) validateServiceMeta(service.meta, invalid);
+	const service = buildServiceContent(name, fields, parseWeights, invalidServiceError);
+	if (service.meta !== null) validateServiceMeta(service.meta, invalidServiceError);
 	return Object.freeze({ ...service, id: service.id || name, taggedAddresses: withAddressTags(service) });
 }
 
@@ -44,8 +44,8 @@ export function isWildcardAddress(address: string): boolean {
 function withAddressTags({ address, port, taggedAddresses }: ServiceContent): ServiceContent["taggedAddresses"] {
 	const { version } = parseIpAddress(address) ?? {};
 	if (version === undefined) return taggedAddresses;
-	const own = { address, port };
-	return { [`lan_ipv${version}`]: own, [`wan_ipv${version}`]: own, ...taggedAddresses };
+	const serviceAddress = { address, port };
+	return { [`lan_ipv${version}`]: serviceAddress, [`wan_ipv${version}`]: serviceAddress, ...taggedAddresses };
 }
 
 /**
@@ -56,19 +56,19 @@ function parseWeights(weights: ServiceFields["Weights"]): ServiceContent["weight
 	if (weights === undefined) return { passing: 1, warning: 1 };
 	const passing = weights.Passing ?? 0;
 	const warning = weights.Warning ?? 0;
-	if (passing < 1) throw invalid(`Invalid Weights: Passing must be greater than 0; it is ${passing}`);
-	if (warning < 0) throw invalid(`Invalid Weights: Warning must be greater or equal than 0; it is ${warning}`);
-	if (passing > 65_535 || warning > 65_535) throw invalid("Invalid Weights: Passing and Warning must be at most 65535");
+	if (passing < 1) throw invalidServiceError(`Invalid Weights: Passing must be greater than 0; it is ${passing}`);
+	if (warning < 0) throw invalidServiceError(`Invalid Weights: Warning must be greater or equal than 0; it is ${warning}`);
+	if (passing > 65_535 || warning > 65_535) throw invalidServiceError("Invalid Weights: Passing and Warning must be at most 65535");
 	return { passing, warning };
 }
 
 /** Validates a service's metadata. If it is invalid, throws the error that `createError` builds from the message. */
 export function validateServiceMeta(
 	meta: Readonly<Record<string, string>>,
-	failure: (message: string) => DiscoError,
+	createError: (message: string) => DiscoError,
 ): void {
-	const problem = metaProblem(meta);
-	if (problem !== undefined) throw failure(`Invalid Service Meta: ${problem}`);
+	const problem = findMetaProblem(meta);
+	if (problem !== undefined) throw createError(`Invalid Service Meta: ${problem}`);
 }
 
 /**
@@ -103,7 +103,7 @@ function buildServiceChecks(
  * service it belongs to. The caller must call `assertScriptsAllowed` afterwards. That is not done here, because the
  * HTTP API must report the request's other errors first.
  */
-export function standaloneCheck(check: CheckFields, { source, lenient }: RegistrationRules): CheckPlan {
+export function buildStandaloneCheck(check: CheckFields, { source, lenient }: RegistrationRules): CheckPlan {
 	const name = check.Name ?? "";
 	const checkId = check.ID || check.CheckID || name;
 	if (checkId === "") throw new DiscoError("CHECK_INVALID", "the check has no name; set name");
@@ -118,6 +118,6 @@ export function standaloneCheck(check: CheckFields, { source, lenient }: Registr
 	});
 }
 
-function invalid(message: string): DiscoError {
+function invalidServiceError(message: string): DiscoError {
 	return new DiscoError("SERVICE_INVALID", message);
 }

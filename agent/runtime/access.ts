@@ -29,7 +29,7 @@ export interface Access {
 /** Access control that can be reconfigured while the server is running. */
 export interface ReplaceableAccess extends Access {
 	/** Switches to these endpoints and this configuration for all later requests. */
-	replace(own: Endpoints, config: RuntimeConfig): void;
+	replace(unguarded: Endpoints, config: RuntimeConfig): void;
 }
 
 interface AccessDependencies {
@@ -53,8 +53,8 @@ export function observesUses({ enabled, defaultPolicy, countsOnly = false }: Acl
 }
 
 /** Wraps the server's own endpoints in the ACL guard. */
-export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ReplaceableAccess {
-	let current = createAccess(own, config, deps);
+export function openAccess(unguarded: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ReplaceableAccess {
+	let current = createAccess(unguarded, config, deps);
 	// Access control changes at runtime only when a server is given a cluster identity. That requires a data directory,
 	// so without one the endpoints need not be switchable.
 	const switchable = config.dataDir === "" ? undefined : switchEndpoints(current.endpoints);
@@ -72,25 +72,25 @@ export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDe
 	};
 }
 
-function createAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
-	if (config.acl.enabled) return guardedAccess(own, config, deps);
+function createAccess(unguarded: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
+	if (config.acl.enabled) return guardedAccess(unguarded, config, deps);
 
-	const { acl: _, ...others } = own;
+	const { acl: _, ...withoutAcl } = unguarded;
 
 	// ACLs are disabled, so the endpoints are open to all. The exception is enrollment while an open cluster is being
 	// secured (the server then has an identity): it already requires the management token, because a join token for a
 	// server gives control over the cluster.
-	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, deps).endpoints;
+	const { enrollment } = config.identity === undefined ? unguarded : guardedAccess(unguarded, config, deps).endpoints;
 
 	return {
 		permissions: undefined,
-		endpoints: openToAll({ ...others, ...(enrollment === undefined ? {} : { enrollment }) }),
+		endpoints: openToAll({ ...withoutAcl, ...(enrollment === undefined ? {} : { enrollment }) }),
 		requireEvent: async () => undefined,
 	};
 }
 
 function guardedAccess(
-	own: Endpoints,
+	unguarded: Endpoints,
 	config: RuntimeConfig,
 	{ tokens, store, clock, uses, logger }: AccessDependencies,
 ): Access {
@@ -100,9 +100,9 @@ function guardedAccess(
 	// Without token replication, a server in a secondary datacenter must look up unknown tokens in the primary.
 	const hasAllTokens = config.primaryDatacenter === datacenter || acl.tokenReplication;
 	const fromPrimary =
-		hasAllTokens || own.acl === undefined
+		hasAllTokens || unguarded.acl === undefined
 			? undefined
-			: primaryPermissions({ config, acl: own.acl, tables, clock, logger });
+			: primaryPermissions({ config, acl: unguarded.acl, tables, clock, logger });
 
 	const resolver = createServerPermissions({
 		tables,
@@ -110,7 +110,7 @@ function guardedAccess(
 		datacenter,
 		defaultPolicy: acl.defaultPolicy,
 		clock,
-		elsewhere: fromPrimary,
+		findRemote: fromPrimary,
 	});
 
 	const observed = observesUses(acl) ? observeServerPermissions(resolver, uses, acl.countsOnly) : resolver;
@@ -118,7 +118,7 @@ function guardedAccess(
 
 	return {
 		permissions,
-		endpoints: guardEndpoints(own, {
+		endpoints: guardEndpoints(unguarded, {
 			permissions,
 			datacenter,
 			state: store,

@@ -19,11 +19,11 @@ export function aclSettings(
 	{
 		logger,
 		replicationToken,
-		aclOf,
+		aclEndpointsOf,
 	}: {
 		readonly logger: Logger;
 		readonly replicationToken: () => string;
-		readonly aclOf: (datacenter: string) => AclEndpoints;
+		readonly aclEndpointsOf: (datacenter: string) => AclEndpoints;
 	},
 ): AclSettings | undefined {
 	const { enabled, defaultPolicy, downPolicy, tokens } = config.acl;
@@ -37,7 +37,7 @@ export function aclSettings(
 		initialManagement: tokens.initialManagement || identity?.founding?.managementToken || "",
 		hasReadOnlyPolicy: !config.compat,
 		allowsAnyAudience: config.compat,
-		resetFile: resetFile(config.dataDir, nodeDisk, logger),
+		resetFile: createResetFile(config.dataDir, nodeDisk, logger),
 		selectorFilter,
 		// Only a secondary datacenter has a primary to replicate from.
 		...(primary === datacenter
@@ -45,9 +45,9 @@ export function aclSettings(
 			: {
 					primary: {
 						name: primary,
-						endpoints: () => aclOf(primary),
+						endpoints: () => aclEndpointsOf(primary),
 						token: replicationToken,
-						copiesTokens: config.acl.tokenReplication,
+						replicatesTokens: config.acl.tokenReplication,
 					},
 				}),
 	};
@@ -73,7 +73,7 @@ export async function waitForAclIndex(store: StateStore, index: number): Promise
  * allow another ACL bootstrap. `read` returns that index, or 0 if the file is missing or invalid, or if there is no
  * data directory.
  */
-function resetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
+function createResetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
 	const path = join(dir, "acl-bootstrap-reset");
 	return {
 		async read() {

@@ -3,7 +3,7 @@ import { inSlices } from "../../lib/async/in-slices.ts";
 import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { openKeyWarnings } from "../../lib/tls/index.ts";
+import { keyPermissionWarnings } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { HttpTls } from "../http/index.ts";
 import { type Definitions, parseDefinitions } from "./definitions.ts";
@@ -32,12 +32,12 @@ export interface ActiveConfig {
 	 */
 	onReload(prepare: PrepareReload): void;
 	/** Calls `listener` whenever the certificates for the HTTPS addresses change. */
-	onHttpTls(changed: (tls: HttpTls) => void): void;
+	onHttpTls(listener: (tls: HttpTls) => void): void;
 	/**
 	 * Sets the function that adds the certificate from `auto_encrypt` to a configuration, and reloads the HTTPS
 	 * certificates with it. Called with each new certificate.
 	 */
-	certify(withCertificate: (config: RuntimeConfig) => RuntimeConfig): void;
+	setAutoEncryptCertificate(withCertificate: (config: RuntimeConfig) => RuntimeConfig): void;
 	/**
 	 * Allows reloads. Called after all components have registered; reloads that were requested earlier wait until then.
 	 */
@@ -88,7 +88,7 @@ export function createActiveConfig(
 
 	function activate(next: LoadedConfig): void {
 		current = next;
-		for (const changed of tlsListeners) changed(next.httpTls);
+		for (const listener of tlsListeners) listener(next.httpTls);
 	}
 
 	async function reloadNow(): Promise<void> {
@@ -103,7 +103,7 @@ export function createActiveConfig(
 		const hasNewCertificate = certificateCount !== certificateCountBefore;
 		activate(hasNewCertificate ? { ...next, httpTls: httpTls(addCertificate(next.config)) } : next);
 
-		logger.setLevel(next.config.log.level, next.config.log.ofModules);
+		logger.setLevel(next.config.log.level, next.config.log.moduleLevels);
 		logWarnings(next, logger);
 		logger.info("configuration reloaded");
 	}
@@ -111,8 +111,8 @@ export function createActiveConfig(
 	return {
 		current: () => current,
 		onReload: (prepare) => void preparers.push(prepare),
-		onHttpTls: (changed) => void tlsListeners.push(changed),
-		certify(withCertificate) {
+		onHttpTls: (listener) => void tlsListeners.push(listener),
+		setAutoEncryptCertificate(withCertificate) {
 			addCertificate = withCertificate;
 			certificateCount++;
 			activate({ ...current, httpTls: httpTls(addCertificate(current.config)) });
@@ -123,6 +123,6 @@ export function createActiveConfig(
 }
 
 function logWarnings({ config: { warnings, tls } }: LoadedConfig, logger: Logger): void {
-	const keyWarnings = openKeyWarnings([tls.https, tls.internalRpc]);
+	const keyWarnings = keyPermissionWarnings([tls.https, tls.internalRpc]);
 	for (const warning of [...warnings, ...keyWarnings]) logger.warn(warning);
 }

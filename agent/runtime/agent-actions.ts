@@ -25,8 +25,8 @@ export function agentPool(deps: {
 }): AgentPool {
 	const { node, pool, onOwnActions } = deps;
 	return {
-		find(wanted) {
-			const lowerCaseName = wanted.toLowerCase();
+		find(nodeName) {
+			const lowerCaseName = nodeName.toLowerCase();
 			if (lowerCaseName === node.toLowerCase()) return { name: node, isAlive: true, isDisco: true };
 
 			const member = pool()

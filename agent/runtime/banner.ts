@@ -26,12 +26,12 @@ export function banner(config: RuntimeConfig, nodeId: string): string {
 		["Auto-Encrypt-TLS", "false"],
 		[
 			"HTTPS TLS",
-			`Verify Incoming: ${tls.https.verifyIncoming}, Verify Outgoing: ${tls.https.verifyOutgoing}, Min Version: ${versionName(tls.https)}`,
+			`Verify Incoming: ${tls.https.verifyIncoming}, Verify Outgoing: ${tls.https.verifyOutgoing}, Min Version: ${formatTlsVersion(tls.https)}`,
 		],
-		["gRPC TLS", `Verify Incoming: ${tls.grpc.verifyIncoming}, Min Version: ${versionName(tls.grpc)}`],
+		["gRPC TLS", `Verify Incoming: ${tls.grpc.verifyIncoming}, Min Version: ${formatTlsVersion(tls.grpc)}`],
 		[
 			"Internal RPC TLS",
-			`Verify Incoming: ${rpc.verifyIncoming}, Verify Outgoing: ${rpc.verifyOutgoing} (Verify Hostname: ${rpc.verifyServerHostname}), Min Version: ${versionName(rpc)}`,
+			`Verify Incoming: ${rpc.verifyIncoming}, Verify Outgoing: ${rpc.verifyOutgoing} (Verify Hostname: ${rpc.verifyServerHostname}), Min Version: ${formatTlsVersion(rpc)}`,
 		],
 	];
 
@@ -40,7 +40,7 @@ export function banner(config: RuntimeConfig, nodeId: string): string {
 }
 
 /** Formats the TLS version as it is written in the configuration, for example `TLSv1_2`. */
-function versionName({ versionMin }: InterfaceTls): string {
+function formatTlsVersion({ versionMin }: InterfaceTls): string {
 	const [, major = "1", minor = "0"] = /^TLSv(\d)(?:\.(\d))?$/.exec(versionMin) ?? [];
 	return `TLSv${major}_${minor}`;
 }

@@ -5,7 +5,7 @@ import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { handedChecksFile as fileName, readEdgeStart } from "../../lib/process/edge-start.ts";
+import { checkHandoverFile as fileName, readEdgeStart } from "../../lib/process/edge-start.ts";
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
@@ -31,16 +31,16 @@ export function startCheckHandover(
 	if (readEdgeStart(process.env) === undefined) return async () => {};
 
 	const writes = new InOrder();
-	let saved: string | undefined;
+	let lastSavedJson: string | undefined;
 	let timer: Timer | undefined;
 
 	const save = async ({ isRunning }: { readonly isRunning: boolean }) => {
 		const statuses = [...local.checks().values()].map(({ current }) => [current.checkId, current.status]);
-		if (isRunning && JSON.stringify(statuses) === saved) return;
+		if (isRunning && JSON.stringify(statuses) === lastSavedJson) return;
 
 		const text = JSON.stringify({ savedAtMs: clock.nowMs(), isRunning, statuses });
 		await nodeDisk.writeAtomic(join(config.dataDir, fileName), Buffer.from(text), 0o600);
-		saved = JSON.stringify(statuses);
+		lastSavedJson = JSON.stringify(statuses);
 	};
 
 	const logFailure = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });

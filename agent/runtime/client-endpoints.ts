@@ -5,7 +5,7 @@ import { type EventAudience, eventEndpoints } from "../datacenter/index.ts";
 import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
-import { guardEvents, orAnonymous } from "../security/authorization/index.ts";
+import { guardEvents, permissionsOrAnonymous } from "../security/authorization/index.ts";
 import { allowAll, createPermissionsObserver, type PermissionsSource, type UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
@@ -48,9 +48,9 @@ export function clientEndpoints(deps: {
 	const { config, pool, clock, random, network, logger } = deps;
 	const members = () => pool()?.members() ?? [];
 
-	const sendElsewhere = async (event: UserEvent, { datacenter, token }: WriteOptions) => {
+	const sendToOtherDatacenter = async (event: UserEvent, { datacenter, token }: WriteOptions) => {
 		const { payload } = encodeUserEvent(event);
-		await endpoints.spreadEvent?.(datacenter, { name: event.name, payload, token });
+		await endpoints.broadcastEvent?.(datacenter, { name: event.name, payload, token });
 	};
 
 	const createPermissions = (settings: AclConfig) => {
@@ -74,7 +74,7 @@ export function clientEndpoints(deps: {
 		random,
 		logger: logger.named("agent.rpc"),
 		datacenter: config.datacenter,
-		own: undefined,
+		ownEndpoints: undefined,
 		leads: () => false,
 		leaderAddress: () => "",
 		servers: () => aliveServers(serversInDatacenter(members(), config.datacenter), config.nodeName),
@@ -86,7 +86,7 @@ export function clientEndpoints(deps: {
 				audience: deps.eventAudience,
 				send: deps.sendEvent,
 				datacenter: config.datacenter,
-				sendElsewhere,
+				sendElsewhere: sendToOtherDatacenter,
 			}),
 			{
 				datacenter: config.datacenter,
@@ -123,7 +123,7 @@ function withUseRecording(source: PermissionsSource, acl: AclConfig, uses: UseLo
 	return {
 		permissionsOf(secret) {
 			// While denials are only counted, an unknown token must not fail the request, so it is treated as anonymous.
-			const found = countsOnly ? orAnonymous(source, secret) : source.permissionsOf(secret);
+			const found = countsOnly ? permissionsOrAnonymous(source, secret) : source.permissionsOf(secret);
 			return found instanceof Promise ? found.then(observe) : observe(found);
 		},
 	};

@@ -22,12 +22,12 @@ export async function closeAll(opened: Closer[], logger: Logger): Promise<void> 
  * Resolves when `work` settles, or after `timeoutMs` at the latest. A rejection is ignored, so use this only for work
  * that logs its own errors or is retried elsewhere.
  */
-export async function waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
+export async function waitAtMost(work: Promise<unknown>, timeoutMs: number): Promise<void> {
 	let timer: NodeJS.Timeout | undefined;
-	const limit = new Promise<void>((resolve) => {
-		timer = setTimeout(resolve, ms);
+	const timeout = new Promise<void>((resolve) => {
+		timer = setTimeout(resolve, timeoutMs);
 	});
 
-	await Promise.race([work.catch(() => undefined), limit]);
+	await Promise.race([work.catch(() => undefined), timeout]);
 	clearTimeout(timer);
 }

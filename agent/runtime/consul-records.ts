@@ -6,7 +6,7 @@ import {
 	checkFields,
 	type RegistrationRules,
 	serviceFields,
-	standaloneCheck,
+	buildStandaloneCheck,
 } from "../registration/index.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -53,13 +53,13 @@ export const consulRecords: ForeignRecords = {
 		const { Token: token, Check, ChkType } = file as CheckFile;
 		const { CheckID, Name, ServiceID, ServiceName, ServiceTags, Notes, Status } = Check;
 		// Drop the fields for Consul's service mesh proxies.
-		const { ProxyHTTP: _, ProxyGRPC: __, ...type } = ChkType ?? {};
-		const fields = { ...type, CheckID, Name, ServiceID, Notes, Status };
+		const { ProxyHTTP: _, ProxyGRPC: __, ...probeFields } = ChkType ?? {};
+		const fields = { ...probeFields, CheckID, Name, ServiceID, Notes, Status };
 
 		const isMaintenance = isMaintenanceCheck(String(CheckID));
 		const plan = isMaintenance
 			? maintenancePlan(Check)
-			: standaloneCheck(checkFields(fromPlainData(withoutEmpty(fields)), ""), rules);
+			: buildStandaloneCheck(checkFields(fromPlainData(withoutEmpty(fields)), ""), rules);
 
 		const content = { ...plan.content, serviceName: String(ServiceName), serviceTags: ServiceTags as string[] | null };
 		return { plan: { ...plan, content }, content, token };

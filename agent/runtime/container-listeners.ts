@@ -24,8 +24,8 @@ const routesAgeMsMax = 100;
  * `OPTION_INVALID`.
  */
 export function containerHttpAddresses({ config, clock }: AgentContext): readonly HttpListenAddress[] {
-	const wanted = readForContainers(process.env);
-	if (wanted?.http !== true) return [];
+	const requested = readForContainers(process.env);
+	if (requested?.http !== true) return [];
 
 	if (!config.acl.enabled || config.acl.defaultPolicy !== "deny")
 		throw forContainersError(
@@ -33,13 +33,13 @@ export function containerHttpAddresses({ config, clock }: AgentContext): readonl
 		);
 
 	const { addresses, port } = config.http;
-	const coversGateway = (host: string) => [wanted.gateway, "0.0.0.0", "::"].includes(host);
+	const coversGateway = (host: string) => [requested.gateway, "0.0.0.0", "::"].includes(host);
 	if (port === httpPort && addresses.some(coversGateway))
 		throw forContainersError(
-			`the API already listens on ${wanted.gateway} for all clients; remove http from this variable, or remove the -client option`,
+			`the API already listens on ${requested.gateway} for all clients; remove http from this variable, or remove the -client option`,
 		);
 
-	return [{ host: wanted.gateway, port: httpPort, admits: containersOnly(clock) }];
+	return [{ host: requested.gateway, port: httpPort, admits: createContainerFilter(clock) }];
 }
 
 /**
@@ -51,10 +51,10 @@ export async function openContainerDns(
 	{ config, clock, opened }: AgentContext,
 	deps: DnsServerDependencies,
 ): Promise<void> {
-	const wanted = readForContainers(process.env);
-	if (wanted?.dns !== true) return;
+	const requested = readForContainers(process.env);
+	if (requested?.dns !== true) return;
 
-	const { gateway } = wanted;
+	const { gateway } = requested;
 
 	const recursors = machineResolvers(gateway);
 	if (recursors.length + config.dns.recursors.length === 0)
@@ -65,7 +65,7 @@ export async function openContainerDns(
 		...deps,
 		options: () => withRecursors(deps.options()),
 		listen: [{ host: gateway, port: dnsPort }],
-		admits: containersOnly(clock),
+		admits: createContainerFilter(clock),
 	});
 	opened.push(() => server.close());
 	await server.start().catch((error: unknown) => {
@@ -90,14 +90,14 @@ function machineResolvers(gateway: string): readonly Address[] {
  * Returns a filter that admits only clients on a Docker bridge network. Listening on the gateway address is not enough
  * to exclude others, because Linux accepts packets for that address on every interface.
  */
-function containersOnly(clock: Clock): (client: string) => boolean {
+function createContainerFilter(clock: Clock): (client: string) => boolean {
 	let isBridged = createBridgeCheck();
-	let readMs = clock.monotonicMs();
+	let routesReadAtMs = clock.monotonicMs();
 
 	return (client) => {
-		if (clock.monotonicMs() - readMs > routesAgeMsMax) {
+		if (clock.monotonicMs() - routesReadAtMs > routesAgeMsMax) {
 			isBridged = createBridgeCheck();
-			readMs = clock.monotonicMs();
+			routesReadAtMs = clock.monotonicMs();
 		}
 		return isBridged(client);
 	};

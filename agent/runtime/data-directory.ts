@@ -43,7 +43,7 @@ export async function openDataDir(
 	});
 
 	try {
-		await requireDirs(path, logger);
+		await checkSubdirs(path, logger);
 		return { path, nodeId: await loadNodeId(path, configuredNodeId, recoverId, logger), lock, release: lock.release };
 	} catch (error) {
 		lock.release();
@@ -60,7 +60,7 @@ const requiredDirs = ["serf", "raft"];
  * Checks that the subdirectories are not files, because repairing the file system after a crash can turn a directory
  * into a file. For a replaceable directory, the file is moved aside; for a required one, this function fails.
  */
-async function requireDirs(path: string, logger: Logger): Promise<void> {
+async function checkSubdirs(path: string, logger: Logger): Promise<void> {
 	for (const name of [...replaceableDirs, ...requiredDirs]) {
 		const dir = join(path, name);
 		const found = await stat(dir).catch(() => undefined);

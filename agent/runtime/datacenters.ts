@@ -21,7 +21,7 @@ export function openDatacenters(deps: {
 	/** Returns the network for connections to servers of a datacenter. */
 	readonly networkTo: (datacenter: string) => Network;
 	/** Maps a request's token to the token that is sent to other datacenters. */
-	readonly tokenElsewhere: (token: string) => string;
+	readonly mapOutgoingToken: (token: string) => string;
 	readonly logger: Logger;
 }): DatacenterEndpoints {
 	const { config, pool } = deps;
@@ -33,7 +33,7 @@ export function openDatacenters(deps: {
 	 */
 	function servers(): WanServer[] {
 		const wan = pool()?.wan;
-		if (wan === undefined) return [self()];
+		if (wan === undefined) return [describeThisServer()];
 
 		return serversInAllDatacenters(wan.members())
 			.filter(({ status }) => status !== "left")
@@ -49,13 +49,13 @@ export function openDatacenters(deps: {
 			}));
 	}
 
-	function self(): WanServer {
+	function describeThisServer(): WanServer {
 		return {
 			node: nodeName,
 			datacenter,
 			address: hostPort(config.advertiseAddress, config.ports.server),
 			isAlive: true,
-			coordinate: origin,
+			coordinate: initialCoordinate,
 		};
 	}
 
@@ -72,7 +72,7 @@ export function openDatacenters(deps: {
  * The network coordinate of a node before any round-trip time has been measured. The values are the defaults of Serf,
  * Consul's gossip library.
  */
-const origin: Coordinate = Object.freeze({
+const initialCoordinate: Coordinate = Object.freeze({
 	vec: Object.freeze(Array<number>(8).fill(0)),
 	error: 1.5,
 	adjustment: 0,

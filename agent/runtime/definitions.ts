@@ -1,4 +1,4 @@
-import { slicePauses } from "../../lib/async/in-slices.ts";
+import { createSlicePause } from "../../lib/async/in-slices.ts";
 import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -10,7 +10,7 @@ import {
 	type CheckPlan,
 	type RegistrationRules,
 	type ServiceRegistration,
-	standaloneCheck,
+	buildStandaloneCheck,
 } from "../registration/index.ts";
 import { type ConfiguredWatch, parseConfiguredWatch } from "../watch/index.ts";
 
@@ -39,7 +39,7 @@ export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean):
 
 	const checks: Definitions["checks"][number][] = [];
 	for (const definition of config.checks) {
-		const plan = withNamedErrors(definition, "check", () => standaloneCheck(toCheckFields(definition), rules));
+		const plan = withNamedErrors(definition, "check", () => buildStandaloneCheck(toCheckFields(definition), rules));
 		withNamedErrors(definition, "check", () => assertScriptsAllowed(plan, rules));
 		checks.push({ plan, token: definition.token ?? "" });
 		yield;
@@ -82,7 +82,7 @@ async function register(
 ): Promise<void> {
 	// A reload yields to the event loop between registrations. Startup must not, because a catalog sync (anti-entropy)
 	// could then run and delete the services that have not been registered again yet.
-	const pause = reload === undefined ? () => undefined : slicePauses(nodeClock);
+	const pause = reload === undefined ? () => undefined : createSlicePause(nodeClock);
 	if (reload !== undefined) {
 		const keep = {
 			serviceIds: new Set(definitions.services.map(({ service }) => service.id || service.service)),
@@ -108,9 +108,9 @@ const rethrowWithName = (kind: string, name: string) => (error: unknown) => {
 };
 
 /** Runs `build`, and adds the definition's kind and name to any error that it throws. */
-function withNamedErrors<Value>({ name, id }: { name?: string; id?: string }, kind: string, make: () => Value): Value {
+function withNamedErrors<Value>({ name, id }: { name?: string; id?: string }, kind: string, build: () => Value): Value {
 	try {
-		return make();
+		return build();
 	} catch (error) {
 		throw addDefinitionName(error, kind, name ?? id ?? "");
 	}

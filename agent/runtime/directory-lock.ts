@@ -83,8 +83,8 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 /** Returns whether an open descriptor still refers to the directory at this path. */
 function isSameDir(descriptor: number, path: string): boolean {
 	const open = fstatSync(descriptor);
-	const now = statSync(path);
-	return open.ino === now.ino && open.dev === now.dev;
+	const current = statSync(path);
+	return open.ino === current.ino && open.dev === current.dev;
 }
 
 /**
@@ -98,18 +98,18 @@ async function acquireSystemLock(path: string, file: string): Promise<number | u
 }
 
 function dirInUseError(path: string, holder: LockHolder | undefined): DiscoError {
-	const where = holder === undefined || holder.host === hostname() ? "" : ` on ${holder.host}`;
-	const who = holder === undefined ? "another agent" : `the agent with process ID ${holder.pid}${where}`;
+	const hostSuffix = holder === undefined || holder.host === hostname() ? "" : ` on ${holder.host}`;
+	const holderText = holder === undefined ? "another agent" : `the agent with process ID ${holder.pid}${hostSuffix}`;
 	return new DiscoError(
 		"DATA_FOLDER_IN_USE",
-		`data directory ${path} is in use by ${who}; stop that agent, or use another directory (-data-dir)`,
+		`data directory ${path} is in use by ${holderText}; stop that agent, or use another directory (-data-dir)`,
 	);
 }
 
 /** Creates the file `lock`, replacing a stale one, and returns its content. */
 async function createLockFile(path: string, file: string): Promise<string> {
-	const mine: LockHolder = { pid: process.pid, started: processStat(process.pid).started, host: hostname() };
-	const text = JSON.stringify(mine);
+	const thisProcess: LockHolder = { pid: process.pid, started: processStat(process.pid).started, host: hostname() };
+	const text = JSON.stringify(thisProcess);
 
 	for (let attempt = 0; attempt < 3; attempt++) {
 		try {

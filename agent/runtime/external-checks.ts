@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, pause, untilBeatMs } from "../../lib/env/index.ts";
+import { type Clock, pause, untilNextTickMs } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
@@ -13,7 +13,7 @@ const concurrentProbesMax = 64;
 const writeOptions = { datacenter: "", token: "" };
 const readOptions: ReadOptions = { ...writeOptions, consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
-const plan: ProbePlan = {
+const tcpProbeDefaults: ProbePlan = {
 	content: { checkId: "", status: "" },
 	kind: "tcp",
 	intervalMs,
@@ -53,7 +53,7 @@ export function checkExternalServices({ endpoints, leads, clock, logger }: Depen
 					if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
 				});
 			}
-			await pause(untilBeatMs(intervalMs, clock), clock, signal);
+			await pause(untilNextTickMs(intervalMs, clock), clock, signal);
 		}
 	}
 
@@ -75,16 +75,16 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 
 	const check = async (service: ServiceContent) => {
 		const checkId = `service:${service.id}`;
-		const probe = () => tcpCheck({ ...plan, target: hostPort(service.address, service.port) }, signal);
+		const probe = () => tcpCheck({ ...tcpProbeDefaults, target: hostPort(service.address, service.port) }, signal);
 
 		let outcome = await probe();
 		// Probe again before failing, because one lost connection must not take a site down.
 		if (outcome.status !== "passing" && knownStatuses.get(checkId) === "passing") outcome = await probe();
 		if (outcome.status === knownStatuses.get(checkId) || signal.aborted) return;
 
-		const names = { checkId, name: "Accepts connections", serviceId: service.id, serviceName: service.service };
+		const checkFields = { checkId, name: "Accepts connections", serviceId: service.id, serviceName: service.service };
 		await catalog.register(
-			{ ...nodeFields, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] },
+			{ ...nodeFields, checks: [{ ...serfHealth, ...checkFields, type: "tcp", ...outcome }] },
 			writeOptions,
 		);
 	};

@@ -28,7 +28,7 @@ async function setUp(registrationCount = 0) {
 		restoreLog: async () => [],
 		registrationCount: () => registrationCount,
 		saveRegistrations: async () => void calls.push("save"),
-		onTaken: () => void calls.push("taken"),
+		onTakenOver: () => void calls.push("taken"),
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});

@@ -48,7 +48,7 @@ export interface GuardDependencies {
 	readonly registrationCount: () => number | undefined;
 	readonly saveRegistrations: () => Promise<void>;
 	/** Called when another agent has taken over the directory. This agent must then stop. */
-	readonly onTaken: () => void;
+	readonly onTakenOver: () => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
@@ -71,7 +71,7 @@ export function guardDataDir(deps: GuardDependencies): {
 	let timer: Timer | undefined;
 	let isStopped = false;
 	/** A fingerprint of the lock and the watched paths, and how many checks in a row have found it unchanged. */
-	let seen = { version: "", repeats: 0 };
+	let lastFingerprint = { version: "", repeats: 0 };
 
 	/**
 	 * Returns false if the directory's disk is not mounted. In that case, its files are not lost, and must not be written
@@ -80,9 +80,9 @@ export function guardDataDir(deps: GuardDependencies): {
 	async function isMounted(): Promise<boolean> {
 		const found = await stat(dir).catch(() => undefined);
 		// If the directory was deleted, its parent shows which file system is mounted.
-		const now = found ?? (await stat(dirname(dir)));
-		device ??= now.dev;
-		if (device === now.dev) return true;
+		const current = found ?? (await stat(dirname(dir)));
+		device ??= current.dev;
+		if (device === current.dev) return true;
 
 		logOnce(`the disk that holds ${dir} is no longer mounted; mount it again and restart this agent`);
 		return false;
@@ -150,7 +150,7 @@ export function guardDataDir(deps: GuardDependencies): {
 			if (errorCode(error) === "DATA_FOLDER_IN_USE") {
 				stop();
 				logger.error(`stopping, because another agent has taken over the data directory: ${errorMessage(error)}`);
-				deps.onTaken();
+				deps.onTakenOver();
 			} else logOnce(`failed to check for deleted files in the data directory: ${errorMessage(error)}`);
 		}
 	}
@@ -166,10 +166,10 @@ export function guardDataDir(deps: GuardDependencies): {
 			...watchedPaths.map(async (path) => (await stat(join(dir, path))).ctimeMs),
 		]);
 		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
-		seen = { version, repeats: version === seen.version ? seen.repeats + 1 : 0 };
+		lastFingerprint = { version, repeats: version === lastFingerprint.version ? lastFingerprint.repeats + 1 : 0 };
 
 		// `repeats` is 0 right after a change, so the periodic condition covers the first of the two runs.
-		const isDue = seen.repeats === 1 || seen.repeats % checksPerFullRead === 0;
+		const isDue = lastFingerprint.repeats === 1 || lastFingerprint.repeats % checksPerFullRead === 0;
 		const hasOpenProblem = wasMissing || lastError !== "";
 		if (isDue || hasOpenProblem) await check();
 	}

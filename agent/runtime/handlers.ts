@@ -35,8 +35,8 @@ export function startHandlers(deps: {
 	const { config, tokens, http, clock, random, logger } = deps;
 
 	// Prefer an address without TLS, because these requests do not leave the machine.
-	const listening = http.find(({ secure }) => secure !== true) ?? http.find((each) => "port" in each);
-	if (listening === undefined) {
+	const apiAddress = http.find(({ secure }) => secure !== true) ?? http.find((each) => "port" in each);
+	if (apiAddress === undefined) {
 		return {
 			replace(watches) {
 				if (watches.length > 0) logger.warn("watches will not run because the HTTP API is disabled");
@@ -45,12 +45,12 @@ export function startHandlers(deps: {
 		};
 	}
 
-	const ownApi = { address: ownAddress(listening), ...(listening.secure === true ? { tls: ownTls(config) } : {}) };
+	const apiOptions = { address: localApiUrl(apiAddress), ...(apiAddress.secure === true ? { tls: localApiTlsOptions(config) } : {}) };
 	const env = process.env;
-	const watches = createWatches({ ...ownApi, env, clock, random, logger });
+	const watches = createWatches({ ...apiOptions, env, clock, random, logger });
 	const remoteExec = config.remoteExec
 		? createRemoteExec({
-				...ownApi,
+				...apiOptions,
 				node: config.nodeName,
 				token: tokens.forAgent,
 				onEvent: deps.onUserEvent,
@@ -71,10 +71,10 @@ export function startHandlers(deps: {
  * Returns a URL at which the HTTP API can be reached from this machine. A wildcard address is replaced with the
  * loopback address.
  */
-function ownAddress(listening: HttpListenAddress): string {
-	if ("path" in listening) return `unix://${listening.path}`;
+function localApiUrl(apiAddress: HttpListenAddress): string {
+	if ("path" in apiAddress) return `unix://${apiAddress.path}`;
 
-	const { host, port, secure } = listening;
+	const { host, port, secure } = apiAddress;
 	let target = host;
 	if (host === "0.0.0.0") target = "127.0.0.1";
 	else if (host === "::") target = "::1";
@@ -89,7 +89,7 @@ function ownAddress(listening: HttpListenAddress): string {
  * certificate is trusted directly. The certificate is verified against its first DNS name, because it might not contain
  * the IP address.
  */
-function ownTls({ tls: { https } }: RuntimeConfig) {
+function localApiTlsOptions({ tls: { https } }: RuntimeConfig) {
 	const { caFile, caFolder, certFile, keyFile } = https;
 	const serverName = certFile === "" ? undefined : firstDnsName(certFile);
 	const trustsOwnCertificate = caFile === "" && caFolder === "" && certFile !== "";

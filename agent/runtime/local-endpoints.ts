@@ -23,28 +23,28 @@ export interface LocalEndpoints {
  * Creates the endpoints for this server's own state. If the server starts without ACLs, `reconfigure` can add the ACL
  * endpoints later.
  */
-export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, common: CommonClock): LocalEndpoints {
+export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, commonClock: CommonClock): LocalEndpoints {
 	let settings = buildAclSettings(deps, core, deps.config);
-	// `createEndpoints` passes this factory for the ACL endpoints to `offerAcl` before it returns.
+	// `createEndpoints` passes this factory for the ACL endpoints to `exposeAclOpener` before it returns.
 	let openAcl: (given: AclSettings) => AclEndpoints;
-	let own = createEndpoints(deps, core, common, {
+	let endpoints = createEndpoints(deps, core, commonClock, {
 		...(settings === undefined ? {} : { acl: settings }),
-		offerAcl: (open) => {
+		exposeAclOpener: (open) => {
 			openAcl = open;
 		},
 	});
 
 	return {
-		current: () => own,
+		current: () => endpoints,
 		reconfigure(config) {
 			const next = buildAclSettings(deps, core, config);
 			if (next === undefined) return false;
 
-			const isNew = own.acl === undefined;
-			if (isNew) own = { ...own, acl: openAcl(next) };
+			const enablesAcls = endpoints.acl === undefined;
+			if (enablesAcls) endpoints = { ...endpoints, acl: openAcl(next) };
 			// Update the original settings object in place, because the endpoints hold on to it.
 			settings = Object.assign(settings ?? next, next);
-			return isNew;
+			return enablesAcls;
 		},
 	};
 }
@@ -57,7 +57,7 @@ function buildAclSettings(
 	const settings = aclSettings(config, {
 		logger: deps.logger.named("agent.server"),
 		replicationToken: deps.tokens.forReplication,
-		aclOf: (name) => datacenters.endpointsOf(name).acl,
+		aclEndpointsOf: (name) => datacenters.endpointsOf(name).acl,
 	});
 	return settings && { ...settings, uses: deps.uses };
 }
@@ -65,8 +65,8 @@ function buildAclSettings(
 function createEndpoints(
 	deps: ServerDependencies,
 	core: ServerCore,
-	common: CommonClock,
-	acl: Pick<Parameters<typeof createServerEndpoints>[0], "acl" | "offerAcl">,
+	commonClock: CommonClock,
+	acl: Pick<Parameters<typeof createServerEndpoints>[0], "acl" | "exposeAclOpener">,
 ): Endpoints {
 	const { config, random, metrics, logger, opened } = deps;
 	const { engine, cluster, datacenters } = core;
@@ -74,25 +74,25 @@ function createEndpoints(
 	const protection = protectServices(engine, {
 		active: deps.active,
 		metrics,
-		clock: common,
+		clock: commonClock,
 		logger: logger.named("agent.server"),
-		event: () => own.event,
+		event: () => endpoints.event,
 	});
 	opened.push(protection.close);
 
-	const own: Endpoints = createServerEndpoints({
+	const endpoints: Endpoints = createServerEndpoints({
 		...engine,
 		protection,
 		quota: core.capacity.quota,
-		clock: common,
-		isClockCompared: common.isCompared,
+		clock: commonClock,
+		isClockCompared: commonClock.isCompared,
 		random,
 		logger: logger.named("agent.server"),
 		datacenter: config.datacenter,
 		domain: config.dns.domain,
 		datacenters,
 		...acl,
-		enrollment: () => buildEnrollmentSettings(deps, core, () => own),
+		enrollment: () => buildEnrollmentSettings(deps, core, () => endpoints),
 		sessionTtlMinMs: config.cluster.sessionTtlMinMs,
 		leaderAddress: () => cluster.leaderAddress(),
 		peerAddresses: () => cluster.peerAddresses(),
@@ -100,7 +100,7 @@ function createEndpoints(
 		agents: agentPool({ node: config.nodeName, pool: deps.pool, onOwnActions: deps.onActions }),
 		sendEvent: deps.sendEvent,
 		sendEventElsewhere: (event, { datacenter, token }) =>
-			datacenters.spreadEvent(datacenter, { name: event.name, payload: encodeUserEvent(event).payload, token }),
+			datacenters.broadcastEvent(datacenter, { name: event.name, payload: encodeUserEvent(event).payload, token }),
 		keyring: createKeyringEndpoint({
 			datacenter: config.datacenter,
 			nodeName: config.nodeName,
@@ -111,16 +111,16 @@ function createEndpoints(
 		}),
 		eventAudience: deps.eventAudience,
 		timeWrite: timeWrites(metrics),
-		offerWaiting: (waiting) => metrics.gauge("rpc.queries_blocking", waiting),
+		exposeWaitingCount: (waiting) => metrics.gauge("rpc.queries_blocking", waiting),
 	});
-	return own;
+	return endpoints;
 }
 
-function buildEnrollmentSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
+function buildEnrollmentSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, endpoints: () => Endpoints) {
 	return enrollmentSettings(deps.active.current().config, {
 		servers: () => cluster.peerAddresses(),
 		members: () => deps.pool()?.members() ?? [],
-		keyring: () => own().operator?.keyring,
+		keyring: () => endpoints().operator?.keyring,
 		pool: deps.pool,
 		wanMembers: () => deps.pool()?.wan?.members() ?? [],
 		replicationToken: deps.tokens.forReplication,

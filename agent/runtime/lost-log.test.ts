@@ -18,10 +18,10 @@ const start = (nodeId: string, datacenter: string, stage?: ClusterStage) =>
 
 it("refuses to start a server whose log is gone, unless it has a new identity", async () => {
 	// A new server, and one whose data directory is from an older version.
-	const { begun } = await start("a", "dc1");
+	const { recordLogCreated } = await start("a", "dc1");
 	mkdirSync(join(dir, "raft"));
 	writeFileSync(join(dir, "raft/vote"), "");
-	await begun();
+	await recordLogCreated();
 	await start("a", "dc1");
 	rmSync(join(dir, "raft/vote"));
 
@@ -31,7 +31,7 @@ it("refuses to start a server whose log is gone, unless it has a new identity", 
 
 	rmSync(join(dir, "raft"), { recursive: true });
 	await expect(start("a", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
-	await (await start("b", "dc1")).begun();
+	await (await start("b", "dc1")).recordLogCreated();
 	await expect(start("b", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
 
 	rmSync(join(dir, "raft-id"));
@@ -43,7 +43,7 @@ it("refuses to start a server with the log of another datacenter", async () => {
 	writeFileSync(join(dir, "raft/vote"), "");
 	// An older version did not store the datacenter.
 	writeFileSync(join(dir, "raft-id"), "a\n");
-	await (await start("a", "dc1")).begun();
+	await (await start("a", "dc1")).recordLogCreated();
 	await expect(start("a", "dc2")).rejects.toMatchObject({
 		code: "DATACENTER_CHANGED",
 		message: expect.stringContaining("Start it with -datacenter=dc1"),
@@ -52,16 +52,16 @@ it("refuses to start a server with the log of another datacenter", async () => {
 	await start("a", "dc1");
 	// The datacenter is renamed.
 	rmSync(join(dir, "raft-id"));
-	await (await start("a", "dc2")).begun();
+	await (await start("a", "dc2")).recordLogCreated();
 	await start("a", "dc2");
 });
 
 it("does not open the data of a secure cluster without access control", async () => {
 	mkdirSync(join(dir, "raft"));
 	writeFileSync(join(dir, "raft/vote"), "");
-	await (await start("a", "dc1", "required")).begun();
+	await (await start("a", "dc1", "required")).recordLogCreated();
 	await start("a", "dc1");
-	await (await start("a", "dc1", "enforced")).begun();
+	await (await start("a", "dc1", "enforced")).recordLogCreated();
 
 	// The cluster has gone back one stage.
 	await start("a", "dc1", "counted");

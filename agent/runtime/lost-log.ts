@@ -23,7 +23,7 @@ const fileName = "raft-id";
 export async function requireLog(
 	dataDir: string,
 	server: Pick<RuntimeConfig, "datacenter" | "identity"> & { readonly nodeId: string },
-): Promise<{ readonly begun: () => Promise<void> }> {
+): Promise<{ readonly recordLogCreated: () => Promise<void> }> {
 	const { nodeId, datacenter, identity } = server;
 	// A cluster that was secure from the start has no stage. One that is secured in stages counts once ACLs are enforced.
 	const isSecure =
@@ -58,7 +58,7 @@ export async function requireLog(
 		);
 
 	return {
-		async begun() {
+		async recordLogCreated() {
 			if (text !== expectedText) await nodeDisk.writeAtomic(file, new TextEncoder().encode(expectedText));
 		},
 	};

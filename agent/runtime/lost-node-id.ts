@@ -4,7 +4,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type Server, storedServers } from "../raft/index.ts";
+import { type Server, readStoredServers } from "../raft/index.ts";
 
 /**
  * Recovers a server's ID from its Raft log after its `node-id` file was lost. With a different ID, the server would run
@@ -17,7 +17,7 @@ export async function recoverNodeId(config: RuntimeConfig, logger: Logger): Prom
 
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
-	const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
+	const servers = await readStoredServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
 	return findOwnServerId(
 		servers,
 		hostPort(config.advertiseAddress, config.ports.server),
@@ -32,8 +32,8 @@ export async function recoverNodeId(config: RuntimeConfig, logger: Logger): Prom
 export function findOwnServerId(servers: readonly Server[], address: string, file: string): string | undefined {
 	if (servers.length <= 1) return servers[0]?.id;
 
-	const [own, ...others] = servers.filter((server) => server.address === address);
-	if (own !== undefined && others.length === 0) return own.id;
+	const [match, ...others] = servers.filter((server) => server.address === address);
+	if (match !== undefined && others.length === 0) return match.id;
 
 	const list = servers.map((server) => `${server.id} (${server.address})`).join(", ");
 	throw new DiscoError(

@@ -41,17 +41,17 @@ export const serfHealth: CheckContent = Object.freeze({
 
 /** Returns the `consul` service, of which every server is an instance. Tools use it to find the servers. */
 export function consulService(config: RuntimeConfig): ServiceContent {
-	return serviceOfServer({ port: config.ports.server, version: apiVersion, isVoter: true });
+	return buildConsulService({ port: config.ports.server, version: apiVersion, isVoter: true });
 }
 
 /** Returns the `consul` service of another server, built from its gossip tags. */
 export function serverService(tags: AgentMemberRecord["tags"]): ServiceContent {
 	const isReplica = tags["read_replica"] !== undefined || tags["nonvoter"] !== undefined;
 	const version = (tags["build"] ?? "").split(":")[0] ?? "";
-	return serviceOfServer({ port: Number(tags["port"]), version, isVoter: !isReplica });
+	return buildConsulService({ port: Number(tags["port"]), version, isVoter: !isReplica });
 }
 
-function serviceOfServer({
+function buildConsulService({
 	port,
 	version,
 	isVoter,
@@ -84,7 +84,7 @@ function serviceOfServer({
 
 /** Returns this agent as a member of the gossip pool, with the tags that Consul uses. */
 export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRecord {
-	const common = {
+	const commonTags = {
 		// Consul's agents read only the version before the first colon. Disco's servers recognize each other by the
 		// `:disco` suffix.
 		build: `${apiVersion}:${programVersion}:disco`,
@@ -99,7 +99,7 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 
 	const { internalRpc } = config.tls;
 	const hasCa = internalRpc.caFile !== "" || internalRpc.caFolder !== "" || internalRpc.texts !== undefined;
-	const server = {
+	const serverTags = {
 		acls: config.acl.enabled ? "1" : "0",
 		...(config.bootstrap ? { bootstrap: "1" } : {}),
 		// The version of the data format, for the other servers. A development agent has no other servers, so it omits the
@@ -123,7 +123,7 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 		name: config.nodeName,
 		address: config.advertiseAddress,
 		port: config.ports.serfLan,
-		tags: config.server ? { ...common, ...server } : { ...common, role: "node" },
+		tags: config.server ? { ...commonTags, ...serverTags } : { ...commonTags, role: "node" },
 		status: "alive",
 	};
 }

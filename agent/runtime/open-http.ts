@@ -37,7 +37,7 @@ export interface HttpDependencies {
 	readonly local: LocalAgent;
 	readonly dns: DnsServer;
 	readonly rpcTls: RpcTls;
-	readonly end: AgentShutdown;
+	readonly shutdown: AgentShutdown;
 	/** Shown in the web UI of `disco dev`. */
 	readonly devStatus: (() => unknown) | undefined;
 }
@@ -55,8 +55,8 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 
 	// The notifier records its delivery failures here, and the cluster's status includes them.
 	const notifyFailures = new Map<string, string>();
-	const judge = openVerdict(context, deps, () => [...notifyFailures.values()]);
-	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
+	const computeVerdict = openVerdict(context, deps, () => [...notifyFailures.values()]);
+	const notifyModule = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
 
 	const server = createHttpServer({
 		config: Object.assign(
@@ -76,12 +76,12 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 		pool,
 		self: () => describeSelf(context, deps),
 		reload: active.reload,
-		leave: deps.end.leaveOverHttp,
+		leave: deps.shutdown.leaveOverHttp,
 		cluster: clusterActions(context, deps.datacenter),
 		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: deps.dns.lookUp,
-		judge,
-		sendSample: await notify?.startNotifying(context, deps.datacenter, judge, notifyFailures),
+		computeVerdict,
+		sendSample: await notifyModule?.startNotifying(context, deps.datacenter, computeVerdict, notifyFailures),
 		devStatus: deps.devStatus,
 		metrics: {
 			metrics: context.metrics,
@@ -99,7 +99,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 	});
 
 	opened.push(() => server.close());
-	deps.datacenter.server?.explainWith(server.explain);
+	deps.datacenter.server?.setExplainHandler(server.explain);
 	active.onHttpTls((tls) => server.replaceTls(tls));
 
 	// Write the PID file before serving the first request, because programs may look for it as soon as the agent
@@ -143,7 +143,7 @@ function openVerdict(
 	const { server } = deps.datacenter;
 	const readKeys = createOwnKeysReader(context, deps.datacenter);
 
-	const judge = createJudge({
+	const computeVerdict = createJudge({
 		config,
 		self: () => describeSelf(context, deps),
 		local: deps.local,
@@ -157,9 +157,9 @@ function openVerdict(
 		leadership: server?.engine.leadership,
 		clock,
 	});
-	if (server === undefined) return judge;
+	if (server === undefined) return computeVerdict;
 
-	const record = createIncidentRecorder({
+	const recordIncidents = createIncidentRecorder({
 		readKeys,
 		endpoints: () => server.unguarded(),
 		clock,
@@ -172,14 +172,14 @@ function openVerdict(
 		if (isFollower() && server.cluster.leaderAddress() !== "") return undefined;
 
 		const reader = { endpoints: server.unguarded(), token: "", permissions: allowAll, mayReadAgent: true };
-		const result = await judge({ ...reader, datacenter: "", withRoutes: true });
+		const result = await computeVerdict({ ...reader, datacenter: "", withRoutes: true });
 		// Do not await the write, because it must not delay the metrics.
-		if (!isFollower() && consumers !== undefined) void record(result);
+		if (!isFollower() && consumers !== undefined) void recordIncidents(result);
 		return result;
 	};
 
 	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
-	return judge;
+	return computeVerdict;
 }
 
 /**
@@ -198,7 +198,7 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 		},
 		onLeadership(changed) {
 			leadership?.observe(changed);
-			server.onAccess(changed);
+			server.onAccessChanged(changed);
 		},
 		hasLastingPermissions: (token) =>
 			server.permissions === undefined || hasNonExpiringPermissions(server.permissions, token),
@@ -234,7 +234,7 @@ function uiOptions({
 	primaryDatacenter,
 }: RuntimeConfig) {
 	if (customDir === "") return { dir: builtInUiDir(), contentPath, isReadOnly, dashboards, metrics };
-	return { dir: customDir, contentPath, users: { primaryDatacenter }, metrics };
+	return { dir: customDir, contentPath, custom: { primaryDatacenter }, metrics };
 }
 
 /**
@@ -255,7 +255,7 @@ function describeSelf({ config, active, nodeId }: AgentContext, { datacenter, lo
 		nodeId,
 		local,
 		logState: server && (() => server.engine.log.state()),
-		etcd: etcd && (() => etcd.log.figures()),
+		etcd: etcd && (() => etcd.log.stats()),
 		leaderAddress: server?.cluster.leaderAddress,
 		peerAddresses: server?.cluster.peerAddresses,
 		knownServerCount: () =>

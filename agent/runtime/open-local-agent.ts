@@ -7,7 +7,7 @@ import {
 	memoryStore,
 	type ReportCheck,
 	type RunningLocalAgent,
-	readAhead,
+	preloadRegistrations,
 } from "../local/index.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -34,11 +34,11 @@ export async function readRegistrations(context: AgentContext) {
 			: createDiskStore(nodeDisk, config.dataDir, logger.named("agent.local"), consulRecords);
 	const { store, isConfirmed } = await withInheritedStatuses(context, baseStore);
 
-	const rule = {
+	const containerRule = {
 		trustsContainers: config.compat || isConfirmed,
 		containerOwner: process.env["DISCO_CONTAINER_OWNER"] || undefined,
 	};
-	return { ...rule, ...(await readAhead(store, rule)) };
+	return { ...containerRule, ...(await preloadRegistrations(store, containerRule)) };
 }
 
 /**

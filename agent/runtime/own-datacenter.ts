@@ -74,7 +74,7 @@ export async function openOwnDatacenter(
 		return address === "127.0.0.1" || address === "::1" ? config.advertiseAddress : address;
 	}, clock.monotonicMs);
 
-	const common = {
+	const sharedDeps = {
 		uses,
 		config,
 		active,
@@ -96,7 +96,7 @@ export async function openOwnDatacenter(
 
 	const server = config.server
 		? await startServer({
-				...common,
+				...sharedDeps,
 				onActions,
 				onUnusable: deps.onUnusable,
 				nodeId,
@@ -108,7 +108,7 @@ export async function openOwnDatacenter(
 				opened,
 			})
 		: undefined;
-	const connection = server ?? openClient(common, context);
+	const connection = server ?? openClient(sharedDeps, context);
 	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
 
 	let { isBehind } = deps;
@@ -134,7 +134,7 @@ export async function openOwnDatacenter(
 		// Save a new gossip key in the identity file, so that a copy of that file alone is enough to rejoin the cluster.
 		onKey: async (key) => {
 			if (config.identity !== undefined)
-				await changeIdentity(config.dataDir, (now) => (now.gossipKey === key ? now : { ...now, gossipKey: key }));
+				await changeIdentity(config.dataDir, (identity) => (identity.gossipKey === key ? identity : { ...identity, gossipKey: key }));
 		},
 		onWanChange: () => server?.datacenters.serversChanged(),
 		onUserEvent: (event) => endpoints.event?.receive(event),
@@ -148,10 +148,10 @@ export async function openOwnDatacenter(
 	opened.push(() => pool?.close());
 
 	let announcedConfig = config;
-	const announce = () => pool?.setTags(buildTags(announcedConfig));
-	server?.capacity.onTags(announce);
+	const announceTags = () => pool?.setTags(buildTags(announcedConfig));
+	server?.capacity.onTagsChanged(announceTags);
 	// The tags may have changed while the pool was being opened.
-	if (JSON.stringify(buildTags(config)) !== JSON.stringify(self.tags)) announce();
+	if (JSON.stringify(buildTags(config)) !== JSON.stringify(self.tags)) announceTags();
 	server?.cluster.begin();
 
 	let isReporting = false;
@@ -171,7 +171,7 @@ export async function openOwnDatacenter(
 				token: tokens.forAgent,
 				clock,
 				logger: logger.named("agent.acl"),
-				noteOthers: async () => {
+				recordImplicitUses: async () => {
 					const { permissions } = connection;
 					const local = deps.local();
 					if (permissions === undefined || local === undefined || !observesUses(active.current().config.acl)) return;
@@ -194,7 +194,7 @@ export async function openOwnDatacenter(
 		await pool?.encrypt(next.config.gossip);
 		// Announce the new tags, because Consul's clients use TLS for all connections only if a server's tags advertise it.
 		announcedConfig = next.config;
-		announce();
+		announceTags();
 		startReportingUses(next.config);
 	});
 
@@ -213,7 +213,7 @@ export async function openOwnDatacenter(
 		caughtUp() {
 			if (!isBehind) return;
 			isBehind = false;
-			announce();
+			announceTags();
 		},
 		onActions(listener) {
 			actionsListener = listener;

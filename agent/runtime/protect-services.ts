@@ -29,7 +29,7 @@ export function protectServices(
 	const protection = createProtection({
 		store,
 		clock,
-		share: () => active.current().config.protect,
+		threshold: () => active.current().config.protect,
 		onChange({ service, instances }) {
 			// `instances` is the number of protected instances, so 0 means that protection has stopped.
 			if (instances === 0)

@@ -6,7 +6,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type Server, storedServers } from "../raft/index.ts";
+import { type Server, readStoredServers } from "../raft/index.ts";
 import { openDataDir } from "./data-directory.ts";
 import { recoverNodeId } from "./lost-node-id.ts";
 
@@ -25,7 +25,7 @@ export interface RecoveredServer {
  * up first, because it may be the last copy of the data. Returns undefined if it is already the only server.
  *
  * Fails with `SERVER_DATA_MISSING`, with `SERVERS_ALIVE` if another server is reachable (unless `force` is set), or
- * with any error of `storedServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is running.
+ * with any error of `readStoredServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is running.
  */
 export async function recoverServer(
 	config: RuntimeConfig,
@@ -43,7 +43,7 @@ export async function recoverServer(
 	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
 
 	try {
-		const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
+		const servers = await readStoredServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
 		if (servers.length === 0)
 			throw new DiscoError(
 				"SERVER_DATA_MISSING",
@@ -57,8 +57,8 @@ export async function recoverServer(
 
 		const copy = await backUpDir(dir);
 		// At its next start, the server replaces its Raft configuration with the servers in peers.json.
-		const own = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
-		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
+		const thisServer = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
+		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([thisServer])));
 		return { lost: others.map(({ address }) => address), copy };
 	} finally {
 		dataDir.release();

@@ -1,5 +1,5 @@
 import type { Tool } from "../../lib/api/index.ts";
-import { type Clock, untilBeatMs } from "../../lib/env/index.ts";
+import { type Clock, untilNextTickMs } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
@@ -38,7 +38,7 @@ const pauseMsPerEntry = 3;
 /** The pause after an unexpected failure, such as a missing permission. */
 const retryMs = 5_000;
 /** The pause after a server did not recognize the request, because it runs Consul or an older disco. */
-const unsupportedMs = 10 * 60 * 1000;
+const unsupportedPauseMs = 10 * 60 * 1000;
 
 /**
  * Returns whether a member is a server that runs disco. Reports are sent only if such a server is known, because
@@ -65,8 +65,8 @@ export function reportConsumers(deps: {
 	const startMs = clock.monotonicMs();
 
 	/** The last report about clients, and the last report about tools. */
-	let clients = { version: 0, count: 0, atMs: startMs };
-	let tools = { version: 0, atMs: startMs };
+	let lastClientsReport = { version: 0, count: 0, atMs: startMs };
+	let lastToolsReport = { version: 0, atMs: startMs };
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let isStopped = false;
@@ -98,20 +98,20 @@ export function reportConsumers(deps: {
 		const currentTools = log.tools();
 		const toolsRepeatMs = toolsRepeatIntervalMs(currentTools);
 
-		const sinceClientsReportMs = nowMs - clients.atMs;
-		const clientsPauseMs = Math.min(clients.count * pauseMsPerEntry, repeatMs);
+		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
+		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
 		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
-		const areClientsDue = maySendClients && (log.version !== clients.version || sinceClientsReportMs >= repeatMs);
+		const areClientsDue = maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
 
 		const { toolsVersion } = log;
-		const haveToolsChanged = toolsVersion !== tools.version;
-		const areToolsDue = haveToolsChanged || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
+		const haveToolsChanged = toolsVersion !== lastToolsReport.version;
+		const areToolsDue = haveToolsChanged || nowMs - lastToolsReport.atMs >= toolsRepeatMs - toleranceMs;
 
 		// Version 0 means that no program has used this agent yet.
 		const mayReport = log.version > 0 && nowMs >= notBeforeMs;
 		const isDue = mayReport && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
 
-		const withClients = maySendClients || clients.count <= shortListMax;
+		const withClients = maySendClients || lastClientsReport.count <= shortListMax;
 		const isRenewalAvailable = renewal !== "" && nowMs >= noRenewalUntilMs;
 		const mayRenew = !areClientsDue && !haveToolsChanged && isRenewalAvailable;
 
@@ -131,14 +131,14 @@ export function reportConsumers(deps: {
 		if (isStopped) return;
 
 		isTickSoon = toolsChanged || log.toolsExpireAtMs - clock.monotonicMs() < tickMs;
-		timer = clock.after(isTickSoon ? toolsDelayMs : untilBeatMs(tickMs, clock), tick);
+		timer = clock.after(isTickSoon ? toolsDelayMs : untilNextTickMs(tickMs, clock), tick);
 	}
 
 	/** Extends the last report. Returns false if the leader needs a full report instead. */
 	async function renew(nowMs: number): Promise<boolean> {
 		try {
 			await endpoints.consumers?.report(node, renewal, { datacenter: "", token: token() });
-			tools = { ...tools, atMs: nowMs };
+			lastToolsReport = { ...lastToolsReport, atMs: nowMs };
 			return true;
 		} catch (error) {
 			noRenewalUntilMs = nowMs + repeatMs;
@@ -152,18 +152,18 @@ export function reportConsumers(deps: {
 	async function report(nowMs: number, withClients: boolean, validMs: number): Promise<void> {
 		const { version, toolsVersion } = log;
 		const list = withClients ? log.report() : { Node: node, SentMs: clock.nowMs(), Tools: log.tools() };
-		if ("Clients" in list) clients = { ...clients, count: list.Clients.length, atMs: nowMs };
+		if ("Clients" in list) lastClientsReport = { ...lastClientsReport, count: list.Clients.length, atMs: nowMs };
 
 		try {
 			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
 			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
 			renewal = encodeRenewal(list.SentMs);
-			if (withClients) clients = { ...clients, version };
-			tools = { version: toolsVersion, atMs: nowMs };
+			if (withClients) lastClientsReport = { ...lastClientsReport, version };
+			lastToolsReport = { version: toolsVersion, atMs: nowMs };
 		} catch (error) {
 			const message = errorMessage(error);
 			const isUnsupported = message.includes("rpc: can't find");
-			const failurePauseMs = isUnsupported ? unsupportedMs : retryMs;
+			const failurePauseMs = isUnsupported ? unsupportedPauseMs : retryMs;
 			const pauseMs = errorCode(error) === "NO_LEADER" ? tickMs : failurePauseMs;
 			notBeforeMs = clock.monotonicMs() + pauseMs;
 			logger.debug("failed to report the programs that use this agent; trying again", { error: message });

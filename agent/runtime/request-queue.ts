@@ -22,31 +22,31 @@ export function createRequestQueue(deps: {
 	readonly logger: Logger;
 }): FairQueue {
 	const { clock, logger, metrics } = deps;
-	let refused = 0;
-	let logged = 0;
+	let rejectedCount = 0;
+	let rejectedCountAtLastLog = 0;
 	let nextLogMs = Number.NEGATIVE_INFINITY;
 
 	const queue = new FairQueue(clock, {
-		refusesSlow: !deps.compat,
-		usedMs: createCpuClock(clock, () => {
+		shedsLoad: !deps.compat,
+		cpuTimeMs: createCpuClock(clock, () => {
 			const { user, system } = process.cpuUsage();
 			return (user + system) / 1_000;
 		}),
-		onRefused(client) {
-			refused++;
+		onRejected(client) {
+			rejectedCount++;
 			const nowMs = clock.monotonicMs();
 			if (nowMs < nextLogMs) return;
 
 			logger.warn("refusing requests, because more are arriving than this agent can handle", {
 				client: client || "local socket",
-				refused: refused - logged,
+				refused: rejectedCount - rejectedCountAtLastLog,
 			});
-			logged = refused;
+			rejectedCountAtLastLog = rejectedCount;
 			nextLogMs = nowMs + logEveryMs;
 		},
 	});
 
-	metrics.gauge("agent.requests_refused_total", () => refused);
+	metrics.gauge("agent.requests_refused_total", () => rejectedCount);
 	metrics.gauge("agent.requests_waiting", () => queue.length);
 	return queue;
 }

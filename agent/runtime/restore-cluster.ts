@@ -72,16 +72,16 @@ export function withLostNodesFailed(
 	keepsAgents: boolean,
 ): readonly SnapshotRecord[] {
 	const agents = records.flatMap(({ kind, value }) => (kind === "admission" && !value.isRemoved ? [value] : []));
-	const lost = new Set<unknown>(agents.filter(({ kind }) => !keepsAgents || kind === "server").map(({ node }) => node));
+	const lostNodes = new Set<unknown>(agents.filter(({ kind }) => !keepsAgents || kind === "server").map(({ node }) => node));
 
 	return records.flatMap((record): readonly SnapshotRecord[] => {
 		const { kind, value } = record;
-		if (kind === "check" && value.checkId === serfHealth.checkId && lost.has(value.node))
+		if (kind === "check" && value.checkId === serfHealth.checkId && lostNodes.has(value.node))
 			return [{ kind, value: { ...value, status: "critical", output: "The cluster was restored without this agent" } }];
 		if (kind !== "kv" || !value.key.startsWith(routeKeys.owners)) return [record];
 
 		// This key pins an internal name to an instance. Drop it if that instance was on a lost node.
 		const primary = asObject(parseObject(Buffer.from(value.value).toString())["Primary"]);
-		return lost.has(primary["Node"]) ? [] : [record];
+		return lostNodes.has(primary["Node"]) ? [] : [record];
 	});
 }

@@ -338,7 +338,7 @@ describe("TLS between agents", () => {
 	it("closes the open connections of an agent that was removed, and no others", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		let removed = "";
-		const closeRefused = server.tls.judge(({ subjectAltName = "" }) =>
+		const closeRefused = server.tls.setCertificateCheck(({ subjectAltName = "" }) =>
 			removed !== "" && subjectAltName.includes(removed) ? "it was removed" : undefined,
 		);
 

@@ -20,7 +20,7 @@ import { bindingBytes, bindingLabel, joinProtocol } from "../security/identity/i
  * The first byte of a TLS handshake record (RFC 8446, 5.1). A connection that begins with it uses "native TLS": it
  * selects its protocol with ALPN instead of sending one of `firstBytes`.
  */
-const tlsRecord = 0x16;
+const tlsHandshakeByte = 0x16;
 /**
  * The fraction of the server port's handshake timeout that a TLS handshake may take. It is below 1, so that the
  * handshake fails and logs its reason before the port's own timer silently closes the connection.
@@ -51,7 +51,7 @@ export interface RpcTls {
 	 * certificate, or undefined to accept it. Returns a function that repeats the check for all open connections, and
 	 * closes those that now fail it.
 	 */
-	judge(checkCertificate: (certificate: X509Certificate) => string | undefined): () => void;
+	setCertificateCheck(checkCertificate: (certificate: X509Certificate) => string | undefined): () => void;
 	/** Resolves when all connections to servers that were opened with previous settings are closed. */
 	replaced(): Promise<unknown>;
 	/** Returns the addresses of agents that are connected to the server port without TLS. */
@@ -93,13 +93,13 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	});
 	const warn = createThrottledWarn(logger);
 
-	let checkCertificate: Parameters<RpcTls["judge"]>[0] = () => undefined;
-	const listeners: (() => Promise<unknown>)[] = [];
+	let checkCertificate: Parameters<RpcTls["setCertificateCheck"]>[0] = () => undefined;
+	const changeListeners: (() => Promise<unknown>)[] = [];
 	let replaced: Promise<unknown> = Promise.resolve();
 	/** The open connections from other agents that do not use TLS. */
 	const plain = new Set<Connection>();
 	/** The open TLS connections from other agents, with their certificates. */
-	const secured = new Map<Connection, X509Certificate>();
+	const tlsConnections = new Map<Connection, X509Certificate>();
 
 	/**
 	 * Returns the files for incoming connections. `ca` is set even if it is empty, because Node would otherwise trust the
@@ -147,16 +147,16 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		networkTo: (datacenter) => ({
 			...nodeNetwork,
 			connect: (to, options) => connect(datacenter, to, options),
-			onChanged: (listener) => void listeners.push(listener),
+			onChanged: (listener) => void changeListeners.push(listener),
 		}),
 		async admit(connection) {
 			const { tls, files } = current;
-			const first = await peekFirstByte(connection);
-			const isNative = first === tlsRecord;
-			const isWithoutCertificate = first === firstBytes.tlsWithoutCertificate;
+			const firstByte = await peekFirstByte(connection);
+			const isNative = firstByte === tlsHandshakeByte;
+			const isWithoutCertificate = firstByte === firstBytes.tlsWithoutCertificate;
 
-			if (first !== firstBytes.tls && !isNative && !isWithoutCertificate) {
-				if (tls.verifyIncoming && first !== undefined)
+			if (firstByte !== firstBytes.tls && !isNative && !isWithoutCertificate) {
+				if (tls.verifyIncoming && firstByte !== undefined)
 					throw refusalError("it does not use TLS, which verify_incoming requires; set verify_outgoing = true there");
 				plain.add(connection);
 				return { connection, onEnd: () => plain.delete(connection) };
@@ -178,18 +178,18 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				if (refusal !== undefined) throw refusalError(refusal);
 
 				const result = authorizeConnection(current, peer, { isNative, clientCas });
-				if (peer.certificate !== undefined) secured.set(peer.connection, peer.certificate);
-				return { ...result, onEnd: () => secured.delete(peer.connection) };
+				if (peer.certificate !== undefined) tlsConnections.set(peer.connection, peer.certificate);
+				return { ...result, onEnd: () => tlsConnections.delete(peer.connection) };
 			} catch (error) {
 				void peer.connection.close();
 				throw error;
 			}
 		},
 		onRefused: ({ host }, error) => warn("refused a connection to the server port", { from: host }, error.message),
-		judge(check) {
+		setCertificateCheck(check) {
 			checkCertificate = check;
 			return () => {
-				for (const [connection, certificate] of secured) {
+				for (const [connection, certificate] of tlsConnections) {
 					const why = check(certificate);
 					if (why === undefined) continue;
 					logger.info("closed a connection to the server port", { from: connection.remote.host, why });
@@ -221,7 +221,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 					leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
 				const outgoingTlsToggled = before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing;
 				const mustReconnect = outgoingTlsToggled || (loaded.tls.verifyOutgoing && certificatesChanged);
-				if (mustReconnect) replaced = Promise.all(listeners.map((listener) => listener()));
+				if (mustReconnect) replaced = Promise.all(changeListeners.map((listener) => listener()));
 
 				if (loaded.tls.verifyIncoming) for (const connection of plain) void connection.close();
 			};
@@ -238,8 +238,8 @@ function authorizeConnection(
 	accepted: AcceptedTls,
 	{ isNative, clientCas }: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
 ): AdmittedConnection {
-	const { connection, certificate, fault, protocol = "" } = accepted;
-	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(fault);
+	const { connection, certificate, certificateProblem, protocol = "" } = accepted;
+	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(certificateProblem);
 
 	const name = serverName(current.datacenter, current.domain);
 	// The peer's certificate must contain the server name only if both `verify_incoming` and `verify_server_hostname` are

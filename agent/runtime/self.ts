@@ -69,7 +69,7 @@ export function selfBody(deps: SelfDependencies) {
 			DelegateMax: 5,
 			DelegateCur: 4,
 		},
-		Stats: stats(deps),
+		Stats: buildStats(deps),
 		Meta: nodeMeta(config),
 	};
 }
@@ -121,7 +121,7 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 /**
  * Returns the sections that `disco info` prints. All values are strings, as in Consul. Only servers have a Raft log.
  */
-function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<string, string>>>> {
+function buildStats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<string, string>>>> {
 	const { config, local, leaderAddress, peerAddresses } = deps;
 	const log = deps.logState?.();
 	const checks = [...local.checks().values()];
@@ -129,7 +129,7 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 	const failure = deps.joinFailure();
 
 	const serfStats = (members: readonly AgentMemberRecord[]) => {
-		const countWithStatus = (wanted: string) => String(members.filter(({ status }) => status === wanted).length);
+		const countWithStatus = (expectedStatus: string) => String(members.filter(({ status }) => status === expectedStatus).length);
 		return {
 			encrypted: String(config.encrypted),
 			failed: countWithStatus("failed"),
@@ -187,15 +187,15 @@ function hasLostAddress(address: string): boolean {
 	return addressesAtStart.includes(address) && !ownAddresses().includes(address);
 }
 
-function etcdStats(figures: EtcdStats): Readonly<Record<string, string>> {
+function etcdStats(stats: EtcdStats): Readonly<Record<string, string>> {
 	return {
-		database_bytes: String(figures.databaseBytes),
-		endpoint: figures.endpoint,
-		no_space: String(figures.hasNoSpace),
-		reachable: String(figures.isReachable),
-		refused: String(figures.isRefused),
-		snapshot_bytes: String(figures.snapshotBytes),
-		version: figures.version,
+		database_bytes: String(stats.databaseBytes),
+		endpoint: stats.endpoint,
+		no_space: String(stats.hasNoSpace),
+		reachable: String(stats.isReachable),
+		refused: String(stats.isRefused),
+		snapshot_bytes: String(stats.snapshotBytes),
+		version: stats.version,
 	};
 }
 

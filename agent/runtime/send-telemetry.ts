@@ -4,9 +4,9 @@ import {
 	processMetrics,
 	processReadings,
 	reportToFamilies,
-	unusedFamilies,
+	buildZeroFamilies,
 } from "../../lib/metrics/index.ts";
-import { destinationsIn } from "../../lib/telemetry/destinations.ts";
+import { destinationsFromEnvironment } from "../../lib/telemetry/destinations.ts";
 import { startTelemetry } from "../../lib/telemetry/start.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { metricFilter } from "./metrics/index.ts";
@@ -26,13 +26,13 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 		logger: logger.named("agent"),
 		load: async (isForPage) => () => {
 			const report = metrics.report();
-			const own = [
+			const agentMetrics = [
 				...reportToFamilies(report, metricsPrefix),
 				// A metrics page, unlike a push, must also list the counters that are still 0.
-				...(isForPage ? unusedFamilies(report, metricsPrefix) : []),
+				...(isForPage ? buildZeroFamilies(report, metricsPrefix) : []),
 			];
 			return [
-				...own.filter(({ name, path = name }) => isShown(path)),
+				...agentMetrics.filter(({ name, path = name }) => isShown(path)),
 				...buildMetricFamilies(processMetrics, processReadings()),
 			];
 		},
@@ -49,7 +49,7 @@ export function createTraceExporter({
 	logger,
 	opened,
 }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
-	const destinations = [...config.telemetry.destinations, ...destinationsIn(process.env)];
+	const destinations = [...config.telemetry.destinations, ...destinationsFromEnvironment(process.env)];
 	if (!destinations.some(({ kind }) => kind === "otlp")) return async () => {};
 
 	const controller = new AbortController();

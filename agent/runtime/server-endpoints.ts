@@ -30,7 +30,7 @@ import {
 	type Leadership,
 	noProtection,
 	type OperatorEndpoints,
-	onlyDatacenter,
+	createSingleDatacenter,
 	type Protection,
 	type ReadOptions,
 	requireLeadership,
@@ -87,7 +87,7 @@ interface ServerEndpointsOptions {
 	 * Called once with a function that creates the ACL endpoints, so that a server that starts with ACLs off can turn
 	 * them on later.
 	 */
-	readonly offerAcl?: (open: (settings: AclSettings) => AclEndpoints) => void;
+	readonly exposeAclOpener?: (open: (settings: AclSettings) => AclEndpoints) => void;
 	/** Returns the settings for admitting new agents, or undefined if the cluster does not have its own CA. */
 	readonly enrollment?: () => EnrollmentSettings | undefined;
 	/** The minimum session TTL. The default is in `session.ts`. */
@@ -100,16 +100,16 @@ interface ServerEndpointsOptions {
 	readonly quota?: StateQuota | undefined;
 	readonly timeWrite?: WriteTimer;
 	/** Called once with a function that counts the waiting blocking queries, for use in a metric. */
-	readonly offerWaiting?: (waiting: () => number) => void;
+	readonly exposeWaitingCount?: (waiting: () => number) => void;
 }
 
 const emptyAudience: EventAudience = { node: "", services: () => [] };
 
 /** Creates the endpoints that read from this server's state and write through its log. */
 export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
-	const { store, log, quota, datacenter, datacenters = onlyDatacenter(options.datacenter, "") } = options;
+	const { store, log, quota, datacenter, datacenters = createSingleDatacenter(options.datacenter, "") } = options;
 	const blocking = createBlockingQueries(options);
-	options.offerWaiting?.(blocking.waiting);
+	options.exposeWaitingCount?.(blocking.waiting);
 	const lockDelays = createLockDelays(options.clock);
 	const commits = new CommitTimes();
 
@@ -155,7 +155,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 
 		async apply(writeOptions, command) {
 			requireDatacenter(writeOptions, datacenter);
-			if (quota !== undefined) requireCurrentSize(options);
+			if (quota !== undefined) requireKnownStateSize(options);
 
 			const startedMs = options.clock.monotonicMs();
 			const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
@@ -196,7 +196,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	};
 
 	if (options.acl !== undefined) openAcl(options.acl);
-	options.offerAcl?.(openAcl);
+	options.exposeAclOpener?.(openAcl);
 
 	// These are getters because both values can appear after startup, when a running cluster is secured.
 	const enrollment = {
@@ -232,7 +232,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			clock,
 			commits,
 			datacenter,
-			ownNode: () => options.eventAudience?.node ?? "",
+			localNode: () => options.eventAudience?.node ?? "",
 		}),
 		enrollment: enrollmentEndpoints(
 			server,
@@ -282,7 +282,7 @@ function withinQuota(log: ReplicatedLog<CommandResult>, quota: StateQuota | unde
 		state: () => log.state(),
 		close: () => log.close(),
 		async restore(snapshot) {
-			await quota.admitSnapshot(paced(snapshot.pieces, snapshot.giveWay));
+			await quota.admitSnapshot(paced(snapshot.pieces, snapshot.yieldToEventLoop));
 			return log.restore(snapshot);
 		},
 	};
@@ -292,8 +292,8 @@ function withinQuota(log: ReplicatedLog<CommandResult>, quota: StateQuota | unde
  * Rejects requests for other datacenters. Such requests are normally forwarded before they get here
  * (`forward/route-datacenters.ts`).
  */
-function requireDatacenter({ datacenter }: Pick<WriteOptions, "datacenter">, own: string): void {
-	if (datacenter !== "" && datacenter !== own) throw datacenterUnknown(datacenter);
+function requireDatacenter({ datacenter }: Pick<WriteOptions, "datacenter">, ownDatacenter: string): void {
+	if (datacenter !== "" && datacenter !== ownDatacenter) throw datacenterUnknown(datacenter);
 }
 
 /**
@@ -323,7 +323,7 @@ function requireConsistency(
  * knows only after it has applied its predecessor's entries. If the log has stopped or failed, this does not throw, so
  * that the write fails with the log's more specific error.
  */
-function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
+function requireKnownStateSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.leads() !== false) return;
 
 	const { role } = log.state();

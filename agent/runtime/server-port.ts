@@ -50,10 +50,10 @@ export async function openServerPort(
 					removedAgents: () => removedIds(engine.store),
 					nowMs: () => clock.nowMs(),
 					explain,
-					autoEncrypt: () => (active.current().config.givesCertificates ? rpcTls.verification() : undefined),
+					autoEncrypt: () => (active.current().config.issuesCertificates ? rpcTls.verification() : undefined),
 					fireEvent: async (datacenter, event) => {
 						if (datacenter !== "" && datacenter !== config.datacenter) {
-							return datacenters.spreadEvent(datacenter, event);
+							return datacenters.broadcastEvent(datacenter, event);
 						}
 						await access.requireEvent(event.token, event.name);
 						pool()?.spread(event.name, event.payload);

@@ -2,7 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
-import { ownMemory } from "../../lib/start/heap.ts";
+import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endpoints/index.ts";
 import { encodeCommand } from "../fsm/index.ts";
@@ -15,7 +15,7 @@ import { waitForAclIndex } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { waitAtMost } from "./closers.ts";
 import { aliveServers, type Cluster, type CommonClock, createCommonClock, openCluster } from "./cluster/index.ts";
-import { addManagementToken, followCa, followRemovals, foundCluster } from "./credentials/index.ts";
+import { addManagementToken, followCa, followRemovals, initializeClusterState } from "./credentials/index.ts";
 import { handLeadershipToSigner } from "./credentials/stages/hand-leadership-to-signer.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
@@ -50,7 +50,7 @@ export interface RunningServer extends ServerCore {
 	 */
 	replaceAccess(config: RuntimeConfig): void;
 	/** Calls `changed` after each call to `replaceAccess`. */
-	onAccess(changed: () => void): void;
+	onAccessChanged(changed: () => void): void;
 	/** Creates a token with full permissions, unless it already exists. */
 	addManagementToken(secretId: string): Promise<void>;
 	/**
@@ -64,7 +64,7 @@ export interface RunningServer extends ServerCore {
 	 * Sets the function that explains ACL decisions to client agents. Until it is set, their requests for an explanation
 	 * fail.
 	 */
-	explainWith(explain: Explain): void;
+	setExplainHandler(explain: Explain): void;
 	/** Keeps serving requests for a while, so that the other agents have time to learn that this server is leaving. */
 	drain(): Promise<void>;
 }
@@ -81,27 +81,27 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const core = openCore(deps, { self, engine, endpoints: () => local.current() });
 	const { cluster } = core;
 
-	followIdentities(deps, core);
+	startCaDuties(deps, core);
 	const poolOpened = await followRemovals(deps, engine.store);
 
-	const sharedClock = openCommonClock(deps, cluster);
-	const local: LocalEndpoints = openLocalEndpoints(deps, core, sharedClock);
+	const commonClock = openCommonClock(deps, cluster);
+	const local: LocalEndpoints = openLocalEndpoints(deps, core, commonClock);
 
 	const { consumers, kv } = local.current();
 	const leads = () => engine.log.state().role === "leader";
 	opened.push(checkExternalServices({ endpoints: local.current, leads, clock, logger: logger.named("agent.server") }));
 	if (consumers !== undefined) {
-		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: sharedClock, logger }));
+		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: commonClock, logger }));
 	}
 
 	const initializeCluster = (current: RuntimeConfig) =>
-		foundClusterIfAclsOn(current, { engine, acl: local.current().acl, clock: sharedClock, logger });
+		initializeClusterIfAclsOn(current, { engine, acl: local.current().acl, clock: commonClock, logger });
 	initializeCluster(config);
 
 	const accessListeners: (() => void)[] = [];
 	const access: ReplaceableAccess = openAccess(local.current(), config, {
 		tokens,
-		clock: sharedClock,
+		clock: commonClock,
 		store: engine.store,
 		uses: deps.uses,
 		logger: logger.named("agent.acl"),
@@ -136,7 +136,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 			access.replace(local.current(), next);
 			for (const changed of accessListeners) changed();
 		},
-		onAccess: (changed) => void accessListeners.push(changed),
+		onAccessChanged: (changed) => void accessListeners.push(changed),
 		addManagementToken: async (secretId) => {
 			const { acl } = local.current();
 			if (acl !== undefined) await addManagementToken(secretId, engine.store, acl);
@@ -144,8 +144,8 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		...core,
 		keepHistory,
 		poolOpened,
-		explainWith: (given) => {
-			explain = given;
+		setExplainHandler: (handler) => {
+			explain = handler;
 		},
 		drain: () =>
 			cluster.standsAlone()
@@ -162,7 +162,7 @@ async function startEngine(deps: ServerDependencies, self: Self): Promise<StateE
 	const hasLog = !config.dev && config.dataDir !== "" && config.engine === undefined;
 	// If the log is stored in the data directory, check that the directory is consistent with the previous run, for
 	// example that the log has not been lost.
-	const ownLog = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
+	const logGuard = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
 
 	const engine = await openEngine(config, self, {
 		network,
@@ -173,13 +173,13 @@ async function startEngine(deps: ServerDependencies, self: Self): Promise<StateE
 	const { log, raft } = engine;
 	opened.push(() => log.close());
 	if (raft !== undefined) opened.push(() => raft.close());
-	guardMemory(engine.store, ownMemory(), logger.named("agent.server"));
+	guardMemory(engine.store, readMemoryLimits(), logger.named("agent.server"));
 
 	let isStarting = true;
 	// With etcd, `log.start()` waits until etcd responds. Closing the log aborts that wait with an error.
 	if (engine.etcd !== undefined) void deps.stopping?.then(() => (isStarting ? log.close() : undefined));
 	await log.start();
-	await ownLog?.begun();
+	await logGuard?.recordLogCreated();
 	isStarting = false;
 	return engine;
 }
@@ -214,7 +214,7 @@ function openCore(
 	const datacenters = openDatacenters({
 		...deps,
 		networkTo: deps.rpcTls.networkTo,
-		tokenElsewhere: remoteTokenMapper(() => engine.store.acl),
+		mapOutgoingToken: remoteTokenMapper(() => engine.store.acl),
 	});
 	opened.push(() => datacenters.close());
 
@@ -229,7 +229,7 @@ function openCore(
  * Sets up the server's CA duties. A leader without the CA key transfers leadership to a server that has it. With
  * `auto_encrypt.allow_tls`, the server also accepts client certificates that its datacenter's CA has signed.
  */
-function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerCore): void {
+function startCaDuties(deps: ServerDependencies, { engine, cluster }: ServerCore): void {
 	const { config, clock, logger, opened } = deps;
 
 	const { leadership } = engine;
@@ -246,13 +246,13 @@ function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerC
 		opened.push(stop);
 	}
 
-	if (config.givesCertificates) {
+	if (config.issuesCertificates) {
 		opened.push(followCa({ store: engine.store, clock }, deps.rpcTls.acceptClientsOf));
 	}
 }
 
 /** Writes the CA and the first tokens of a new cluster to the state. Does nothing while ACLs are off. */
-function foundClusterIfAclsOn(
+function initializeClusterIfAclsOn(
 	config: RuntimeConfig,
 	{
 		engine,
@@ -268,7 +268,7 @@ function foundClusterIfAclsOn(
 ): void {
 	if (acl === undefined) return;
 
-	foundCluster(config, {
+	initializeClusterState(config, {
 		store: engine.store,
 		acl,
 		leadership: engine.leadership,
@@ -282,10 +282,10 @@ function foundClusterIfAclsOn(
 function createRoutedEndpoints(
 	deps: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
-	own: GuardedEndpoints,
+	ownEndpoints: GuardedEndpoints,
 ): GuardedEndpoints {
 	return routeToDatacenters({
-		own: engine.leadership === undefined ? own : forwardToLeader(deps, { own, cluster, store: engine.store }),
+		ownEndpoints: engine.leadership === undefined ? ownEndpoints : forwardToLeader(deps, { ownEndpoints, cluster, store: engine.store }),
 		datacenter: deps.config.datacenter,
 		endpointsOf: (name) => datacenters.endpointsOf(name),
 	});
@@ -296,7 +296,7 @@ function openCommonClock(
 	{ config, network, clock, logger, opened }: ServerDependencies,
 	cluster: Cluster,
 ): CommonClock {
-	const sharedClock = createCommonClock({
+	const commonClock = createCommonClock({
 		clock,
 		others: () => aliveServers(cluster.servers(), config.nodeName),
 		fetchTime: async (address) => {
@@ -307,15 +307,15 @@ function openCommonClock(
 		logger: logger.named("agent.server"),
 	});
 
-	opened.push(sharedClock.close);
-	sharedClock.begin();
-	return sharedClock;
+	opened.push(commonClock.close);
+	commonClock.begin();
+	return commonClock;
 }
 
 /** Returns endpoints that forward to the leader every request that this server cannot handle as a follower. */
 function forwardToLeader(
 	{ config, network, clock, random, logger, opened }: ServerDependencies,
-	{ own, cluster, store }: { readonly own: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
+	{ ownEndpoints, cluster, store }: { readonly ownEndpoints: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
 	// A follower can wait for a new token to arrive only in the primary datacenter, because the token's index refers to
 	// the primary's log.
@@ -327,7 +327,7 @@ function forwardToLeader(
 		random,
 		logger: logger.named("agent.server.rpc"),
 		datacenter: config.datacenter,
-		own,
+		ownEndpoints,
 		leads: () => cluster.leadership.leads(),
 		leaderAddress: () => cluster.leaderAddress(),
 		servers: () => aliveServers(cluster.servers(), config.nodeName),

@@ -33,7 +33,7 @@ import { derivedNodeId } from "./derived-node-id.ts";
 import { guardDataDir } from "./guard-directory.ts";
 import { dnsAddresses } from "./listening.ts";
 import { recoverNodeId } from "./lost-node-id.ts";
-import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";
+import { agentMetrics, dumpOnSignal, registerGauges, createExpiryGauge, startRaftMetrics } from "./metrics/index.ts";
 import { type HttpDependencies, openHttp } from "./open-http.ts";
 import { openLocalAgent, readRegistrations } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
@@ -109,7 +109,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 
 	const active = createActiveConfig(config, deps.reloadConfig, logger);
 	const rpcTls = createRpcTls(config, logger.named("agent.tls"));
-	const dir = config.dataDir === "" ? undefined : await openDir(config, logger, opened);
+	const dir = config.dataDir === "" ? undefined : await lockDataDir(config, logger, opened);
 	const nodeId = dir?.nodeId ?? nodeIdWithoutDataDir(config);
 	deps.onIdentity?.(nodeId);
 	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataDir || "memory" });
@@ -156,10 +156,10 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	await datacenter.server?.keepHistory();
 
 	const dns = await openDns(context, endpoints);
-	const end = createAgentShutdown(context, datacenter);
+	const shutdown = createAgentShutdown(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
 	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
-	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: deps.devStatus });
+	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, shutdown, devStatus: deps.devStatus });
 	active.allowReloads();
 
 	startIdentity(context, datacenter, rpcTls);
@@ -167,13 +167,13 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	startCertificateWatch(context, rpcTls);
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
-	if (dir !== undefined) startDataDirGuard(context, dir, { local, datacenter, onTaken: giveUp });
+	if (dir !== undefined) startDataDirGuard(context, dir, { local, datacenter, onTakenOver: giveUp });
 	opened.push(await sendMetrics(context));
 
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
 	opened.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
 	logger.named("agent").info("ready", { node: config.nodeName, datacenter: config.datacenter, server: config.server });
-	return { nodeId, http, reload: active.reload, leave: end.leave, left: end.left, gaveUp, close: end.close };
+	return { nodeId, http, reload: active.reload, leave: shutdown.leave, left: shutdown.left, gaveUp, close: shutdown.close };
 }
 
 /**
@@ -184,7 +184,7 @@ function setUpAutoEncrypt(
 	{ config, active, tokens, clock, random, logger, opened }: AgentContext,
 	rpcTls: RpcTls,
 ): AutoEncrypt["apply"] {
-	if (config.autoEncrypt === undefined) return (given) => given;
+	if (config.autoEncrypt === undefined) return (unchanged) => unchanged;
 
 	const auto = startAutoEncrypt(config, {
 		token: tokens.forAgent,
@@ -193,7 +193,7 @@ function setUpAutoEncrypt(
 		logger: logger.named("agent.tls"),
 		onChange() {
 			rpcTls.prepare(auto.apply(active.current().config))();
-			active.certify(auto.apply);
+			active.setAutoEncryptCertificate(auto.apply);
 		},
 	});
 
@@ -294,7 +294,7 @@ function nodeIdWithoutDataDir(config: RuntimeConfig): string {
 	return config.engine === undefined ? uuid(nodeRandom) : derivedNodeId(config.datacenter, config.nodeName);
 }
 
-async function openDir(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataDirectory> {
+async function lockDataDir(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataDirectory> {
 	const dir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
 	opened.push(() => dir.release());
 	return dir;
@@ -304,9 +304,9 @@ async function openDir(config: RuntimeConfig, logger: Logger, opened: Closer[]):
 function startDataDirGuard(
 	{ clock, logger, opened }: AgentContext,
 	{ path, lock }: DataDirectory,
-	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTaken: () => void },
+	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTakenOver: () => void },
 ): void {
-	const { local, datacenter, onTaken } = parts;
+	const { local, datacenter, onTakenOver } = parts;
 	const guard = guardDataDir({
 		dir: path,
 		lock,
@@ -314,7 +314,7 @@ function startDataDirGuard(
 		restoreLog: async () => (await datacenter.server?.engine.raft?.log.restoreFiles()) ?? [],
 		registrationCount: local.storedCount,
 		saveRegistrations: local.saveAgain,
-		onTaken,
+		onTakenOver,
 		clock,
 		logger: logger.named("agent"),
 	});
@@ -369,14 +369,14 @@ function registerMetrics(
 
 	metrics.gauge("dns.stale_total", dns.staleCount);
 	metrics.gauge("dns.dropped_total", dns.droppedCount);
-	metrics.gauge("agent.tls.cert.expiry", secondsLeft(rpcTls.certificate, clock));
+	metrics.gauge("agent.tls.cert.expiry", createExpiryGauge(rpcTls.certificate, clock));
 	metrics.gauge(
 		"agent.https.cert.expiry",
-		secondsLeft(() => active.current().httpTls.files.cert, clock),
+		createExpiryGauge(() => active.current().httpTls.files.cert, clock),
 	);
 
 	registerGauges(metrics, { local, pool: datacenter.pool, clock });
-	if (datacenter.server !== undefined) opened.push(watchServer(metrics, datacenter.server.engine, clock));
+	if (datacenter.server !== undefined) opened.push(startRaftMetrics(metrics, datacenter.server.engine, clock));
 }
 
 /** Periodically reports to the leader which programs use this agent. */

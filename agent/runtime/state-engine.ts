@@ -4,7 +4,7 @@ import type { Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts";
-import { ownMemory } from "../../lib/start/heap.ts";
+import { readMemoryLimits } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Leadership } from "../endpoints/index.ts";
 import { type CommandResult, createStateMachine } from "../fsm/index.ts";
@@ -63,7 +63,7 @@ export async function openEngine(
 		);
 
 	const dir = join(config.dataDir, "raft");
-	const memory = ownMemory();
+	const memory = readMemoryLimits();
 	requireRoomForSnapshots(dir, memory);
 
 	const engine = createRaftEngine({

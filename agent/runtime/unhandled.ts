@@ -47,8 +47,8 @@ function hasSystemCall(error: unknown): boolean {
 
 function formatStack(error: unknown): string | undefined {
 	if (!(error instanceof Error)) return undefined;
-	const own = error.stack ?? "";
-	return error.cause === undefined ? own : `${own}\ncaused by ${formatStack(error.cause) ?? String(error.cause)}`;
+	const stack = error.stack ?? "";
+	return error.cause === undefined ? stack : `${stack}\ncaused by ${formatStack(error.cause) ?? String(error.cause)}`;
 }
 
 /** Handles uncaught errors of the whole process until the returned function is called. */

@@ -27,7 +27,7 @@ interface JamOptions {
  */
 export async function measureFalseDeaths(
 	options: JamOptions,
-): Promise<{ readonly byAnybody: number; readonly byOthers: number }> {
+): Promise<{ readonly byAnyMember: number; readonly byHealthyMembers: number }> {
 	const { seed, nodeCount, jammedShare, jamMs, freeMs, minutes, lifeguard } = options;
 	const simulation = new Simulation({
 		seed,
@@ -54,10 +54,10 @@ export async function measureFalseDeaths(
 	await simulation.run(minutes * 60_000);
 
 	const jammedNames = new Set(jammed.map((index) => `node-${index}`));
-	const falseAccusations = pool.accusations.filter(({ of }) => !jammedNames.has(of));
+	const falseAccusations = pool.accusations.filter(({ accused }) => !jammedNames.has(accused));
 	const perNodeAndHour = (count: number) => count / nodeCount / (minutes / 60);
 	return {
-		byAnybody: perNodeAndHour(falseAccusations.length),
-		byOthers: perNodeAndHour(falseAccusations.filter(({ by }) => !jammedNames.has(by)).length),
+		byAnyMember: perNodeAndHour(falseAccusations.length),
+		byHealthyMembers: perNodeAndHour(falseAccusations.filter(({ by }) => !jammedNames.has(by)).length),
 	};
 }

@@ -41,7 +41,7 @@ type MutableMember = { -readonly [Field in keyof PoolMember]: PoolMember[Field] 
 export interface Accusation {
 	readonly atMs: number;
 	readonly by: string;
-	readonly of: string;
+	readonly accused: string;
 	/**
 	 * Whether this is a false positive: the accused member was running, was not paused, and had booted so long ago that
 	 * no suspicion from an earlier crash could remain.
@@ -260,7 +260,7 @@ export class GossipPool {
 			const accused = this.#members[this.#indexes.get(subject) ?? -1];
 			const atMs = simulation.clock.monotonicMs();
 			const isFalse = accused?.state === "running" && !accused.paused && atMs - accused.bootedMs > suspicionMsMax;
-			this.accusations.push({ atMs, by: member.name, of: subject, isFalse });
+			this.accusations.push({ atMs, by: member.name, accused: subject, isFalse });
 		}
 
 		this.onEvent(member, event);

@@ -67,7 +67,7 @@ class ScenarioRun {
 	/** Nodes that have never crashed or left. */
 	readonly #stableNodes: Set<number>;
 	/** Nodes that have left the pool gracefully. */
-	readonly #left = new Set<number>();
+	readonly #leftNodes = new Set<number>();
 
 	constructor(scenario: GossipScenario) {
 		this.#scenario = scenario;
@@ -168,10 +168,10 @@ class ScenarioRun {
 			this.#scheduleRepair(durationMs, () => weather.heal());
 		} else if (fault === "clock") {
 			this.#simulation.jumpClock(address, between(random, -3_600_000, 3_600_000));
-		} else if (this.#left.size < this.#scenario.nodeCount / 4 && this.#canAnnounceLeave(index)) {
+		} else if (this.#leftNodes.size < this.#scenario.nodeCount / 4 && this.#canAnnounceLeave(index)) {
 			// The remaining fault is `leave`. At most a quarter of the members leave.
 			this.#stableNodes.delete(index);
-			this.#left.add(index);
+			this.#leftNodes.add(index);
 			void this.#pool.leave(index);
 		}
 	}
@@ -181,7 +181,7 @@ class ScenarioRun {
 	 * partition is later reported as failed.
 	 */
 	#canAnnounceLeave(index: number): boolean {
-		if (!this.#simulation.weather.isWhole) return false;
+		if (!this.#simulation.weather.isFullyConnected) return false;
 		const alive = this.#pool.members[index]?.serf.count("alive") ?? 0;
 		return alive > this.#pool.running().length / 2;
 	}
@@ -209,7 +209,7 @@ class ScenarioRun {
 	#hasRecovered(): boolean {
 		if (!this.#pool.isConverged()) return false;
 
-		for (const index of this.#left) {
+		for (const index of this.#leftNodes) {
 			const views = this.#pool.countStatusViews(`node-${index}`);
 			// A member that was down when the node left may never have learned about it.
 			if ([...views.keys()].some((status) => status !== "left" && status !== "unknown")) return false;

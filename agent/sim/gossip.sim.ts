@@ -39,6 +39,6 @@ it("the same seed is the same run", async () => {
 
 it("members with slow messages do not get healthy members declared failed, unless Lifeguard is off", async () => {
 	const jams = { seed: 7, nodeCount: 24, jammedShare: 0.1, jamMs: 8_000, freeMs: 50, minutes: 1 };
-	expect((await measureFalseDeaths({ ...jams, lifeguard: true })).byOthers).toBe(0);
-	expect((await measureFalseDeaths({ ...jams, lifeguard: false })).byOthers).toBeGreaterThan(10);
+	expect((await measureFalseDeaths({ ...jams, lifeguard: true })).byHealthyMembers).toBe(0);
+	expect((await measureFalseDeaths({ ...jams, lifeguard: false })).byHealthyMembers).toBeGreaterThan(10);
 }, 120_000);

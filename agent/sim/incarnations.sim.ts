@@ -43,7 +43,7 @@ async function startPool(seed: number) {
 		const follower = followIncarnations(start, {
 			isServer,
 			members,
-			keep: async (next) => {
+			persist: async (next) => {
 				stored.set(name, next);
 				serf.setTags(tagsOf(next));
 			},

@@ -109,8 +109,8 @@ class LargePoolRun {
 	async #fireEvent(name: string): Promise<void> {
 		const members = this.#pool.running();
 		members[0]?.serf.fire(name, new TextEncoder().encode(name));
-		const known = this.#createCounter([`user ${name}`]);
-		await this.#measureSpread(`an event (${name})`, known, members.length, { stepMs: 10, limitMs: 30_000 });
+		const countSeen = this.#createCounter([`user ${name}`]);
+		await this.#measureSpread(`an event (${name})`, countSeen, members.length, { stepMs: 10, limitMs: 30_000 });
 	}
 
 	async #kill(count: number): Promise<void> {
@@ -122,9 +122,9 @@ class LargePoolRun {
 		for (const name of names) this.#gone.add(name);
 		for (const index of killed) this.#pool.crash(index);
 
-		const known = this.#createCounter(names.map((name) => `failed ${name}`));
-		const wanted = count * this.#pool.running().length;
-		await this.#measureSpread(`${count} killed members`, known, wanted, { stepMs: 250, limitMs: deathLimitMs });
+		const countSeen = this.#createCounter(names.map((name) => `failed ${name}`));
+		const expectedCount = count * this.#pool.running().length;
+		await this.#measureSpread(`${count} killed members`, countSeen, expectedCount, { stepMs: 250, limitMs: deathLimitMs });
 	}
 
 	/**
@@ -140,8 +140,8 @@ class LargePoolRun {
 		const members = this.#pool.running();
 		const countByStatus = (...statuses: readonly MemberStatus[]) =>
 			members.filter(({ serf }) => statuses.includes(serf.statusOf(name) ?? "alive")).length;
-		const known = () => countByStatus("left", "failed");
-		await this.#measureSpread("a leave", known, members.length, { stepMs: 50, limitMs: 30_000 });
+		const countSeen = () => countByStatus("left", "failed");
+		await this.#measureSpread("a leave", countSeen, members.length, { stepMs: 50, limitMs: 30_000 });
 
 		const failed = countByStatus("failed");
 		if (failed > 2 + members.length / 100) this.#violations.push(`${failed} members mistook a leave for a failure`);
@@ -160,10 +160,10 @@ class LargePoolRun {
 			});
 		}
 
-		const known = this.#createCounter(names.map((name) => `join ${name}`));
+		const countSeen = this.#createCounter(names.map((name) => `join ${name}`));
 		// Every member, including the new ones, reports a join event for each new member.
-		const wanted = newcomerCount * (others + newcomerCount);
-		await this.#measureSpread(`${newcomerCount} new members`, known, wanted, { stepMs: 50, limitMs: 60_000 });
+		const expectedCount = newcomerCount * (others + newcomerCount);
+		await this.#measureSpread(`${newcomerCount} new members`, countSeen, expectedCount, { stepMs: 50, limitMs: 60_000 });
 	}
 
 	/** Returns a function that counts how often these events were seen. */
@@ -173,14 +173,14 @@ class LargePoolRun {
 
 	/** Advances time until all members have seen a change, and records how fast it spread. */
 	async #measureSpread(
-		of: string,
-		known: () => number,
-		wanted: number,
+		description: string,
+		countSeen: () => number,
+		expectedCount: number,
 		timing: { readonly stepMs: number; readonly limitMs: number },
 	): Promise<void> {
 		const world = { simulation: this.#simulation, pool: this.#pool };
-		const spread = await watchSpread(world, { of, known, wanted, ...timing });
-		if (known() !== wanted) this.#violations.push(`${of}: seen ${known()} times instead of ${wanted}`);
+		const spread = await watchSpread(world, { description, countSeen, expectedCount, ...timing });
+		if (countSeen() !== expectedCount) this.#violations.push(`${description}: seen ${countSeen()} times instead of ${expectedCount}`);
 		this.#spreads.push(spread);
 		this.#scenario.onStep?.(spread);
 	}

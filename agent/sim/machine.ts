@@ -141,7 +141,7 @@ export class Machine {
 				),
 			connect: async (to, options) => {
 				const connection = await network.connect(to, options);
-				await this.#untilRunning();
+				await this.#waitWhileHeld();
 				return this.#wrapConnection(connection);
 			},
 		};
@@ -161,10 +161,10 @@ export class Machine {
 	}
 
 	#wrapConnection(connection: Connection): Connection {
-		const untilRunning = () => this.#untilRunning();
+		const waitWhileHeld = () => this.#waitWhileHeld();
 		async function* incoming(): AsyncGenerator<Uint8Array> {
 			for await (const chunk of connection.incoming) {
-				await untilRunning();
+				await waitWhileHeld();
 				yield chunk;
 			}
 		}
@@ -177,7 +177,7 @@ export class Machine {
 		};
 	}
 
-	async #untilRunning(): Promise<void> {
+	async #waitWhileHeld(): Promise<void> {
 		if (this.#holdsArrivals) await new Promise<void>((resolve) => this.#heldArrivals.push(resolve));
 	}
 

@@ -4,7 +4,7 @@ import type { Simulation } from "./simulation.ts";
 /** How fast a change spread through the pool, and how much traffic the pool sent in that time. */
 export interface Spread {
 	/** Describes the change, for example "a leave". */
-	readonly of: string;
+	readonly description: string;
 	/**
 	 * Milliseconds until 50, 90, 99 and 100% of the expected members knew about the change. An entry is undefined if that
 	 * share was never reached.
@@ -25,9 +25,9 @@ export const spreadShares = [0.5, 0.9, 0.99, 1] as const;
 export async function watchSpread(
 	{ simulation, pool }: { readonly simulation: Simulation; readonly pool: GossipPool },
 	options: {
-		readonly of: string;
-		readonly known: () => number;
-		readonly wanted: number;
+		readonly description: string;
+		readonly countSeen: () => number;
+		readonly expectedCount: number;
 		readonly stepMs: number;
 		readonly limitMs: number;
 	},
@@ -38,10 +38,10 @@ export async function watchSpread(
 	const reachedAtMs: number[] = [];
 	for (;;) {
 		const elapsedMs = simulation.clock.monotonicMs() - startMs;
-		const seenCount = options.known();
+		const seenCount = options.countSeen();
 		// Record the time for each fraction that was reached during this step.
 		for (const share of spreadShares.slice(reachedAtMs.length)) {
-			if (seenCount >= options.wanted * share) reachedAtMs.push(elapsedMs);
+			if (seenCount >= options.expectedCount * share) reachedAtMs.push(elapsedMs);
 		}
 
 		if (reachedAtMs.length === spreadShares.length || elapsedMs >= options.limitMs) break;
@@ -50,7 +50,7 @@ export async function watchSpread(
 
 	const after = pool.sent();
 	return {
-		of: options.of,
+		description: options.description,
 		untilMs: spreadShares.map((_, index) => reachedAtMs[index]),
 		packetsEach: (after.packets - before.packets) / pool.members.length,
 		bytesEach: (after.bytes - before.bytes) / pool.members.length,

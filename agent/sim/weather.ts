@@ -1,5 +1,5 @@
 import type { Random } from "../../lib/env/index.ts";
-import { between, type Weather } from "../../lib/env/testing/index.ts";
+import { between, type NetworkConditions } from "../../lib/env/testing/index.ts";
 
 /**
  * Faults that the network has all the time. Rates are from 0 to 1. Messages with different delays can overtake each
@@ -16,7 +16,7 @@ export interface NetworkFaults {
  * Simulates network conditions ("weather"): delay, loss, duplication and partitions. All decisions come from one random
  * number generator, so that runs are reproducible.
  */
-export class SimulatedWeather implements Weather {
+export class SimulatedWeather implements NetworkConditions {
 	readonly #random: Random;
 	#faults: NetworkFaults;
 	#cutOff: ReadonlySet<string> = new Set();
@@ -49,7 +49,7 @@ export class SimulatedWeather implements Weather {
 	}
 
 	/** Whether the network is free of partitions and blocked links. Its constant faults are ignored. */
-	get isWhole(): boolean {
+	get isFullyConnected(): boolean {
 		return this.#cutOff.size === 0 && this.#blocked.size === 0;
 	}
 

@@ -119,16 +119,16 @@ export async function decodeArchive(
 	const [metaBytes, state, sums] = [requireFile("meta.json"), requireFile("state.bin"), requireFile("SHA256SUMS")];
 
 	// Each line of SHA256SUMS consists of 64 hex digits, two spaces and a file name.
-	const expected = new Map(
+	const checksumsByFile = new Map(
 		new TextDecoder()
 			.decode(sums)
 			.split("\n")
 			.map((line): [string, string] => [line.slice(66), line.slice(0, 64)]),
 	);
 
-	if (expected.get("meta.json") !== (await inSlices(sha256([metaBytes]), nodeClock)))
+	if (checksumsByFile.get("meta.json") !== (await inSlices(sha256([metaBytes]), nodeClock)))
 		fail("meta.json does not match its checksum");
-	if (expected.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
+	if (checksumsByFile.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
 		fail("state.bin does not match its checksum");
 
 	return { meta: parseMeta(metaBytes, state.length), state };

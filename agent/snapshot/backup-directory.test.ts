@@ -7,8 +7,8 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { startServer, write } from "../datacenter/testing/test-server.ts";
 import { createStateMachine } from "../fsm/index.ts";
 import { decodeArchive } from "./archive.ts";
-import { backupDir } from "./backup-directory.ts";
-import { readBackupFile } from "./backup-file.ts";
+import { openBackupDirectory } from "./backup-directory.ts";
+import { verifyBackupFile } from "./backup-file.ts";
 import { readSnapshotContent } from "./content.ts";
 import { summarizeSnapshot } from "./summary.ts";
 
@@ -40,7 +40,7 @@ it("keeps the newest backups, which can be restored and only their owner can rea
 	const at = await snapshots();
 	const others = ["dc1-s1-2-19700101T000000Z.snap", "dc1-s1-mine.snap"];
 	for (const name of [...others, ".dc1-s1-partial"]) await writeFile(join(dir, name), "");
-	const backups = backupDir(dir, "dc1-s1");
+	const backups = openBackupDirectory(dir, "dc1-s1");
 	for (const hour of [1, 2]) await backups.add(at(hour), 2);
 	const { path } = await backups.add(at(3), 2);
 	expect(await readdir(dir)).toEqual(["dc1-s1-19700101T020000Z.snap", basename(path), ...others]);
@@ -51,7 +51,7 @@ it("keeps the newest backups, which can be restored and only their owner can rea
 it("removes old backups when space is short, but never the newest, and then fails without leaving a file", async () => {
 	const at = await snapshots();
 	let sizeBytes = 10 * valueBytes;
-	const backups = backupDir(
+	const backups = openBackupDirectory(
 		dir,
 		"s1",
 		fakeDisk(() => sizeBytes),
@@ -71,7 +71,7 @@ it("removes old backups when space is short, but never the newest, and then fail
 
 it("does not count a file that cannot be read back", async () => {
 	const snapshot = (await snapshots())(1);
-	const backups = backupDir(dir, "s1");
+	const backups = openBackupDirectory(dir, "s1");
 	await expect(
 		backups.add({ ...snapshot, state: [...snapshot.state].slice(0, 1).map((piece) => piece.subarray(0, 9)) }, 1),
 	).rejects.toThrow("cannot be read back");
@@ -79,7 +79,7 @@ it("does not count a file that cannot be read back", async () => {
 	const { path } = await backups.add((await snapshots())(1), 1);
 	const bytes = await readFile(path);
 	const sum = { sizeBytes: (await decodeArchive([bytes])).state.length, sha256: "other" };
-	await expect(readBackupFile(path, snapshot.head, sum)).rejects.toThrow("does not contain what was written");
+	await expect(verifyBackupFile(path, snapshot.head, sum)).rejects.toThrow("does not contain what was written");
 	await writeFile(path, bytes.subarray(0, -20));
-	await expect(readBackupFile(path, snapshot.head, sum)).rejects.toThrow("cannot be read back");
+	await expect(verifyBackupFile(path, snapshot.head, sum)).rejects.toThrow("cannot be read back");
 });

@@ -6,7 +6,7 @@ import type { ArchiveHead } from "./archive.ts";
 import { writeBackupFile } from "./backup-file.ts";
 
 /** Backups leave this many bytes free, or half of the disk if that is less. */
-const freeBytesMax = 1024 ** 3;
+const reserveBytesMax = 1024 ** 3;
 /** The free space is measured again after this many bytes, because other programs also write to the disk. */
 const recheckAfterBytes = 4 * 1024 ** 2;
 
@@ -33,7 +33,7 @@ export interface BackupDirectory {
 }
 
 /** Manages one server's backups in `dir`. Their file names start with `owner`. */
-export function backupDir(dir: string, owner: string, measureSpace = diskSpace): BackupDirectory {
+export function openBackupDirectory(dir: string, owner: string, measureSpace = measureDiskSpace): BackupDirectory {
 	const prefix = `${owner.replaceAll(/[^\w.-]/g, "_")}-`;
 
 	async function list(): Promise<readonly Backup[]> {
@@ -47,10 +47,10 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 	 * Removes old backups if necessary, so that the disk has room for `neededBytes` plus the reserve that must stay free.
 	 * Fails with `BACKUP_NO_SPACE`, without removing anything, if that is not possible.
 	 */
-	async function makeRoom(wantedBytes: number): Promise<void> {
+	async function makeRoom(neededBytes: number): Promise<void> {
 		const { freeBytes, sizeBytes } = await measureSpace(dir);
-		const reserveBytes = Math.min(sizeBytes / 2, freeBytesMax);
-		let missingBytes = wantedBytes + reserveBytes - freeBytes;
+		const reserveBytes = Math.min(sizeBytes / 2, reserveBytesMax);
+		let missingBytes = neededBytes + reserveBytes - freeBytes;
 
 		// Every backup except the newest one may be removed.
 		const candidates = missingBytes > 0 ? (await list()).slice(0, -1) : [];
@@ -75,15 +75,15 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 	 * is reserved in batches that grow with the amount written so far, up to `recheckAfterBytes`.
 	 */
 	function createReserver(): (sizeBytes: number) => Promise<void> {
-		let leftBytes = 0;
+		let reservedBytes = 0;
 		let writtenBytes = 0;
 
 		return async (sizeBytes) => {
-			if (sizeBytes > leftBytes) {
-				leftBytes = Math.max(sizeBytes, Math.min(writtenBytes, recheckAfterBytes));
-				await makeRoom(leftBytes);
+			if (sizeBytes > reservedBytes) {
+				reservedBytes = Math.max(sizeBytes, Math.min(writtenBytes, recheckAfterBytes));
+				await makeRoom(reservedBytes);
 			}
-			leftBytes -= sizeBytes;
+			reservedBytes -= sizeBytes;
 			writtenBytes += sizeBytes;
 		};
 	}
@@ -126,7 +126,7 @@ function parseBackupTime(suffix: string): number {
 	return pattern.test(suffix) ? Date.parse(suffix.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
 }
 
-async function diskSpace(dir: string): Promise<DiskSpace> {
+async function measureDiskSpace(dir: string): Promise<DiskSpace> {
 	const { bavail, blocks, bsize } = await statfs(dir);
 	return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
 }

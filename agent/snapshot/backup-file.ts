@@ -28,7 +28,7 @@ export async function writeBackupFile(
 		pieces: createReadStream(scratch, { highWaterMark: pieceBytes }),
 	});
 	await writePieces(path, archive, { reserve, shouldSync: true });
-	await readBackupFile(path, head, digest);
+	await verifyBackupFile(path, head, digest);
 }
 
 interface Digest {
@@ -67,18 +67,18 @@ async function writePieces(
  * Unpacks a backup file, decodes every record, and checks that the state matches what was written. Fails with
  * `SNAPSHOT_INVALID`.
  */
-export async function readBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Digest): Promise<void> {
+export async function verifyBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Digest): Promise<void> {
 	const hash = createHash("sha256");
-	const from = computeStateOffset(head, sizeBytes);
+	const stateOffset = computeStateOffset(head, sizeBytes);
 
 	/** Yields only the bytes of `state.bin`, and hashes them along the way. */
 	async function* state(): AsyncGenerator<Uint8Array> {
 		// The callback can ignore errors, because an error in either stream also makes the loop below throw.
 		const unpacked = pipeline(createReadStream(path), createGunzip({ chunkSize: pieceBytes }), () => {});
-		let at = 0;
+		let offset = 0;
 		for await (const piece of unpacked as AsyncIterable<Uint8Array>) {
-			const part = piece.subarray(Math.max(0, from - at), Math.max(0, from + sizeBytes - at));
-			at += piece.length;
+			const part = piece.subarray(Math.max(0, stateOffset - offset), Math.max(0, stateOffset + sizeBytes - offset));
+			offset += piece.length;
 			hash.update(part);
 			yield part;
 		}

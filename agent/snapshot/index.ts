@@ -1,6 +1,6 @@
 /** Snapshot archives in disco's and in Consul's format. */
 
-export { type Backup, backupDir } from "./backup-directory.ts";
+export { type Backup, openBackupDirectory } from "./backup-directory.ts";
 export { convertToConsulArchive } from "./consul/consul-archive.ts";
 export { readSnapshotContent, type SnapshotContent } from "./content.ts";
 export { snapshotEndpoints } from "./snapshot.ts";

@@ -86,8 +86,8 @@ export function snapshotEndpoints(
 				const pieces = isConsulState(state)
 					? await convertFromConsul(state)
 					: await inSlices(validateAndSplit(state), clock);
-				const giveWay = () => pause(0, clock);
-				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...restoreOptionsFor(options.token) });
+				const yieldToEventLoop = () => pause(0, clock);
+				await log.restore({ pieces, newestIndex: meta.Index, yieldToEventLoop, ...restoreOptionsFor(options.token) });
 			});
 		},
 	};

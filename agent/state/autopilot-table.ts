@@ -14,13 +14,13 @@ export class AutopilotTable {
 	 * Replaces the record. If `expectedIndex` is set and differs from the record's `modifyIndex` (0: no record exists
 	 * yet), it changes nothing and returns false. If `content` has no `lostServers`, the stored list is preserved.
 	 */
-	set(index: number, content: AutopilotContent & WithLostServers, expected: number | undefined): boolean {
-		if (expected !== undefined && expected !== (this.#record?.modifyIndex ?? 0)) return false;
+	set(index: number, content: AutopilotContent & WithLostServers, expectedIndex: number | undefined): boolean {
+		if (expectedIndex !== undefined && expectedIndex !== (this.#record?.modifyIndex ?? 0)) return false;
 
 		const createIndex = this.#record?.createIndex ?? index;
 		const { lostServers = this.#record?.lostServers ?? [], ...settings } = content;
-		const lost = lostServers.length === 0 ? {} : { lostServers };
-		this.#record = Object.freeze({ ...settings, ...lost, createIndex, modifyIndex: index });
+		const optionalLostServers = lostServers.length === 0 ? {} : { lostServers };
+		this.#record = Object.freeze({ ...settings, ...optionalLostServers, createIndex, modifyIndex: index });
 		return true;
 	}
 

@@ -37,10 +37,10 @@ export class CoordinateTable {
 	}
 
 	/** Deletes the coordinates of a node that was removed or renamed. */
-	nodeGone(index: number, node: string): void {
-		const gone = this.#recordsForNode(node);
-		for (const record of gone) this.#table.delete(compositeKey(foldCase(record.node), record.segment));
-		if (gone.length > 0) this.#table.changed(index);
+	nodeRemoved(index: number, node: string): void {
+		const records = this.#recordsForNode(node);
+		for (const record of records) this.#table.delete(compositeKey(foldCase(record.node), record.segment));
+		if (records.length > 0) this.#table.changed(index);
 	}
 
 	snapshot(): { readonly index: number; readonly records: IterableIterator<CoordinateRecord> } {

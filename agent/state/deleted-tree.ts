@@ -49,7 +49,7 @@ export class DeletedTree {
 	}
 
 	/** Returns whether a deleted key begins with `prefix`. */
-	hasBelow(prefix: string): boolean {
+	hasKeyWithPrefix(prefix: string): boolean {
 		return this.#records.firstPrefixed(byteOrderKey(prefix)) !== undefined;
 	}
 }

@@ -55,7 +55,7 @@ export type {
 	NodeInfoRecord,
 	NodeRecord,
 	NodeServicesRecord,
-	PastCounts,
+	HistoryCounts,
 	PreparedQueryContent,
 	PreparedQueryRecord,
 	QueryFailover,

@@ -58,13 +58,13 @@ export class ListCache<Item> {
 		query: string,
 		itemAt: (sortKey: string) => Item | undefined,
 	): { readonly list: Item[]; readonly indexBefore: number; readonly changed: readonly Item[] } | undefined {
-		const last = this.#lists.get(query);
-		const sortKeys = last === undefined ? undefined : this.#changes.since(last.position);
-		if (last === undefined || sortKeys === undefined || sortKeys.size > changesMax) return undefined;
+		const cached = this.#lists.get(query);
+		const sortKeys = cached === undefined ? undefined : this.#changes.since(cached.position);
+		if (cached === undefined || sortKeys === undefined || sortKeys.size > changesMax) return undefined;
 
 		const changes = new Map([...sortKeys].map((sortKey) => [sortKey, itemAt(sortKey)]));
 		const changed = [...changes.values()].filter((item) => item !== undefined);
-		const { value, index } = last.result;
+		const { value, index } = cached.result;
 		return { list: patchedList(value, changes, this.#getSortKey), indexBefore: index, changed };
 	}
 

@@ -18,7 +18,7 @@ export class ListedTable<Value> {
 	readonly #records: OrderedMap<Value>;
 	#index = 0;
 	/** The last result of `list`, cached until a record changes. */
-	#listed: readonly Value[] | undefined;
+	#cachedList: readonly Value[] | undefined;
 
 	constructor(name: TableName, watches: Watches, journal: Journal) {
 		this.#name = name;
@@ -46,8 +46,8 @@ export class ListedTable<Value> {
 	}
 
 	list(watchSet: WatchSet | undefined): QueryResult<readonly Value[]> {
-		this.#listed ??= Object.freeze([...this.#records.values()]);
-		return this.toResult(this.#listed, watchSet);
+		this.#cachedList ??= Object.freeze([...this.#records.values()]);
+		return this.toResult(this.#cachedList, watchSet);
 	}
 
 	/** Wraps a value that was found in this table in a query result. The result depends on the whole table. */
@@ -80,7 +80,7 @@ export class ListedTable<Value> {
 		this.#index = index;
 
 		this.#watches.afterCommit(() => {
-			this.#listed = undefined;
+			this.#cachedList = undefined;
 		});
 		this.#watches.changed("table", this.#name);
 	}

@@ -14,11 +14,11 @@ import {
 } from "./index.ts";
 import { queryService } from "./testing/records.ts";
 import {
-	byText,
+	compareBytes,
 	type CheckRow,
 	type Command,
 	equalsIgnoreCase,
-	Model,
+	ReferenceModel,
 	type NodeRow,
 	type ServiceRow,
 } from "./testing/reference-model.ts";
@@ -43,12 +43,12 @@ interface ModelQuery {
 	ask(store: StateStore, watchSet?: WatchSet): { readonly index: number; readonly value: unknown };
 	/** Reduces the store's result to the fields that are compared. */
 	reduced(value: never): unknown;
-	model(model: Model): unknown;
+	model(model: ReferenceModel): unknown;
 	/**
 	 * The rows that advance the index and wake waiters, if that is more than the result itself, such as all rows of a
 	 * table.
 	 */
-	follows(model: Model): unknown;
+	follows(model: ReferenceModel): unknown;
 	/** Where the index comes from while the result is missing. `own` means the last change to the result itself. */
 	readonly missing:
 		| "own"
@@ -74,14 +74,14 @@ function question<Value>(
 	missing: ModelQuery["missing"],
 	ask: (store: StateStore, watchSet?: WatchSet) => { readonly index: number; readonly value: Value },
 	reduced: (value: Value) => unknown,
-	model: (model: Model) => unknown,
+	model: (model: ReferenceModel) => unknown,
 	follows = model,
 ): ModelQuery {
 	return { name, missing, ask, reduced: reduced as ModelQuery["reduced"], model, follows };
 }
 
-const keysBelow = (model: Model, prefix: string) =>
-	model.keys.filter(({ key }) => key.startsWith(prefix)).sort((a, b) => byText(a.key, b.key));
+const keysBelow = (model: ReferenceModel, prefix: string) =>
+	model.keys.filter(({ key }) => key.startsWith(prefix)).sort((a, b) => compareBytes(a.key, b.key));
 
 const questions: readonly ModelQuery[] = [
 	question(
@@ -89,7 +89,7 @@ const questions: readonly ModelQuery[] = [
 		"own",
 		(s, w) => s.nodes(w),
 		(rows) => rows.map(node),
-		(m) => [...m.nodes].sort((a, b) => byText(a.node.toLowerCase(), b.node.toLowerCase())).map(node),
+		(m) => [...m.nodes].sort((a, b) => compareBytes(a.node.toLowerCase(), b.node.toLowerCase())).map(node),
 	),
 	question(
 		"all checks",
@@ -103,7 +103,7 @@ const questions: readonly ModelQuery[] = [
 		"own",
 		(s, w) => withoutPause(s.services(w)),
 		(rows) => rows.map(([name]) => name),
-		(m) => [...new Set(m.services.map((row) => row.service))].sort(byText),
+		(m) => [...new Set(m.services.map((row) => row.service))].sort(compareBytes),
 		(m) => m.services.map((row) => JSON.stringify(row)).sort(),
 	),
 	...["web", "db"].map((name) =>
@@ -146,7 +146,7 @@ const questions: readonly ModelQuery[] = [
 			(m) => {
 				const row = m.nodes.find((other) => equalsIgnoreCase(other.node, name));
 				const services = m.services.filter((other) => equalsIgnoreCase(other.node, name));
-				services.sort((a, b) => byText(a.id.toLowerCase(), b.id.toLowerCase()));
+				services.sort((a, b) => compareBytes(a.id.toLowerCase(), b.id.toLowerCase()));
 				return row && { node: node(row), services: services.map(service) };
 			},
 		),
@@ -174,7 +174,7 @@ const questions: readonly ModelQuery[] = [
 		"own",
 		(s, w) => s.sessions(w),
 		(rows) => rows.map(({ id }) => id),
-		(m) => m.sessions.map(({ id }) => id).sort(byText),
+		(m) => m.sessions.map(({ id }) => id).sort(compareBytes),
 	),
 	question(
 		"a session",
@@ -182,7 +182,7 @@ const questions: readonly ModelQuery[] = [
 		(s, w) => s.session("session-1", w),
 		(row) => row?.id,
 		(m) => m.sessions.find(({ id }) => id === "session-1")?.id,
-		(m) => m.sessions.map(({ id }) => id).sort(byText),
+		(m) => m.sessions.map(({ id }) => id).sort(compareBytes),
 	),
 	question(
 		"queries",
@@ -191,7 +191,7 @@ const questions: readonly ModelQuery[] = [
 		(rows) => rows.map(({ id, name, session, modifyIndex }) => ({ id, name, session, modifyIndex })),
 		(m) =>
 			[...m.queries]
-				.sort((a, b) => byText(a.id, b.id))
+				.sort((a, b) => compareBytes(a.id, b.id))
 				.map(({ id, name, session, modifyIndex }) => ({ id, name, session, modifyIndex })),
 	),
 	...["x", "xy", "XYZ", "z"].map((asked) =>
@@ -208,7 +208,7 @@ const questions: readonly ModelQuery[] = [
 		"own",
 		(s, w) => s.coordinates(w),
 		(rows) => rows.map((row) => ({ node: row.node, at: row.coordinate.height })),
-		(m) => [...m.coordinates].sort((a, b) => byText(a.node.toLowerCase(), b.node.toLowerCase())),
+		(m) => [...m.coordinates].sort((a, b) => compareBytes(a.node.toLowerCase(), b.node.toLowerCase())),
 	),
 	...["a", "a/b"].map((key) =>
 		question(
@@ -484,7 +484,7 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 		fc.property(fc.array(command, { minLength: 1, maxLength: 40 }), (commands) => {
 			const slices: (() => void)[] = [];
 			const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
-			const model = new Model();
+			const model = new ReferenceModel();
 			const followers = questions.map(
 				(asked): QueryTracker => ({
 					question: asked,
@@ -525,7 +525,7 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 function compare(
 	tracker: QueryTracker,
 	store: StateStore,
-	model: Model,
+	model: ReferenceModel,
 	/** If `passing` is true, a change may have been undone within the same command. */
 	now: { readonly at: number; readonly passing: boolean },
 ): void {

@@ -47,7 +47,7 @@ export class OrderedMap<Value> {
 	}
 
 	/** Subtracts the size of a value that `takePrefixed` has moved out from `sizeBytes`. */
-	uncount(value: Value): void {
+	subtractSize(value: Value): void {
 		this.#sizeBytes -= this.#getSize?.(value) ?? 0;
 	}
 
@@ -60,13 +60,13 @@ export class OrderedMap<Value> {
 	}
 
 	set(key: string, value: Value): void {
-		this.#changed(key, this.#cursor.set(key, value), value);
+		this.#recordChange(key, this.#cursor.set(key, value), value);
 	}
 
 	delete(key: string): boolean {
 		// Look up the old value only if the size total or the journal needs it.
 		const needsOldValue = this.#getSize !== undefined || this.#journal?.recording === true;
-		if (needsOldValue) this.#changed(key, this.get(key), undefined);
+		if (needsOldValue) this.#recordChange(key, this.get(key), undefined);
 		return this.#cursor.delete(key);
 	}
 
@@ -163,7 +163,7 @@ export class OrderedMap<Value> {
 	}
 
 	/** Updates the total size after a key's value has changed, and records how to undo the change. */
-	#changed(key: string, before: Value | undefined, after: Value | undefined): void {
+	#recordChange(key: string, before: Value | undefined, after: Value | undefined): void {
 		const getSize = this.#getSize;
 		if (getSize !== undefined) {
 			const addedBytes = after === undefined ? 0 : getSize(after);

@@ -108,7 +108,7 @@ export class QueryTable {
 
 	#assertNameFree(content: PreparedQueryContent): void {
 		const holder = this.#findByName(foldCase(content.name));
-		if (holder !== undefined && holder.id !== content.id && isIndexed(content)) {
+		if (holder !== undefined && holder.id !== content.id && isFindableByName(content)) {
 			throw invalid(
 				content.name === ""
 					? "a query template with an empty name already exists"
@@ -123,12 +123,12 @@ export class QueryTable {
 
 	#add(record: PreparedQueryRecord): void {
 		this.#table.put(compositeKey(foldCase(record.id)), record);
-		if (isIndexed(record)) this.#idsByName.set(compositeKey(foldCase(record.name)), record.id);
+		if (isFindableByName(record)) this.#idsByName.set(compositeKey(foldCase(record.name)), record.id);
 		if (record.session !== "") this.#idsBySession.set(compositeKey(record.session, record.id), record.id);
 	}
 
 	#unindex(record: PreparedQueryRecord): void {
-		if (isIndexed(record)) this.#idsByName.delete(compositeKey(foldCase(record.name)));
+		if (isFindableByName(record)) this.#idsByName.delete(compositeKey(foldCase(record.name)));
 		if (record.session !== "") this.#idsBySession.delete(compositeKey(record.session, record.id));
 	}
 }
@@ -138,7 +138,7 @@ function isTemplate({ template }: PreparedQueryContent): boolean {
 }
 
 /** Returns whether a query can be found by name: either it has a name, or it is the catch-all template. */
-function isIndexed(query: PreparedQueryContent): boolean {
+function isFindableByName(query: PreparedQueryContent): boolean {
 	return query.name !== "" || isTemplate(query);
 }
 

@@ -363,7 +363,7 @@ export interface KvHistoryRule {
 }
 
 /** The number of key revisions and the number of tombstones. */
-export interface PastCounts {
+export interface HistoryCounts {
 	readonly revisions: number;
 	readonly tombstones: number;
 }

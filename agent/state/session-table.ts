@@ -65,12 +65,12 @@ export class SessionTable {
 	}
 
 	/** Ends the sessions of a node that was removed or renamed. */
-	nodeGone(index: number, node: string): void {
+	nodeRemoved(index: number, node: string): void {
 		for (const id of this.#idsByNode.prefixed(compositeKey(foldCase(node)))) this.destroy(index, id);
 	}
 
 	/** Ends the sessions that are bound to a check that became critical or was removed. */
-	checkLost(index: number, node: string, checkId: string): void {
+	checkFailedOrRemoved(index: number, node: string, checkId: string): void {
 		const bound = this.#idsByCheck.prefixed(compositeKey(foldCase(node), foldCase(checkId)));
 		for (const id of bound) this.destroy(index, id);
 	}

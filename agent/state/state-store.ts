@@ -5,7 +5,7 @@ import type { CatalogTables } from "./catalog/tables.ts";
 import { deregister, register } from "./catalog/writes.ts";
 import type { EnrollmentChange } from "./enrollment-records.ts";
 import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
-import { deletedPerSlice, uncountedPerSlice } from "./kv/table.ts";
+import { tombstonesPerSlice, sizesSubtractedPerSlice } from "./kv/table.ts";
 import type {
 	AutopilotContent,
 	CaContent,
@@ -14,7 +14,7 @@ import type {
 	KvHistoryRule,
 	KvRecord,
 	KvWrite,
-	PastCounts,
+	HistoryCounts,
 	PreparedQueryContent,
 	PreparedQueryRecord,
 	Registration,
@@ -58,9 +58,9 @@ export class StateStore extends StateReads {
 	#endedSessions: SessionEnd[] = [];
 	protected tables: Tables;
 	/** Resolves once the history has recorded all keys of a large recursive delete. */
-	#catchingUp: Promise<void> | undefined;
+	#pendingHistoryUpdate: Promise<void> | undefined;
 	/** Resolves once `sizeBytes` no longer includes the keys of a large recursive delete. */
-	#uncounting: Promise<void> | undefined;
+	#pendingSizeUpdate: Promise<void> | undefined;
 	/** The size at which observers are next notified of growth. */
 	#nextGrowthBytes = growthStepBytes;
 
@@ -92,7 +92,7 @@ export class StateStore extends StateReads {
 	}
 
 	/** The estimated memory used by key revisions and tombstones. */
-	get pastBytes(): number {
+	get historyBytes(): number {
 		return sizeOfHistory(this.tables);
 	}
 
@@ -100,11 +100,11 @@ export class StateStore extends StateReads {
 	 * Resolves once `sizeBytes` no longer includes the keys of a large recursive delete. Undefined if it includes no such
 	 * keys.
 	 */
-	get uncounting(): Promise<void> | undefined {
-		return this.#uncounting;
+	get pendingSizeUpdate(): Promise<void> | undefined {
+		return this.#pendingSizeUpdate;
 	}
 
-	pastCounts(): PastCounts {
+	historyCounts(): HistoryCounts {
 		return { revisions: this.tables.history.count, tombstones: this.tables.kv.tombstones.count };
 	}
 
@@ -158,8 +158,8 @@ export class StateStore extends StateReads {
 	 */
 	kvWrite(index: number, write: KvWrite, origin?: WriteOrigin): boolean {
 		const isApplied = this.#runWrite(index, origin, () => this.tables.kv.write(index, write, origin));
-		if (!this.tables.history.isComplete) this.#catchingUp ??= this.#catchUp();
-		if (this.tables.kv.countsDeletedKeys) this.#uncounting ??= this.#subtractDeletedSizes();
+		if (!this.tables.history.isComplete) this.#pendingHistoryUpdate ??= this.#catchUpHistory();
+		if (this.tables.kv.hasPendingSizes) this.#pendingSizeUpdate ??= this.#subtractDeletedSizes();
 		return isApplied;
 	}
 
@@ -179,36 +179,36 @@ export class StateStore extends StateReads {
 	 * otherwise do all the remaining work in one blocking step.
 	 */
 	settled(): Promise<void> | undefined {
-		return this.#catchingUp ?? this.completeWrite();
+		return this.#pendingHistoryUpdate ?? this.completeWrite();
 	}
 
 	async #completeWrite(): Promise<void> {
 		while (this.tables.kv.hasPendingTombstones) {
 			await this.watches.pause();
-			this.tables.kv.addPendingTombstones(deletedPerSlice);
+			this.tables.kv.addPendingTombstones(tombstonesPerSlice);
 		}
 		while (this.tables.history.isFarBehind) await this.watches.pause();
 	}
 
-	async #catchUp(): Promise<void> {
+	async #catchUpHistory(): Promise<void> {
 		while (!this.tables.history.isComplete) {
 			await this.watches.pause();
 			// Let the tombstones go first, because the next write waits for them, but usually not for the history.
 			if (!this.tables.kv.hasPendingTombstones) this.tables.history.catchUp(revisionsPerSlice);
 		}
-		this.#catchingUp = undefined;
+		this.#pendingHistoryUpdate = undefined;
 	}
 
 	async #subtractDeletedSizes(): Promise<void> {
-		while (this.tables.kv.countsDeletedKeys) {
+		while (this.tables.kv.hasPendingSizes) {
 			await this.watches.pause();
-			this.tables.kv.uncountDeleted(uncountedPerSlice);
+			this.tables.kv.subtractDeletedSizes(sizesSubtractedPerSlice);
 		}
-		this.#uncounting = undefined;
+		this.#pendingSizeUpdate = undefined;
 	}
 
 	/** Drops the oldest revisions and tombstones until at most the given numbers are left. */
-	keepNewest({ revisions, tombstones }: PastCounts): void {
+	keepNewest({ revisions, tombstones }: HistoryCounts): void {
 		const { kv, history } = this.tables;
 		kv.addPendingTombstones();
 		history.keepNewest(revisions);
@@ -219,10 +219,10 @@ export class StateStore extends StateReads {
 	 * Notifies the observers if the state has grown by `growthStepBytes` since the last notification. Called after each
 	 * command, and during a restore with the tables that are being filled.
 	 */
-	noteGrowth(tables = this.tables): void {
+	reportGrowth(tables = this.tables): void {
 		// During a restore, the new tables need memory in addition to the current ones.
 		const restoringBytes = tables === this.tables ? 0 : sizeOfTables(tables) + sizeOfHistory(tables);
-		const bytes = this.sizeBytes + this.pastBytes + restoringBytes;
+		const bytes = this.sizeBytes + this.historyBytes + restoringBytes;
 
 		const hasGrown = bytes >= this.#nextGrowthBytes;
 		const hasShrunk = bytes + growthStepBytes < this.#nextGrowthBytes;
@@ -299,8 +299,8 @@ export class StateStore extends StateReads {
 	 * Replaces the autopilot settings. If `expectedIndex` is set and differs from the record's `modifyIndex` (0: no
 	 * record exists), it changes nothing and returns false.
 	 */
-	autopilotSet(index: number, content: AutopilotContent & WithLostServers, expected?: number): boolean {
-		return this.tables.autopilot.set(index, content, expected);
+	autopilotSet(index: number, content: AutopilotContent & WithLostServers, expectedIndex?: number): boolean {
+		return this.tables.autopilot.set(index, content, expectedIndex);
 	}
 
 	/** Stores the CA. If a CA already exists, keeps it and returns false. */
@@ -350,10 +350,10 @@ export class StateStore extends StateReads {
 	 * Starts replacing the whole state with the records of a snapshot. Until `finish`, the store serves reads from the
 	 * old state. If `keptEnrollment` is set, the current agents, join tokens and CAs are preserved.
 	 */
-	restore(kept?: KeptEnrollment): StateRestore {
+	restore(keptEnrollment?: KeptEnrollment): StateRestore {
 		const tables = this.#newTables();
 		const { add, finish } = restoreInto(tables, () => {
-			this.tables = kept === undefined ? tables : withKeptEnrollment(tables, this.tables, kept);
+			this.tables = keptEnrollment === undefined ? tables : withKeptEnrollment(tables, this.tables, keptEnrollment);
 			this.watches.allChanged();
 			for (const observer of this.#observers) observer.restored?.();
 		});
@@ -361,7 +361,7 @@ export class StateStore extends StateReads {
 		return {
 			add: (record) => {
 				add(record);
-				this.noteGrowth(tables);
+				this.reportGrowth(tables);
 			},
 			finish,
 		};

@@ -79,10 +79,10 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 		watches,
 		{ journal, timeline },
 		{
-			checkLost: (index, node, checkId) => sessions.checkLost(index, node, checkId),
-			nodeGone: (index, node) => {
-				sessions.nodeGone(index, node);
-				coordinates.nodeGone(index, node);
+			checkFailedOrRemoved: (index, node, checkId) => sessions.checkFailedOrRemoved(index, node, checkId),
+			nodeRemoved: (index, node) => {
+				sessions.nodeRemoved(index, node);
+				coordinates.nodeRemoved(index, node);
 			},
 		},
 	);

@@ -2,7 +2,7 @@ import { routeKeys } from "../../lib/routes/keys.ts";
 import type { ChangeRecord, TimelineQuery } from "./timeline-records.ts";
 
 /** Matches the names of the sessions that disco itself creates, such as "DNS records of disco's balancers". */
-const ownSessionName = /^disco deploy | of disco's balancers$/;
+const internalSessionPattern = /^disco deploy | of disco's balancers$/;
 
 /**
  * Returns whether a change concerns only the keys, locks and sessions that disco uses for its own coordination. The
@@ -11,7 +11,7 @@ const ownSessionName = /^disco deploy | of disco's balancers$/;
  */
 export function isBookkeeping({ kind, key, note, before, after }: ChangeRecord): boolean {
 	// For a session, `before` or `after` holds its name.
-	if (kind === "session") return ownSessionName.test(after ?? before ?? "");
+	if (kind === "session") return internalSessionPattern.test(after ?? before ?? "");
 
 	const isInternalKey = key?.startsWith(routeKeys.state) === true;
 	return isInternalKey && (kind === "lock" || note === undefined);
@@ -20,6 +20,6 @@ export function isBookkeeping({ kind, key, note, before, after }: ChangeRecord):
 /**
  * Returns whether a query explicitly selects a session or disco's own keys, in which case bookkeeping is not hidden.
  */
-export function asksForBookkeeping({ key, session }: TimelineQuery): boolean {
+export function selectsBookkeeping({ key, session }: TimelineQuery): boolean {
 	return session !== undefined || key?.startsWith(routeKeys.state) === true;
 }

@@ -1,6 +1,6 @@
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
-import { asksForBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
+import { selectsBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
 import type { ChangeRecord, NewChange, TimelineQuery, TimelineRecord, TimelineSnapshot } from "./timeline-records.ts";
 
 /** Limits of the timeline. When any of them is exceeded, the oldest changes are dropped. */
@@ -124,9 +124,9 @@ export class Timeline {
 	}
 
 	/** Adds the deletion of many keys as a single change. `firstAndLastKey` determines their common directory. */
-	addDeleted(ends: readonly [string, string], count: number): void {
-		const changes = ends.map((key): Change => ({ kind: "key", key, before: null }));
-		this.add({ ...dirChange(changes), changes: count });
+	addDeleted(firstAndLastKey: readonly [string, string], count: number): void {
+		const changes = firstAndLastKey.map((key): Change => ({ kind: "key", key, before: null }));
+		this.add({ ...summarizeKeyChanges(changes), changes: count });
 	}
 
 	/** Records that the current write changed a service or node, or a check that applies to it. */
@@ -154,7 +154,7 @@ export class Timeline {
 			}
 
 			let order = 0;
-			for (const change of withoutImplied(pending)) this.#put(stampChange(change, this.#index, order++, origin));
+			for (const change of withoutImplied(pending)) this.#appendOrMerge(stampChange(change, this.#index, order++, origin));
 			this.#dropOldest(origin.timeMs);
 		}
 
@@ -183,7 +183,7 @@ export class Timeline {
 	/** Returns whether any change at or after `position` matches. */
 	#hasMatch(position: number, matches: (record: ChangeRecord) => boolean): boolean {
 		for (let at = this.#dropped + this.#entries.length - 1; at >= position; at--) {
-			const record = this.#at(at)?.record;
+			const record = this.#entryAt(at)?.record;
 			if (record !== undefined && matches(record)) return true;
 		}
 		return false;
@@ -241,10 +241,10 @@ export class Timeline {
 	}
 
 	/** Appends a change, or merges it with the object's recent changes if the object is flapping. */
-	#put(record: NewChange): void {
+	#appendOrMerge(record: NewChange): void {
 		this.#sinceMs ??= record.timeMs;
 		const object = objectKey(record);
-		const latest = this.#at(this.#latest.get(object) ?? -1);
+		const latest = this.#entryAt(this.#latest.get(object) ?? -1);
 
 		// Fast path: the object has not changed recently, so it cannot be flapping.
 		if (latest === undefined || latest.record.timeMs <= record.timeMs - flappingMs) {
@@ -253,17 +253,17 @@ export class Timeline {
 		}
 
 		// Only merged entries have `firstMs`, so the object was already flapping if its latest entry has that field.
-		const isFlapping = latest.record.firstMs !== undefined;
-		const recent = isFlapping ? [this.#latest.get(object) ?? -1] : this.#recentChanges(object, record.timeMs);
-		if (!isFlapping && recent.length < flappingChangesMax) {
+		const wasFlapping = latest.record.firstMs !== undefined;
+		const recent = wasFlapping ? [this.#latest.get(object) ?? -1] : this.#recentChanges(object, record.timeMs);
+		if (!wasFlapping && recent.length < flappingChangesMax) {
 			this.#append(record, object);
 			return;
 		}
 
 		// The object is flapping, so replace its recent entries with a single one.
-		const oldest = this.#at(recent.at(-1) ?? -1)?.record ?? record;
+		const oldest = this.#entryAt(recent.at(-1) ?? -1)?.record ?? record;
 		let changes = record.changes ?? 1;
-		for (const position of recent) changes += this.#at(position)?.record.changes ?? 1;
+		for (const position of recent) changes += this.#entryAt(position)?.record.changes ?? 1;
 		for (const position of recent) this.#remove(position);
 
 		record.before = oldest.before;
@@ -277,7 +277,7 @@ export class Timeline {
 		const positions: number[] = [];
 		let position = this.#latest.get(object) ?? -1;
 		while (positions.length < flappingChangesMax) {
-			const entry = this.#at(position);
+			const entry = this.#entryAt(position);
 			if (entry === undefined || entry.record.timeMs <= nowMs - flappingMs) break;
 			positions.push(position);
 			position = entry.previous;
@@ -293,12 +293,12 @@ export class Timeline {
 		this.#sizeBytes += estimateBytes(record);
 	}
 
-	#at(position: number): Entry | undefined {
+	#entryAt(position: number): Entry | undefined {
 		return position < this.#first ? undefined : this.#entries[position - this.#dropped];
 	}
 
 	#remove(position: number): void {
-		const entry = this.#at(position);
+		const entry = this.#entryAt(position);
 		if (entry === undefined) return;
 		this.#entries[position - this.#dropped] = undefined;
 		this.#size--;
@@ -308,7 +308,7 @@ export class Timeline {
 
 	#dropOldest(nowMs: number): void {
 		for (const end = this.#dropped + this.#entries.length; this.#first < end; this.#first++) {
-			const record = this.#at(this.#first)?.record;
+			const record = this.#entryAt(this.#first)?.record;
 			if (record === undefined) continue;
 			const isFull = this.#size > timelineChangesMax || this.#sizeBytes > timelineBytesMax;
 			if (!isFull && record.timeMs > nowMs - timelineAgeMaxMs) break;
@@ -401,11 +401,11 @@ function withoutImplied(changes: readonly Change[]): readonly Change[] {
 	const remaining = owners.size === 0 ? changes : changes.filter((change) => !isImplied(change));
 
 	if (keys.length <= keysPerWriteMax) return remaining;
-	return [...remaining.filter(({ kind }) => kind !== "key"), dirChange(keys)];
+	return [...remaining.filter(({ kind }) => kind !== "key"), summarizeKeyChanges(keys)];
 }
 
 /** Summarizes changes to many keys as one change, with their common directory (such as `app/*`) and their count. */
-function dirChange(changes: readonly Change[]): Change {
+function summarizeKeyChanges(changes: readonly Change[]): Change {
 	let prefix = changes[0]?.key ?? "";
 	for (const { key = "" } of changes) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
 
@@ -426,7 +426,7 @@ function createMatcher(
 	{ hostsService, mayRead }: Pick<ReadDependencies, "hostsService" | "mayRead">,
 ): (record: ChangeRecord) => boolean {
 	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = query;
-	const hidesBookkeeping = !asksForBookkeeping(query);
+	const hidesBookkeeping = !selectsBookkeeping(query);
 	const serviceName = service === undefined ? undefined : foldCase(service);
 	const nodeName = node === undefined ? undefined : foldCase(node);
 	const words = search.toLowerCase().split(/\s+/);

@@ -1,4 +1,4 @@
-import { metaProblem } from "../../lib/catalog/service-meta.ts";
+import { findMetaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { foldCase } from "./byte-order.ts";
 import { deregister, ensureCheck, ensureService, register } from "./catalog/writes.ts";
@@ -237,7 +237,7 @@ function executeSession({ tables, index }: TxnRun, { verb, id }: Operation<"sess
 }
 
 function requireValidMeta(node: string, { id, meta }: ServiceContent): void {
-	const problem = metaProblem(meta ?? {});
+	const problem = findMetaProblem(meta ?? {});
 	if (problem !== undefined) fail(`Invalid Service Meta for node ${node} and serviceID ${id}: ${problem}`);
 }
 

@@ -46,7 +46,7 @@ export class Cursor<Value> {
 	/** The leaf that the key belongs in, or undefined if the key is greater than all keys in the tree. */
 	#leaf: Node | undefined;
 	/** The position in the leaf at which the key is stored, or would be inserted. */
-	#at = 0;
+	#position = 0;
 	#isFound = false;
 	/**
 	 * The leaf's ancestors, starting at the root. `#seek` can overwrite them in place, because the tree's depth never
@@ -62,7 +62,7 @@ export class Cursor<Value> {
 
 	get(key: string): Value | undefined {
 		if (key !== this.#key) this.#seek(key);
-		return this.#isFound ? (this.#leaf?.values[this.#at] as Value) : undefined;
+		return this.#isFound ? (this.#leaf?.values[this.#position] as Value) : undefined;
 	}
 
 	/** Sets the value of a key and returns the previous value. */
@@ -78,15 +78,15 @@ export class Cursor<Value> {
 
 		const { keys, values } = leaf;
 		if (!this.#isFound) {
-			for (let at = keys.length; at > this.#at; at--) move(leaf, at - 1, at);
+			for (let at = keys.length; at > this.#position; at--) moveEntry(leaf, at - 1, at);
 			for (const parent of this.#parents) parent._size++;
 			this.#isFound = true;
 		}
 
 		// Replace the key, too, even though it is equal. The new value usually refers to the new key string, so this lets
 		// the old string be garbage-collected.
-		keys[this.#at] = key;
-		values[this.#at] = value;
+		keys[this.#position] = key;
+		values[this.#position] = value;
 		return before;
 	}
 
@@ -98,12 +98,12 @@ export class Cursor<Value> {
 		const leaf = this.#writableLeaf();
 		// Let the package handle leaves that cannot be modified in place or may need merging. The same goes for a leaf's
 		// last key, because the parents also store it.
-		if (leaf === undefined || leaf.keys.length <= leafKeysMin || this.#at === leaf.keys.length - 1) {
+		if (leaf === undefined || leaf.keys.length <= leafKeysMin || this.#position === leaf.keys.length - 1) {
 			this.reset();
 			return this.#tree.delete(key);
 		}
 
-		for (let at = this.#at + 1; at < leaf.keys.length; at++) move(leaf, at, at - 1);
+		for (let at = this.#position + 1; at < leaf.keys.length; at++) moveEntry(leaf, at, at - 1);
 		leaf.keys.pop();
 		leaf.values.pop();
 		for (const parent of this.#parents) parent._size--;
@@ -133,8 +133,8 @@ export class Cursor<Value> {
 		this.#key = key;
 		this.#leaf = node;
 		this.#isShared = isShared || node?.isShared === true;
-		this.#at = node === undefined ? 0 : lowerBound(node.keys, key);
-		this.#isFound = node?.keys[this.#at] === key;
+		this.#position = node === undefined ? 0 : lowerBound(node.keys, key);
+		this.#isFound = node?.keys[this.#position] === key;
 	}
 
 	/**
@@ -143,11 +143,11 @@ export class Cursor<Value> {
 	 * one array of values.
 	 */
 	#writableLeaf(): Node | undefined {
-		return this.#isShared || this.#leaf?.values[this.#at] === undefined ? undefined : this.#leaf;
+		return this.#isShared || this.#leaf?.values[this.#position] === undefined ? undefined : this.#leaf;
 	}
 }
 
-function move({ keys, values }: Node, from: number, to: number): void {
+function moveEntry({ keys, values }: Node, from: number, to: number): void {
 	keys[to] = keys[from] as string;
 	values[to] = values[from];
 }

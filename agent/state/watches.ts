@@ -81,7 +81,7 @@ export class Watches {
 	readonly #schedule: SliceScheduler;
 	/** The sets of waiters that are due to be woken, oldest first. */
 	#queue: Iterator<Waiter>[] = [];
-	#scheduled = false;
+	#isSliceScheduled = false;
 	#changes = 0;
 	/**
 	 * Notifications that are deferred until the running transaction has succeeded. Undefined outside of a transaction.
@@ -179,7 +179,7 @@ export class Watches {
 		}
 
 		for (const prefix of this.#prefixes.prefixes()) {
-			const topic = tree.hasBelow(prefix) ? this.#prefixes.get(prefix) : undefined;
+			const topic = tree.hasKeyWithPrefix(prefix) ? this.#prefixes.get(prefix) : undefined;
 			if (topic === undefined) continue;
 			this.#prefixes.delete(prefix);
 			this.#enqueue(topic.waiters);
@@ -251,8 +251,8 @@ export class Watches {
 
 	#enqueue(waiters: Set<Waiter>): void {
 		this.#queue.push(waiters.values());
-		if (this.#scheduled) return;
-		this.#scheduled = true;
+		if (this.#isSliceScheduled) return;
+		this.#isSliceScheduled = true;
 		this.#schedule(() => this.#wakeSlice());
 	}
 
@@ -274,8 +274,8 @@ export class Watches {
 			remaining--;
 		}
 
-		this.#scheduled = this.#queue.length > 0;
-		if (this.#scheduled) this.#schedule(() => this.#wakeSlice());
+		this.#isSliceScheduled = this.#queue.length > 0;
+		if (this.#isSliceScheduled) this.#schedule(() => this.#wakeSlice());
 	}
 }
 

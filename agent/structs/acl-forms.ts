@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import * as decoders from "../../lib/json/index.ts";
-import { type Encodable, isObject, objectOf, plainData, schemaOf, withSchema } from "../../lib/json/index.ts";
+import { type Encodable, isObject, objectOf, toPlainData, schemaOf, withSchema } from "../../lib/json/index.ts";
 import { bytes, type Codec, nullable, readConverted, string, struct, type Value } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";
@@ -68,7 +68,7 @@ const settingsCodec: Codec<Settings> = {
 export const settings: Form<Settings> = shapedForm((value) => value as Encodable, {
 	decode: withSchema({ type: "object" }, (value, field) => {
 		if (!isObject(value)) throw new DiscoError("JSON_FIELD_INVALID", `field ${field} must be an object`);
-		return plainData(value) as Settings;
+		return toPlainData(value) as Settings;
 	}),
 	msgpack: settingsCodec,
 });

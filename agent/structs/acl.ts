@@ -61,7 +61,7 @@ const accepts = ["Namespace", "Partition"];
 
 const datacenterList = emptyAsNull(textsOrNull);
 const datacenters = unlessEmpty("Datacenters", datacenterList);
-const lastFields = { hash: field("Hash", hash), ...indexFields };
+const hashAndIndexFields = { hash: field("Hash", hash), ...indexFields };
 
 const linkFields = defineFields<Link>()({ id: field("ID", text), name: field("Name", text) });
 const links = recordsForm<Link>(linkFields, { ignoreUnknown: true });
@@ -99,7 +99,7 @@ const policyFields = defineFields<PolicyMessage>()({
 	description: field("Description", text),
 	rules: field("Rules", text),
 	datacenters,
-	...lastFields,
+	...hashAndIndexFields,
 });
 
 const roleFields = defineFields<RoleMessage>()({
@@ -108,7 +108,7 @@ const roleFields = defineFields<RoleMessage>()({
 	description: field("Description", text),
 	policies: unlessEmpty("Policies", links),
 	...identityFields,
-	...lastFields,
+	...hashAndIndexFields,
 });
 
 const tokenFields = defineFields<TokenMessage>()({
@@ -124,7 +124,7 @@ const tokenFields = defineFields<TokenMessage>()({
 	expiresMs: optional("ExpirationTime", timeOrNull),
 	expiresAfterMs: optional("ExpirationTTL", nanoseconds),
 	createdMs: optional("CreateTime", serverTime),
-	...lastFields,
+	...hashAndIndexFields,
 });
 
 const authMethodFields = defineFields<AclAuthMethodRecord>()({

@@ -26,7 +26,7 @@ const {
 	proxy,
 	connect,
 	peerName: _peer,
-	...others
+	...remainingFields
 } = rest;
 
 /** The fields that come first in a response, in order. */
@@ -41,7 +41,7 @@ const leadingFields = {
 	address,
 	socketPath,
 	taggedAddresses,
-	...others,
+	...remainingFields,
 };
 
 /** The fields that a filter expression can select. */

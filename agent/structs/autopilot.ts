@@ -10,13 +10,13 @@ import { recordMsgpack } from "./msgpack.ts";
 import { recordContent } from "./new-record.ts";
 
 /** An integer that is encoded as an unsigned 64-bit number in messages between agents. */
-const count = { ...integer, msgpack: u64 };
+const unsignedInteger = { ...integer, msgpack: u64 };
 
 const autopilotFields = defineFields<AutopilotRecord>()({
 	cleanupDeadServers: field("CleanupDeadServers", boolean),
 	lastContactThresholdMs: field("LastContactThreshold", durationText),
-	maxTrailingLogs: field("MaxTrailingLogs", count),
-	minQuorum: field("MinQuorum", count),
+	maxTrailingLogs: field("MaxTrailingLogs", unsignedInteger),
+	minQuorum: field("MinQuorum", unsignedInteger),
 	serverStabilizationTimeMs: field("ServerStabilizationTime", durationText),
 	redundancyZoneTag: field("RedundancyZoneTag", text),
 	disableUpgradeMigration: field("DisableUpgradeMigration", boolean),

@@ -67,14 +67,14 @@ const headers: Form<Readonly<Record<string, readonly string[] | null>> | null> =
 	},
 };
 
-const size: Form<number> = { ...integer, protobuf: { type: "uint32" } };
+const uint32: Form<number> = { ...integer, protobuf: { type: "uint32" } };
 
 /**
  * The fields of a check's definition, in the order in which the API returns them. Records use the API's field names.
  */
 const definitionFields = {
 	Interval: optional("Interval", duration, { protobuf: 6 }),
-	OutputMaxSize: optional("OutputMaxSize", size, { protobuf: 9 }),
+	OutputMaxSize: optional("OutputMaxSize", uint32, { protobuf: 9 }),
 	Timeout: optional("Timeout", duration, { protobuf: 7 }),
 	DeregisterCriticalServiceAfter: optional("DeregisterCriticalServiceAfter", duration, { protobuf: 8 }),
 	HTTP: optional("HTTP", text, { protobuf: 1 }),
@@ -104,7 +104,7 @@ const definitionFields = {
 const allFieldsCodec = recordMsgpack<Definition>(definitionFields);
 const emptyDefinition: Definition = Object.freeze({});
 const emptyEncoded = encode(allFieldsCodec, emptyDefinition);
-const names = Object.keys(definitionFields);
+const fieldNames = Object.keys(definitionFields);
 
 /**
  * Encodes a definition in MessagePack. Writing ignores unknown fields. Reading keeps only non-zero fields, in the API's
@@ -124,18 +124,18 @@ const definitionCodec: Codec<Definition> = {
 	read: readWithFastPath(
 		{ encoded: emptyEncoded, value: emptyDefinition },
 		readConverted(allFieldsCodec, (value) =>
-			Object.fromEntries(names.flatMap((name) => (name in value ? [[name, value[name]]] : []))),
+			Object.fromEntries(fieldNames.flatMap((name) => (name in value ? [[name, value[name]]] : []))),
 		),
 	),
 };
 
 export const definitionProtobuf = recordProtobuf<Definition>(definitionFields);
 
-const input = recordDecoder<Definition>(definitionFields, { ignoreUnknown: true });
+const allFieldsDecoder = recordDecoder<Definition>(definitionFields, { ignoreUnknown: true });
 
 /** Decodes a definition from a request, and drops the fields that are empty. */
-const definitionDecoder: Decoder<Definition> = withSchema(schemaOf(input), (value, name) =>
-	Object.fromEntries(Object.entries(input(value, name)).filter(([, given]) => !isZero(given))),
+const definitionDecoder: Decoder<Definition> = withSchema(schemaOf(allFieldsDecoder), (value, name) =>
+	Object.fromEntries(Object.entries(allFieldsDecoder(value, name)).filter(([, fieldValue]) => !isZero(fieldValue))),
 );
 
 /** The form of a check's definition in all records and messages. */

@@ -85,14 +85,14 @@ interface RecordForm<Item> extends Form<Item> {
 }
 
 /** Returns the form of a record that is nested in another record. */
-export function recordForm<Item>(fields: Fields, { message = "", ...input }: RecordFormOptions = {}): RecordForm<Item> {
+export function recordForm<Item>(fields: Fields, { message = "", ...decoderOptions }: RecordFormOptions = {}): RecordForm<Item> {
 	const { shape, text: encodeText } = recordJson<Item>(fields);
 	const msgpack = recordMsgpack<Item>(fields);
 
 	return {
 		json: shape,
 		text: encodeText,
-		decode: withZeroDefaults(recordDecoder<Item>(fields, input), msgpack.zero),
+		decode: withZeroDefaults(recordDecoder<Item>(fields, decoderOptions), msgpack.zero),
 		msgpack,
 		protobuf: { type: message, convert: recordProtobuf<Item>(fields).convert },
 		selector: { fields: recordSelectors(fields) },
@@ -102,10 +102,10 @@ export function recordForm<Item>(fields: Fields, { message = "", ...input }: Rec
 /** Returns the form of a list of records. */
 export function recordsForm<Item>(fields: Fields, options?: RecordFormOptions): Form<readonly Item[] | null> {
 	const { json, msgpack, decode } = recordForm<Item>(fields, options);
-	const shapes = (value: readonly Item[] | null): Encodable => value?.map(json) ?? null;
+	const toJson = (value: readonly Item[] | null): Encodable => value?.map(json) ?? null;
 	return {
-		json: shapes,
-		text: (value) => encodeJson(shapes(value)),
+		json: toJson,
+		text: (value) => encodeJson(toJson(value)),
 		decode: decoders.listOf(decode),
 		msgpack: list(msgpack),
 	};

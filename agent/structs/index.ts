@@ -65,4 +65,4 @@ export {
 	weightsProtobuf,
 } from "./service.ts";
 export { type SessionMessage, sessionJson, sessionMsgpack, toSessionRecord } from "./session.ts";
-export { decodeTimeMs, timeBytes, timeText, zeroTimeMs } from "./times.ts";
+export { decodeTimeMs, encodeTimeMs, formatRfc3339, zeroTimeMs } from "./times.ts";

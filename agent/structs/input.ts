@@ -26,15 +26,15 @@ export function recordDecoder<Item>(
 		...columns.map(({ name, decode = anything }) => [name, decode]),
 		...accepts.map((name) => [name, anything]),
 	];
-	const object = objectOf(Object.fromEntries(decoders) as Readonly<Record<string, Decoder<unknown>>>, {
+	const decodeObject = objectOf(Object.fromEntries(decoders) as Readonly<Record<string, Decoder<unknown>>>, {
 		ignoreUnknown,
 	});
 
-	return withSchema(schemaOf(object), (value, field) => {
-		const given = object(value, field);
+	return withSchema(schemaOf(decodeObject), (value, field) => {
+		const received = decodeObject(value, field);
 		const decoded: Record<string, unknown> = {};
 		for (const { property, name, decode } of columns) {
-			if (decode !== undefined && given[name] !== undefined) decoded[property] = given[name];
+			if (decode !== undefined && received[name] !== undefined) decoded[property] = received[name];
 		}
 		return decoded as Partial<Item>;
 	});

@@ -54,9 +54,9 @@ class HealthEntryView {
 // the service.
 
 const { id, node, address, datacenter, taggedAddresses, meta } = nodeFields;
-const listedNodeFields = { id, node, address, datacenter, taggedAddresses, meta: { ...meta, name: "NodeMeta" } };
+const catalogNodeFields = { id, node, address, datacenter, taggedAddresses, meta: { ...meta, name: "NodeMeta" } };
 
-const listedServiceFields: Fields = {
+const catalogServiceFields: Fields = {
 	...prefixServiceFields(serviceFields),
 	kind: field("ServiceKind", text),
 	service: field("ServiceName", text),
@@ -72,10 +72,10 @@ const listedServiceFields: Fields = {
 function prefixServiceFields(fields: typeof serviceFields): Fields {
 	const { kind, id, service, tags, address, taggedAddresses, weights, ...rest } = fields;
 	const { locallyRegisteredAsSidecar: _, peerName, createIndex, modifyIndex, ...others } = rest;
-	const own: Fields = { kind, id, service, tags, address, taggedAddresses, weights, ...others };
+	const fieldsToPrefix: Fields = { kind, id, service, tags, address, taggedAddresses, weights, ...others };
 
 	return {
-		...Object.fromEntries(Object.entries(own).map(([key, each]) => [key, { ...each, name: `Service${each.name}` }])),
+		...Object.fromEntries(Object.entries(fieldsToPrefix).map(([key, each]) => [key, { ...each, name: `Service${each.name}` }])),
 		peerName,
 		createIndex,
 		modifyIndex,
@@ -83,20 +83,20 @@ function prefixServiceFields(fields: typeof serviceFields): Fields {
 }
 
 export const catalogServiceJson = joinedJson<InstanceRecord>(
-	[listedNodeFields, ({ node }) => node],
-	[listedServiceFields, ({ service }) => service],
+	[catalogNodeFields, ({ node }) => node],
+	[catalogServiceFields, ({ service }) => service],
 );
 
 export const catalogServiceSelectors = {
-	...recordSelectors(listedNodeFields),
-	...recordSelectors(listedServiceFields),
+	...recordSelectors(catalogNodeFields),
+	...recordSelectors(catalogServiceFields),
 };
 
 /**
  * A catalog entry as it is sent between agents: the fields of the service, plus those of the node under different
  * names.
  */
-interface ListedMessage extends ServiceMessage {
+interface CatalogServiceMessage extends ServiceMessage {
 	/** The name of the node. */
 	readonly node: string;
 	readonly nodeId: string;
@@ -106,14 +106,14 @@ interface ListedMessage extends ServiceMessage {
 	readonly nodeMeta: StringMap | null;
 }
 
-const message = recordMsgpack<ListedMessage>({
-	nodeId: listedNodeFields.id,
-	node: listedNodeFields.node,
-	nodeAddress: listedNodeFields.address,
-	datacenter: listedNodeFields.datacenter,
-	nodeAddresses: listedNodeFields.taggedAddresses,
-	nodeMeta: listedNodeFields.meta,
-	...listedServiceFields,
+const messageCodec = recordMsgpack<CatalogServiceMessage>({
+	nodeId: catalogNodeFields.id,
+	node: catalogNodeFields.node,
+	nodeAddress: catalogNodeFields.address,
+	datacenter: catalogNodeFields.datacenter,
+	nodeAddresses: catalogNodeFields.taggedAddresses,
+	nodeMeta: catalogNodeFields.meta,
+	...catalogServiceFields,
 	sidecar: { ...sidecarField, name: "ServiceSidecarService" },
 });
 
@@ -122,9 +122,9 @@ const message = recordMsgpack<ListedMessage>({
  * record has an empty list of checks, and its node's indexes are 0.
  */
 export const catalogServiceMsgpack: Codec<InstanceRecord> = {
-	zero: toInstanceRecord(message.zero),
+	zero: toInstanceRecord(messageCodec.zero),
 	write: (writer, { node, service }) =>
-		message.write(writer, {
+		messageCodec.write(writer, {
 			...serviceMessage(service),
 			node: node.node,
 			nodeId: node.id,
@@ -133,11 +133,11 @@ export const catalogServiceMsgpack: Codec<InstanceRecord> = {
 			nodeAddresses: node.taggedAddresses,
 			nodeMeta: node.meta,
 		}),
-	read: readConverted(message, toInstanceRecord),
+	read: readConverted(messageCodec, toInstanceRecord),
 };
 
-function toInstanceRecord(given: ListedMessage): InstanceRecord {
-	const { nodeId: id, nodeAddress: address, datacenter, nodeAddresses, nodeMeta: meta, ...service } = given;
+function toInstanceRecord(decoded: CatalogServiceMessage): InstanceRecord {
+	const { nodeId: id, nodeAddress: address, datacenter, nodeAddresses, nodeMeta: meta, ...service } = decoded;
 	const { node } = service;
 	return {
 		node: { id, node, address, datacenter, taggedAddresses: nodeAddresses, meta, createIndex: 0, modifyIndex: 0 },

@@ -23,7 +23,7 @@ export interface RecordJson<Item> {
 /** The fields that one record contributes to a response. */
 interface Part<Item> {
 	readonly columns: readonly Column[];
-	readonly recordOf: (item: Item) => unknown;
+	readonly selectRecord: (item: Item) => unknown;
 }
 
 /** A field of a response, with its name already encoded as JSON. */
@@ -36,9 +36,9 @@ interface Column {
 	 * `prefix` with a leading comma. It is built with `join`, which yields a flat string. V8 would store a concatenation
 	 * as a tree of its parts, which is slower to copy into each response.
 	 */
-	readonly nextPrefix: string;
-	/** `nextPrefix` followed by the encoded empty string. It is cached because many fields are empty. */
-	nextEmpty: string | undefined;
+	readonly commaPrefix: string;
+	/** `commaPrefix` followed by the encoded empty string. It is cached because many fields are empty. */
+	emptyFieldText: string | undefined;
 	readonly form: Form<unknown>;
 	readonly omits: ((value: unknown) => boolean) | undefined;
 	readonly absentAs: unknown;
@@ -54,11 +54,11 @@ export function recordJson<Item>(fields: Fields): RecordJson<Item> {
  * that selects its record.
  */
 export function joinedJson<Item>(
-	...sources: readonly (readonly [fields: Fields, recordOf: (item: Item) => unknown])[]
+	...sources: readonly (readonly [fields: Fields, selectRecord: (item: Item) => unknown])[]
 ): RecordJson<Item> {
-	const parts: readonly Part<Item>[] = sources.map(([fields, recordOf]) => ({
+	const parts: readonly Part<Item>[] = sources.map(([fields, selectRecord]) => ({
 		columns: buildColumns(fields),
-		recordOf,
+		selectRecord,
 	}));
 	const View = createViewClass(parts);
 
@@ -66,8 +66,8 @@ export function joinedJson<Item>(
 		view: (item) => new View(item) as unknown as Struct,
 		shape(item) {
 			const shape: Record<string, Encodable> = {};
-			for (const { columns, recordOf } of parts) {
-				const record = recordOf(item) as Readonly<Record<string, unknown>>;
+			for (const { columns, selectRecord } of parts) {
+				const record = selectRecord(item) as Readonly<Record<string, unknown>>;
 				for (const column of columns) {
 					const value = responseValue(record, column);
 					if (value !== undefined) shape[column.name] = column.form.json(value);
@@ -77,12 +77,12 @@ export function joinedJson<Item>(
 		},
 		text(item) {
 			let text = "";
-			for (const { columns, recordOf } of parts) {
-				const record = recordOf(item) as Readonly<Record<string, unknown>>;
+			for (const { columns, selectRecord } of parts) {
+				const record = selectRecord(item) as Readonly<Record<string, unknown>>;
 				for (const column of columns) {
 					const value = responseValue(record, column);
 					if (value === undefined) continue;
-					text += text === "" ? column.prefix + column.form.text(value) : nextText(column, value);
+					text += text === "" ? column.prefix + column.form.text(value) : encodeWithComma(column, value);
 				}
 			}
 			return `{${text}}`;
@@ -91,10 +91,10 @@ export function joinedJson<Item>(
 }
 
 /** Encodes a field that is not the first of its object, including the comma before it. */
-function nextText(column: Column, value: unknown): string {
-	if (value !== "") return column.nextPrefix + column.form.text(value);
-	column.nextEmpty ??= [column.nextPrefix, column.form.text(value)].join("");
-	return column.nextEmpty;
+function encodeWithComma(column: Column, value: unknown): string {
+	if (value !== "") return column.commaPrefix + column.form.text(value);
+	column.emptyFieldText ??= [column.commaPrefix, column.form.text(value)].join("");
+	return column.emptyFieldText;
 }
 
 /** Returns a class that exposes the fields of a response as getters. */
@@ -107,11 +107,11 @@ function createViewClass<Item>(parts: readonly Part<Item>[]): new (item: Item) =
 		}
 	}
 
-	for (const { columns, recordOf } of parts) {
+	for (const { columns, selectRecord } of parts) {
 		for (const column of columns) {
 			Object.defineProperty(View.prototype, column.name, {
 				get(this: View) {
-					const value = responseValue(recordOf(this.item) as Readonly<Record<string, unknown>>, column);
+					const value = responseValue(selectRecord(this.item) as Readonly<Record<string, unknown>>, column);
 					return value === undefined ? undefined : column.form.json(value);
 				},
 			});
@@ -138,8 +138,8 @@ function buildColumns(fields: Fields): readonly Column[] {
 						property,
 						name,
 						prefix: `"${name}":`,
-						nextPrefix: [',"', name, '":'].join(""),
-						nextEmpty: undefined,
+						commaPrefix: [',"', name, '":'].join(""),
+						emptyFieldText: undefined,
 						form,
 						omits,
 						absentAs,

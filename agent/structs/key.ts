@@ -14,9 +14,9 @@ export interface KvEntry extends Omit<KvRecord, "value"> {
 const noBytes = new Uint8Array();
 
 /** Responses encode bytes as base64, or as null if there are none. */
-const value: Form<Uint8Array | null> = {
-	json: (given) => (given === null || given.byteLength === 0 ? null : base64(given)),
-	text: valueText,
+const valueForm: Form<Uint8Array | null> = {
+	json: (content) => (content === null || content.byteLength === 0 ? null : base64(content)),
+	text: encodeValue,
 	msgpack: bytes,
 };
 
@@ -24,7 +24,7 @@ const keyFields = defineFields<KvEntry>()({
 	lockIndex: field("LockIndex", plainForm(u64)),
 	key: field("Key", text),
 	flags: field("Flags", plainForm(u64Exact)),
-	value: field("Value", value),
+	value: field("Value", valueForm),
 	session: optional("Session", text),
 	...indexFields,
 });
@@ -37,11 +37,11 @@ export const keyMsgpack = recordMsgpack<KvEntry>(keyFields);
  */
 export const keyJson: RecordJson<KvEntry> = {
 	...recordJson<KvEntry>(keyFields),
-	text({ lockIndex, key, flags, value: given, session, createIndex, modifyIndex }) {
-		const lock = session === undefined ? "" : `,"Session":${encodeJson(session)}`;
+	text({ lockIndex, key, flags, value: content, session, createIndex, modifyIndex }) {
+		const sessionField = session === undefined ? "" : `,"Session":${encodeJson(session)}`;
 		return (
-			`{"LockIndex":${lockIndex},"Key":${encodeJson(key)},"Flags":${flags},"Value":${valueText(given)}` +
-			`${lock},"CreateIndex":${createIndex},"ModifyIndex":${modifyIndex}}`
+			`{"LockIndex":${lockIndex},"Key":${encodeJson(key)},"Flags":${flags},"Value":${encodeValue(content)}` +
+			`${sessionField},"CreateIndex":${createIndex},"ModifyIndex":${modifyIndex}}`
 		);
 	},
 };
@@ -51,10 +51,10 @@ export function toKvRecord(entry: KvEntry): KvRecord {
 	return { ...entry, value: entry.value ?? noBytes };
 }
 
-function valueText(given: Uint8Array | null): string {
-	return given === null || given.byteLength === 0 ? "null" : `"${base64(given)}"`;
+function encodeValue(content: Uint8Array | null): string {
+	return content === null || content.byteLength === 0 ? "null" : `"${base64(content)}"`;
 }
 
-function base64(given: Uint8Array): string {
-	return Buffer.from(given.buffer, given.byteOffset, given.byteLength).toString("base64");
+function base64(content: Uint8Array): string {
+	return Buffer.from(content.buffer, content.byteOffset, content.byteLength).toString("base64");
 }

@@ -59,9 +59,9 @@ const proxyStruct = partial({
 const connectStruct = partial({ Native: bool, SidecarService: freeForm, PeerMeta: freeForm });
 
 /** The `Proxy` field of a service. */
-export const proxy = meshFields(proxyStruct);
+export const proxy = sparseCodec(proxyStruct);
 
-const connectFields = meshFields(connectStruct);
+const connectFields = sparseCodec(connectStruct);
 
 /** The `Connect` field of a service, without the sidecar registration, which `sidecarService` handles. */
 export const connect: Codec<MeshFields> = {
@@ -88,23 +88,23 @@ export const sidecarService: Codec<Value | undefined> = {
  * Wraps a struct codec so that decoded values contain only the non-zero fields, under their API names. Nearly all
  * services have no such fields, so the empty struct is encoded once and has a fast path in both directions.
  */
-function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
-	const none: MeshFields = Object.freeze({});
-	const noneEncoded = encode(whole, whole.zero);
+function sparseCodec(structCodec: Codec<MeshFields>): Codec<MeshFields> {
+	const empty: MeshFields = Object.freeze({});
+	const emptyEncoded = encode(structCodec, structCodec.zero);
 
 	return {
-		zero: none,
+		zero: empty,
 		write: (writer, value) => {
 			// The loop only tests whether the object has any field, without allocating a list of its keys.
 			for (const _ in value) {
-				whole.write(writer, value);
+				structCodec.write(writer, value);
 				return;
 			}
-			writer.append(noneEncoded);
+			writer.append(emptyEncoded);
 		},
 		read: readWithFastPath(
-			{ encoded: noneEncoded, value: none },
-			readConverted(whole, (fields) => withoutZeros(fields, "unchanged")),
+			{ encoded: emptyEncoded, value: empty },
+			readConverted(structCodec, (fields) => withoutZeros(fields, "unchanged")),
 		),
 	};
 }

@@ -4,9 +4,9 @@ import type { Field, Fields } from "./fields.ts";
 
 /** Returns the codec for records with these fields. The names and order of the fields match Consul's structs. */
 export function recordMsgpack<Item>(fields: Fields): Codec<Item> {
-	const all = Object.entries(fields);
-	const originalFields = all.filter(([, { isNewer }]) => isNewer !== true);
-	const newerFields = all.filter(([, { isNewer }]) => isNewer);
+	const entries = Object.entries(fields);
+	const originalFields = entries.filter(([, { isNewer }]) => isNewer !== true);
+	const newerFields = entries.filter(([, { isNewer }]) => isNewer);
 	return mappedStruct([...originalFields, ...newerFields].map(([property, each]) => structField(property, each)));
 }
 

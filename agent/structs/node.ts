@@ -8,7 +8,7 @@ import { fieldCodec, recordMsgpack } from "./msgpack.ts";
 import { recordProtobuf } from "./protobuf.ts";
 import { recordSelectors } from "./selectors.ts";
 
-const region = recordForm<Locality>(
+const localityForm = recordForm<Locality>(
 	defineFields<Locality>()({
 		region: field("Region", text),
 		zone: field("Zone", text, { omits: (zone) => zone === "" }),
@@ -19,11 +19,11 @@ const region = recordForm<Locality>(
 export const localityField = optional(
 	"Locality",
 	{
-		...region,
+		...localityForm,
 		msgpack: {
 			zero: undefined,
-			write: (writer, value) => (value === undefined ? writer.nil() : region.msgpack.write(writer, value)),
-			read: readConverted(region.msgpack, (value) => (value.region === "" ? undefined : value)),
+			write: (writer, value) => (value === undefined ? writer.nil() : localityForm.msgpack.write(writer, value)),
+			read: readConverted(localityForm.msgpack, (value) => (value.region === "" ? undefined : value)),
 		},
 	},
 	{ isNewer: true },

@@ -15,14 +15,14 @@ export interface RecordProtobuf<Item> {
  * Returns the protobuf form of records with these fields. `raftIndexNumber` is the field number of the nested message
  * with the record's indexes. Without it, the indexes are left out.
  */
-export function recordProtobuf<Item>(fields: Fields, raftIndex?: number): RecordProtobuf<Item> {
+export function recordProtobuf<Item>(fields: Fields, raftIndexNumber?: number): RecordProtobuf<Item> {
 	const columns = Object.entries(fields).flatMap(([property, { name, form, protobuf: number }]) =>
 		number === undefined || form.protobuf === undefined ? [] : [{ property, name, number, ...form.protobuf }],
 	);
 	const message = Object.fromEntries(columns.map(({ name, type, number }) => [name, `${type} ${number}`]));
 
 	return {
-		message: raftIndex === undefined ? message : { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndex}` },
+		message: raftIndexNumber === undefined ? message : { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndexNumber}` },
 		convert(item) {
 			const record = item as Readonly<Record<string, unknown>>;
 			const converted: Record<string, unknown> = {};
@@ -33,7 +33,7 @@ export function recordProtobuf<Item>(fields: Fields, raftIndex?: number): Record
 				converted[name] = convert === undefined ? value : convert(value);
 			}
 
-			if (raftIndex !== undefined) {
+			if (raftIndexNumber !== undefined) {
 				converted[raftIndexMessage] = { CreateIndex: record["createIndex"], ModifyIndex: record["modifyIndex"] };
 			}
 			return converted;

@@ -31,20 +31,20 @@ const weightFields = defineFields<Weights>()({
 	warning: field("Warning", integer, { protobuf: 2 }),
 });
 
-const weight = recordForm<Weights>(weightFields, { message: "Weights" });
+const uncheckedWeights = recordForm<Weights>(weightFields, { message: "Weights" });
 const weightMax = 65_535;
 const weightsDefault: Weights = Object.freeze({ passing: 1, warning: 1 });
 
 /** Missing or invalid weights are read as `{ passing: 1, warning: 1 }`. */
 const weights: Form<Weights> = {
-	...weight,
+	...uncheckedWeights,
 	msgpack: {
 		zero: weightsDefault,
-		write: weight.msgpack.write,
-		read: readConverted(weight.msgpack, (given) => {
-			const { passing, warning } = given;
+		write: uncheckedWeights.msgpack.write,
+		read: readConverted(uncheckedWeights.msgpack, (decoded) => {
+			const { passing, warning } = decoded;
 			const isValid = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;
-			return isValid ? given : weightsDefault;
+			return isValid ? decoded : weightsDefault;
 		}),
 	},
 };

@@ -1,6 +1,6 @@
 import { computed } from "@preact/signals";
 import { render } from "preact";
-import { followLogin, loginRequest } from "./api/login.ts";
+import { followLogin, loginChoice } from "./api/login.ts";
 import { liveServices, StatusLoader } from "./api/situation.ts";
 import { isAnonymous, loginGeneration } from "./api/token.ts";
 import { followVersion } from "./api/version-check.ts";
@@ -8,7 +8,7 @@ import { DialogHost } from "./components/dialog.tsx";
 import { Notices, notify } from "./components/notices.tsx";
 import { Title } from "./components/page.tsx";
 import { Frame } from "./frame/frame.tsx";
-import { listenToKeys } from "./frame/keyboard.tsx";
+import { installShortcuts } from "./frame/keyboard.tsx";
 import { LazyPage, loadSectionsWhenIdle } from "./frame/lazy-page.tsx";
 import { LoginPage } from "./frame/login-page.tsx";
 import { addDatacenterToUrl, currentPage, interceptLinks, linkTo } from "./router.ts";
@@ -20,8 +20,8 @@ import { sections } from "./sections.ts";
  * contain at least the `consul` service, which the servers register.
  */
 const screen = computed(() => {
-	if (loginRequest.value === "open") return "login";
-	if (!isAnonymous() || loginRequest.value === "skipped") return "pages";
+	if (loginChoice.value === "open") return "login";
+	if (!isAnonymous() || loginChoice.value === "skipped") return "pages";
 
 	const { value, failure } = liveServices.value;
 	if (value === undefined && failure === undefined) return "nothing";
@@ -68,7 +68,7 @@ addDatacenterToUrl(sections.map(({ path }) => path));
 interceptLinks();
 followVersion();
 followLogin(() => notify("The token is no longer valid. Log in again."));
-listenToKeys();
+installShortcuts();
 loadSectionsWhenIdle();
 
 const app = document.querySelector("#app");

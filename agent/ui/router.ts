@@ -21,7 +21,7 @@ const currentUrl = signal(location.href);
 export const navigationCount = signal(0);
 
 export const currentPage = computed((): PageLocation => {
-	const parts = new URL(currentUrl.value).pathname.slice(baseUrl.pathname.length).split("/").map(decodePart);
+	const parts = new URL(currentUrl.value).pathname.slice(baseUrl.pathname.length).split("/").map(decodeSegment);
 	const [datacenter = "", section = "", ...path] = parts;
 	return { datacenter: datacenter || settings.datacenter, section, name: path[0] ?? "", path };
 });
@@ -81,9 +81,9 @@ export function interceptLinks(): void {
 	});
 
 	document.addEventListener("click", (event) => {
-		const isPlain = event.button === 0 && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
+		const isPlainLeftClick = event.button === 0 && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
 		const link = event.target instanceof Element ? event.target.closest("a") : null;
-		if (!isPlain || event.defaultPrevented || link === null || !link.href.startsWith(baseUrl.href)) return;
+		if (!isPlainLeftClick || event.defaultPrevented || link === null || !link.href.startsWith(baseUrl.href)) return;
 
 		event.preventDefault();
 		navigate(link.href);
@@ -91,7 +91,7 @@ export function interceptLinks(): void {
 }
 
 /** Decodes a path segment. Returns it unchanged if its percent-encoding is invalid. */
-function decodePart(part: string): string {
+function decodeSegment(part: string): string {
 	try {
 		return decodeURIComponent(part);
 	} catch {

@@ -5,6 +5,6 @@
  */
 export function withDatacenter(path: string, datacenter: string, sections: readonly string[]): string {
 	const [first = "", second = ""] = path.split("/");
-	const isShort = first !== datacenter && sections.includes(first) && !sections.includes(second);
-	return isShort ? `${encodeURIComponent(datacenter)}/${path}` : path;
+	const needsDatacenter = first !== datacenter && sections.includes(first) && !sections.includes(second);
+	return needsDatacenter ? `${encodeURIComponent(datacenter)}/${path}` : path;
 }

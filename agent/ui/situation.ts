@@ -85,14 +85,14 @@ export function buildServiceStates(
 	summaries: readonly BriefServiceSummary[],
 	lost: readonly LostServerInfo[],
 ): readonly ServiceState[] {
-	const losses = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
+	const lostServerByService = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
 		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
 		const counts = toHealthCounts(summary);
-		const server = losses.get(name);
+		const server = lostServerByService.get(name);
 		// The services that are still in the map after this loop have no instances left.
-		losses.delete(name);
+		lostServerByService.delete(name);
 
 		return {
 			name,
@@ -104,7 +104,7 @@ export function buildServiceStates(
 		};
 	});
 
-	const gone = [...losses].map(
+	const fullyLost = [...lostServerByService].map(
 		([name, server]): ServiceState => ({
 			name,
 			summary: undefined,
@@ -115,7 +115,7 @@ export function buildServiceStates(
 		}),
 	);
 
-	return [...present, ...gone].filter(({ name }) => name !== serversService);
+	return [...present, ...fullyLost].filter(({ name }) => name !== serversService);
 }
 
 function toHealthCounts(service: BriefServiceSummary): HealthCounts {
@@ -180,6 +180,6 @@ export function stateOfProblem({ Code, Severity }: Problem): State {
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 
-export function countInState(rows: readonly { readonly state: State }[], wanted: State): number {
-	return rows.reduce((sum, { state }) => sum + Number(state === wanted), 0);
+export function countInState(rows: readonly { readonly state: State }[], targetState: State): number {
+	return rows.reduce((sum, { state }) => sum + Number(state === targetState), 0);
 }

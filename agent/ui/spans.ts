@@ -50,10 +50,10 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 	const spans: Span[] = [];
 	for (const [index, fromMs] of boundaries.slice(0, -1).entries()) {
 		const toMs = boundaries[index + 1] ?? fromMs;
-		const present = spansPerCheck.flatMap(
+		const overlapping = spansPerCheck.flatMap(
 			(checkSpans) => checkSpans.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? [],
 		);
-		const { state, reason } = findWorstState(present);
+		const { state, reason } = findWorstState(overlapping);
 
 		// Extend the previous span if nothing has changed.
 		const last = spans.at(-1);
@@ -131,11 +131,11 @@ export function buildCells(
 	count: number,
 ): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
-	const known = spans
+	const worstFirst = spans
 		.filter(({ state }) => state !== undefined)
 		.sort((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
 
 	return Array.from({ length: count }, (_, at) =>
-		known.find((span) => span.fromMs < fromMs + (at + 1) * cellMs && span.toMs > fromMs + at * cellMs),
+		worstFirst.find((span) => span.fromMs < fromMs + (at + 1) * cellMs && span.toMs > fromMs + at * cellMs),
 	);
 }

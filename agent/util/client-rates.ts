@@ -14,7 +14,7 @@ const clientsMax = 65_536;
  */
 export class ClientRates {
 	readonly #clock: Clock;
-	readonly #allowances = new BoundedMap<string, { left: number; atMs: number }>({ entriesMax: clientsMax });
+	readonly #buckets = new BoundedMap<string, { tokens: number; refilledAtMs: number }>({ entriesMax: clientsMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -24,21 +24,21 @@ export class ClientRates {
 	 * Takes a token for an attempt by the client at this IP address. Returns false if the client has exceeded
 	 * `perSecond`.
 	 */
-	allows(address: string, perSecond: number): boolean {
+	tryAcquire(address: string, perSecond: number): boolean {
 		const key = rateKey(address);
 		const nowMs = this.#clock.monotonicMs();
 
-		let allowance = this.#allowances.peek(key);
-		if (allowance === undefined) {
-			allowance = { left: perSecond, atMs: nowMs };
-			this.#allowances.set(key, allowance);
+		let bucket = this.#buckets.peek(key);
+		if (bucket === undefined) {
+			bucket = { tokens: perSecond, refilledAtMs: nowMs };
+			this.#buckets.set(key, bucket);
 		}
 
-		allowance.left = Math.min(perSecond, allowance.left + ((nowMs - allowance.atMs) * perSecond) / 1000);
-		allowance.atMs = nowMs;
+		bucket.tokens = Math.min(perSecond, bucket.tokens + ((nowMs - bucket.refilledAtMs) * perSecond) / 1000);
+		bucket.refilledAtMs = nowMs;
 
-		if (allowance.left < 1) return false;
-		allowance.left--;
+		if (bucket.tokens < 1) return false;
+		bucket.tokens--;
 		return true;
 	}
 }

@@ -3,10 +3,10 @@ import type { Clock, Timer } from "../../lib/env/index.ts";
 /** Due times are rounded up to a multiple of this, so that one timer serves many waits. */
 const stepMs = 250;
 /** Waits shorter than this are not rounded, and get their own timer. */
-const exactMs = 10_000;
+const batchedDelayMsMin = 10_000;
 
 /** Something that waits for a deadline, such as a blocking query. */
-export interface Waiting {
+export interface DeadlineWaiter {
 	/** Called when the time is up, unless the timer was cancelled. */
 	onDue(): void;
 }
@@ -17,12 +17,12 @@ export interface Waiting {
  */
 export interface Deadlines {
 	/** Calls `onDue` once after `delayMs`, or slightly later for a long wait, unless the returned timer is cancelled. */
-	add(waiting: Waiting, delayMs: number): Timer;
+	add(waiting: DeadlineWaiter, delayMs: number): Timer;
 }
 
 /** The waits that are due in the same interval of `stepMs`, and the timer that they share. */
-class Step implements Timer {
-	readonly waiting = new Set<Waiting>();
+class Batch implements Timer {
+	readonly waiting = new Set<DeadlineWaiter>();
 	timer: Timer | undefined;
 
 	cancel(): void {
@@ -31,37 +31,37 @@ class Step implements Timer {
 }
 
 export function createDeadlines(clock: Clock): Deadlines {
-	const steps = new Map<number, Step>();
+	const batches = new Map<number, Batch>();
 
-	function getOrCreateStep(stepIndex: number): Step {
-		const known = steps.get(stepIndex);
-		if (known !== undefined) return known;
+	function getOrCreateBatch(stepIndex: number): Batch {
+		const existing = batches.get(stepIndex);
+		if (existing !== undefined) return existing;
 
-		const step = new Step();
-		steps.set(stepIndex, step);
-		step.timer = clock.after(stepIndex * stepMs - clock.monotonicMs(), () => {
-			steps.delete(stepIndex);
-			for (const waiting of step.waiting) waiting.onDue();
+		const batch = new Batch();
+		batches.set(stepIndex, batch);
+		batch.timer = clock.after(stepIndex * stepMs - clock.monotonicMs(), () => {
+			batches.delete(stepIndex);
+			for (const waiting of batch.waiting) waiting.onDue();
 		});
-		return step;
+		return batch;
 	}
 
 	return {
 		add(waiting, delayMs) {
-			if (delayMs < exactMs) return clock.after(delayMs, () => waiting.onDue());
+			if (delayMs < batchedDelayMsMin) return clock.after(delayMs, () => waiting.onDue());
 
 			const stepIndex = Math.ceil((clock.monotonicMs() + delayMs) / stepMs);
-			const step = getOrCreateStep(stepIndex);
-			step.waiting.add(waiting);
+			const batch = getOrCreateBatch(stepIndex);
+			batch.waiting.add(waiting);
 
 			return {
 				cancel() {
-					step.waiting.delete(waiting);
+					batch.waiting.delete(waiting);
 
 					// Cancel the shared timer only if this was its last wait and it has not fired yet.
-					if (step.waiting.size > 0 || steps.get(stepIndex) !== step) return;
-					steps.delete(stepIndex);
-					step.timer?.cancel();
+					if (batch.waiting.size > 0 || batches.get(stepIndex) !== batch) return;
+					batches.delete(stepIndex);
+					batch.timer?.cancel();
 				},
 			};
 		},

@@ -52,7 +52,7 @@ const outputBytesMax = 4096;
  * Validates an entry of `watches`. Fails with `WATCH_INVALID`; `configPath` identifies the entry in the error, such as
  * `watches[2]`.
  */
-export function parseConfiguredWatch(config: WatchConfig, place: string): ConfiguredWatch {
+export function parseConfiguredWatch(config: WatchConfig, configPath: string): ConfiguredWatch {
 	const { tag, passingonly, datacenter, stale } = config;
 	try {
 		return {
@@ -66,21 +66,21 @@ export function parseConfiguredWatch(config: WatchConfig, place: string): Config
 		};
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
-		throw new DiscoError("WATCH_INVALID", `${place}: ${error.message}`, { cause: error });
+		throw new DiscoError("WATCH_INVALID", `${configPath}: ${error.message}`, { cause: error });
 	}
 }
 
 function parseHandler(config: WatchConfig): HandlerCommand | HttpHandler {
 	const type = config.handler_type ?? (config.http_handler_config === undefined ? "script" : "http");
 	if (type === "http") return parseHttpHandler(config.http_handler_config ?? {});
-	if (type !== "script") throw invalid(`unknown handler_type "${type}"; use script or http`);
+	if (type !== "script") throw invalidWatchError(`unknown handler_type "${type}"; use script or http`);
 
 	const { handler, args } = config;
 	if (handler !== undefined && args !== undefined)
-		throw invalid("handler and args cannot be combined; remove one of them");
+		throw invalidWatchError("handler and args cannot be combined; remove one of them");
 	if (handler !== undefined && handler !== "") return { words: [handler], shell: true };
 	if (args !== undefined && args.length > 0) return { words: args, shell: false };
-	throw invalid(
+	throw invalidWatchError(
 		"the watch has no handler; set args (a program and its arguments), handler (a shell command) or http_handler_config",
 	);
 }
@@ -88,12 +88,12 @@ function parseHandler(config: WatchConfig): HandlerCommand | HttpHandler {
 function parseHttpHandler(config: NonNullable<WatchConfig["http_handler_config"]>): HttpHandler {
 	const { path = "", method = "POST", timeout, header } = config;
 	if (!/^https?:\/\//.test(path) || !URL.canParse(path)) {
-		throw invalid(`http_handler_config.path: "${path}" is not a URL that begins with http:// or https://`);
+		throw invalidWatchError(`http_handler_config.path: "${path}" is not a URL that begins with http:// or https://`);
 	}
 
 	const timeoutMs = timeout === undefined ? httpTimeoutMsDefault : tryParseDurationMs(timeout);
 	if (timeoutMs === undefined || timeoutMs <= 0) {
-		throw invalid(`http_handler_config.timeout: "${timeout}" is not a positive duration, such as 10s`);
+		throw invalidWatchError(`http_handler_config.timeout: "${timeout}" is not a positive duration, such as 10s`);
 	}
 
 	return { url: path, method, timeoutMs, headers: parseHeaders(header), verify: config.tls_skip_verify !== true };
@@ -102,7 +102,7 @@ function parseHttpHandler(config: NonNullable<WatchConfig["http_handler_config"]
 function parseHeaders(header: unknown): Readonly<Record<string, readonly string[]>> {
 	if (header === undefined || header === null) return {};
 	if (typeof header !== "object" || Array.isArray(header)) {
-		throw invalid('http_handler_config.header is not a map such as { "x-key" = ["value"] }');
+		throw invalidWatchError('http_handler_config.header is not a map such as { "x-key" = ["value"] }');
 	}
 
 	return Object.fromEntries(
@@ -148,10 +148,10 @@ export function createWatches(deps: {
 	return {
 		replace(watches) {
 			// A watch is identified by its position and its complete settings, so any change to either restarts it.
-			const wanted = new Map(watches.map((watch, position) => [`${position} ${JSON.stringify(watch)}`, watch]));
-			for (const key of running.keys()) if (!wanted.has(key)) void stop(key);
+			const desired = new Map(watches.map((watch, position) => [`${position} ${JSON.stringify(watch)}`, watch]));
+			for (const key of running.keys()) if (!desired.has(key)) void stop(key);
 
-			for (const [key, watch] of wanted) {
+			for (const [key, watch] of desired) {
 				if (running.has(key)) continue;
 				const controller = new AbortController();
 
@@ -257,6 +257,6 @@ async function invokeHandler(
 	}
 }
 
-function invalid(text: string): DiscoError {
+function invalidWatchError(text: string): DiscoError {
 	return new DiscoError("WATCH_INVALID", text);
 }

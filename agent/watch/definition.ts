@@ -35,7 +35,7 @@ export interface WatchParameters {
 }
 
 const typeList = "key, keyprefix, services, nodes, service, checks or event";
-const states = ["any", "passing", "warning", "critical", "maintenance"];
+const checkStates = ["any", "passing", "warning", "critical", "maintenance"];
 
 /** Validates the parameters. Fails with `WATCH_INVALID` if one is missing or cannot be combined with the others. */
 export function parseWatch(parameters: WatchParameters): WatchDefinition {
@@ -45,16 +45,16 @@ export function parseWatch(parameters: WatchParameters): WatchDefinition {
 
 	switch (parameters.type) {
 		case "key":
-			return { type: "key", key: required(parameters.key, "key", "key") };
+			return { type: "key", key: requireParameter(parameters.key, "key", "key") };
 		case "keyprefix":
-			return { type: "keyprefix", prefix: required(parameters.prefix, "prefix", "keyprefix") };
+			return { type: "keyprefix", prefix: requireParameter(parameters.prefix, "prefix", "keyprefix") };
 		case "services":
 		case "nodes":
 			return { type: parameters.type, ...filter };
 		case "service":
 			return {
 				type: "service",
-				service: required(parameters.service, "service", "service"),
+				service: requireParameter(parameters.service, "service", "service"),
 				tags: parameters.tags ?? [],
 				passingOnly: parameters.passingOnly ?? false,
 				...filter,
@@ -78,13 +78,13 @@ function parseChecksWatch({ service, state }: WatchParameters, filter: { readonl
 		return { type: "checks", service, state: "any", ...filter };
 	}
 
-	const wanted = state === undefined || state === "" ? "any" : state;
-	if (!states.includes(wanted))
-		throw invalid(`unknown state "${wanted}" in a watch of type checks; use ${states.join(", ")}`);
-	return { type: "checks", state: wanted, ...filter };
+	const requestedState = state === undefined || state === "" ? "any" : state;
+	if (!checkStates.includes(requestedState))
+		throw invalid(`unknown state "${requestedState}" in a watch of type checks; use ${checkStates.join(", ")}`);
+	return { type: "checks", state: requestedState, ...filter };
 }
 
-function required(value: string | undefined, parameter: string, type: string): string {
+function requireParameter(value: string | undefined, parameter: string, type: string): string {
 	if (value === undefined || value === "") throw invalid(`a watch of type ${type} needs a ${parameter}`);
 	return value;
 }

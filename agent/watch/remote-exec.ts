@@ -150,12 +150,12 @@ async function runCommand(
 	const script = job.Script ?? "";
 	const dir = script === "" ? undefined : await mkdtemp(join(tmpdir(), "disco-exec-"));
 	try {
-		let words: readonly string[] = job.Args ?? [];
+		let argv: readonly string[] = job.Args ?? [];
 		if (dir !== undefined) {
-			words = [join(dir, "script")];
-			await writeFile(words[0] as string, Buffer.from(script, "base64"), { mode: 0o700 });
-		} else if (words.length === 0) words = ["/bin/sh", "-c", job.Command ?? ""];
-		const [program = "", ...args] = words;
+			argv = [join(dir, "script")];
+			await writeFile(argv[0] as string, Buffer.from(script, "base64"), { mode: 0o700 });
+		} else if (argv.length === 0) argv = ["/bin/sh", "-c", job.Command ?? ""];
+		const [program = "", ...args] = argv;
 
 		// Do not start the program if the agent began to shut down while the job was being read.
 		if (signal.aborted) return exitCodeNotStarted;
@@ -174,8 +174,8 @@ async function runCommand(
 		await Promise.all(
 			outputs.map(async (stream) => {
 				for await (const chunk of stream as AsyncIterable<Buffer>) {
-					for (let at = 0; at < chunk.length; at += outputChunkBytes)
-						await onOutput(chunk.subarray(at, at + outputChunkBytes));
+					for (let offset = 0; offset < chunk.length; offset += outputChunkBytes)
+						await onOutput(chunk.subarray(offset, offset + outputChunkBytes));
 				}
 			}),
 		);

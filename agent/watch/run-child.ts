@@ -2,7 +2,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
-import { processTurns } from "../../lib/process/turns.ts";
+import { processStartQueue } from "../../lib/process/turns.ts";
 import { jobStopSpec, waitOrStop } from "./stop-child.ts";
 
 /**
@@ -15,7 +15,7 @@ export interface HandlerCommand {
 }
 
 /** Returns the program to start and its arguments. With `command.shell`, that program is the shell. */
-export function shellCommand(
+export function resolveCommand(
 	command: HandlerCommand,
 	env: Readonly<Record<string, string | undefined>>,
 ): readonly [string, readonly string[]] {
@@ -41,12 +41,12 @@ export async function runHandlerCommand(options: {
 	readonly onOutput?: (text: Buffer) => void;
 }): Promise<void> {
 	const { signal } = options;
-	const [program, args] = shellCommand(options.command, options.env);
+	const [program, args] = resolveCommand(options.command, options.env);
 	if (program === "") throw handlerError("the handler has no command: the program name is empty");
 
 	// Wait for a free slot, because only a few child processes may be started at the same time.
-	const release = await processTurns.next();
-	if (signal.aborted) return release();
+	const releaseSlot = await processStartQueue.acquire();
+	if (signal.aborted) return releaseSlot();
 
 	const index = String(options.index);
 	try {
@@ -69,7 +69,7 @@ export async function runHandlerCommand(options: {
 		const reason = hasNul ? "an argument contains a NUL byte" : errorMessage(error);
 		throw handlerError(`handler ${program} cannot be started: ${reason}`);
 	} finally {
-		release();
+		releaseSlot();
 	}
 }
 

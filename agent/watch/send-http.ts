@@ -38,18 +38,18 @@ export async function sendToHandler(
 		"x-consul-index": String(change.index),
 	};
 
-	const limit = createTimeoutSignal(signal, timeoutMs);
+	const timeout = createTimeoutSignal(signal, timeoutMs);
 	let status: number;
 	try {
-		const response = await sendRequest(url, { method, headers, body, verifies, timeoutMs, signal: limit.signal });
+		const response = await sendRequest(url, { method, headers, body, verifies, timeoutMs, signal: timeout.signal });
 		status = response.statusCode ?? 0;
 		// Discard the body and ignore errors in it, because only the status matters.
 		response.on("error", () => response.destroy()).resume();
 	} catch (error) {
 		if (signal.aborted) return;
-		throw handlerError(limit.signal.aborted ? `no response within ${timeoutMs} ms` : errorMessage(error));
+		throw handlerError(timeout.signal.aborted ? `no response within ${timeoutMs} ms` : errorMessage(error));
 	} finally {
-		limit.end();
+		timeout.end();
 	}
 
 	if (status < 200 || status >= 300) throw handlerError(`returned status ${status}; expected 2xx`);

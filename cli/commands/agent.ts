@@ -124,7 +124,7 @@ export async function runAgent(
 function createAgentLogger(config: RuntimeConfig, write: (line: string) => void): Logger {
 	return createLogger({
 		level: config.log.level,
-		ofModules: config.log.ofModules,
+		moduleLevels: config.log.moduleLevels,
 		format: config.log.format,
 		clock: nodeClock,
 		module: "agent",

@@ -1,11 +1,11 @@
 import { type Client, watch } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { hiddenEntriesLog } from "../../lib/tools/hidden-entries.ts";
-import { createRefusals } from "../../lib/tools/refusals.ts";
+import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
+import { createDenialTracker } from "../../lib/tools/refusals.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { untilSignals } from "../signals.ts";
+import { catchStopSignals } from "../signals.ts";
 import { type Balancer, createBalancer, selectTargets } from "./connect/balancer.ts";
 import { type PortProxy, startProxy } from "./connect/proxy.ts";
 
@@ -53,9 +53,9 @@ export const connect = simpleCommand({
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -max-connections must be at least 1 (got ${connectionsMax})`);
 		}
 
-		const clientOptions = { onAllHidden: hiddenEntriesLog({ warn: (line) => io.stderr(`${line}\n`) }) };
+		const clientOptions = { onAllHidden: createHiddenEntriesWarner({ warn: (line) => io.stderr(`${line}\n`) }) };
 		const forward = async (client: Client, read: { readonly consistency?: "stale" }) => {
-			const signals = untilSignals();
+			const signals = catchStopSignals();
 			const shutdown = new AbortController();
 			signals.signal.addEventListener("abort", () => shutdown.abort(), { once: true });
 			const proxies: PortProxy[] = [];
@@ -63,21 +63,21 @@ export const connect = simpleCommand({
 			try {
 				const started = routes.map(async (route) => {
 					const balancer = createBalancer(() => nodeClock.monotonicMs(), Math.random);
-					const report = createThrottledPrinter(io);
-					const open = async () => {
+					const printThrottled = createThrottledPrinter(io);
+					const startListening = async () => {
 						const proxy = await startProxy({
 							listen: route.listen,
 							balancer,
 							connectionsMax,
 							connectTimeoutMs: values["connect-timeout"] ?? connectTimeoutMsDefault,
-							onRefused: (reason) => report(`${route.service.text}: a connection was refused: ${reason}`),
+							onRefused: (reason) => printThrottled(`${route.service.text}: a connection was refused: ${reason}`),
 						});
 						proxies.push(proxy);
 						io.stdout(`${route.listen.host}:${proxy.port} -> ${route.service.text}\n`);
 					};
 
 					// The port is opened only once the service's instances are known.
-					await followService({ client, route, balancer, read, io, signal: shutdown.signal, onFirst: open });
+					await followService({ client, route, balancer, read, io, signal: shutdown.signal, onFirst: startListening });
 				});
 				// These promises run until shutdown. If one of them fails, the `finally` block closes all ports.
 				await Promise.all(started);
@@ -86,7 +86,7 @@ export const connect = simpleCommand({
 				const graceMs = values.grace ?? graceMsDefault;
 				// After a signal, open connections get a grace period, which a second signal cuts short. After an error, they
 				// get none.
-				const secondSignal = untilSignals();
+				const secondSignal = catchStopSignals();
 				signals.release();
 				await Promise.all(
 					proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, secondSignal.signal)),
@@ -185,7 +185,7 @@ async function followService(options: {
 }): Promise<void> {
 	const { client, route, balancer, io, signal } = options;
 	const { name, tag, datacenter, text } = route.service;
-	const refusals = createRefusals();
+	const denials = createDenialTracker();
 
 	const responses = watch(
 		(query) =>
@@ -204,7 +204,7 @@ async function followService(options: {
 				// Before the first response, an error that a retry cannot fix (such as a wrong token) is probably the user's
 				// mistake, so stop.
 				if (!error.retryable && !listening) return "stop";
-				if (refusals.isNews(text, error))
+				if (denials.shouldLog(text, error))
 					io.stderr(`${text}: ${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
 				return "retry";
 			},
@@ -213,7 +213,7 @@ async function followService(options: {
 
 	let listening = false;
 	for await (const { value } of responses) {
-		refusals.answered(text);
+		denials.answered(text);
 		balancer.update(selectTargets(value));
 		if (!listening) await options.onFirst();
 		listening = true;

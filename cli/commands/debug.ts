@@ -12,7 +12,7 @@ import { describeFileError } from "../output/file-reason.ts";
 import { jsonText } from "../output/format.ts";
 import { listFindings } from "./doctor/finding.ts";
 import { gatherVerdict } from "./doctor/gather.ts";
-import { findingsJson } from "./doctor/report.ts";
+import { findingsToJson } from "./doctor/report.ts";
 
 /** The API path for each file in the archive. */
 const apiPathsByFile = {
@@ -110,14 +110,14 @@ async function readFindings(client: Client): Promise<Uint8Array> {
 		certificates: [],
 		isThorough: true,
 	});
-	return Buffer.from(jsonText(findingsJson(listFindings(verdict))));
+	return Buffer.from(jsonText(findingsToJson(listFindings(verdict))));
 }
 
 async function readAllEndpoints(client: Client): Promise<Files> {
-	const read = await Promise.all(
+	const entries = await Promise.all(
 		Object.entries(apiPathsByFile).map(async ([name, path]) => [name, await readEndpoint(client, path)] as const),
 	);
-	return Object.fromEntries(read);
+	return Object.fromEntries(entries);
 }
 
 /** Samples the metrics repeatedly. Each file is named after its offset in seconds, such as `metrics/0002s.json`. */

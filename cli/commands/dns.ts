@@ -28,12 +28,12 @@ export const dns = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "a NAME and an optional TYPE");
-		const [given = "", givenType = "A"] = rest;
-		const type = parseQueryType(givenType);
+		const [nameArgument = "", typeArgument = "A"] = rest;
+		const type = parseQueryType(typeArgument);
 
 		return withClient(values, io, async (client) => {
 			const config = await readDnsConfig(client);
-			const name = given.includes(".") ? given : `${given}.service.${config.domain}`;
+			const name = nameArgument.includes(".") ? nameArgument : `${nameArgument}.service.${config.domain}`;
 			const server = values.server === undefined ? config.server : parseServer(values.server);
 			const reply = await sendQuery(server, name, type, values.edns);
 
@@ -44,13 +44,13 @@ export const dns = simpleCommand({
 	},
 });
 
-const types: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PTR", "SOA", "SRV", "TXT"];
+const queryTypes: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PTR", "SOA", "SRV", "TXT"];
 
 /** Parses the query type. `ANY` is accepted too, although dns-packet's `RecordType` does not include it. */
 function parseQueryType(text: string): RecordType {
 	const type = text.toUpperCase();
-	if (type === "ANY" || types.some((known) => known === type)) return type as RecordType;
-	throw new DiscoError("ARGUMENT_INVALID", `invalid TYPE "${text}"; expected one of ${[...types, "ANY"].join(", ")}`);
+	if (type === "ANY" || queryTypes.some((known) => known === type)) return type as RecordType;
+	throw new DiscoError("ARGUMENT_INVALID", `invalid TYPE "${text}"; expected one of ${[...queryTypes, "ANY"].join(", ")}`);
 }
 
 interface Server {
@@ -69,15 +69,15 @@ interface DnsConfig {
 const loopbackForWildcard: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1", "[::]": "::1" };
 
 async function readDnsConfig(client: Client): Promise<DnsConfig> {
-	const debug = (await client.agent.self())["DebugConfig"] as Readonly<Record<string, unknown>> | undefined;
-	const addresses = Array.isArray(debug?.["DNSAddrs"]) ? debug["DNSAddrs"] : [];
+	const debugConfig = (await client.agent.self())["DebugConfig"] as Readonly<Record<string, unknown>> | undefined;
+	const addresses = Array.isArray(debugConfig?.["DNSAddrs"]) ? debugConfig["DNSAddrs"] : [];
 	const [address] = addresses.flatMap((each) => (typeof each === "string" ? [each.replace(/^\w+:\/\//, "")] : []));
 	const { host, port } = parseServer(address ?? "127.0.0.1:8600");
 	return {
 		server: { host: loopbackForWildcard[host] ?? host, port },
-		domain: String(debug?.["DNSDomain"] ?? "consul").replace(/\.$/, ""),
-		onlyPassing: debug?.["DNSOnlyPassing"] === true,
-		udpAnswerLimit: typeof debug?.["DNSUDPAnswerLimit"] === "number" ? debug["DNSUDPAnswerLimit"] : 3,
+		domain: String(debugConfig?.["DNSDomain"] ?? "consul").replace(/\.$/, ""),
+		onlyPassing: debugConfig?.["DNSOnlyPassing"] === true,
+		udpAnswerLimit: typeof debugConfig?.["DNSUDPAnswerLimit"] === "number" ? debugConfig["DNSUDPAnswerLimit"] : 3,
 	};
 }
 
@@ -256,7 +256,7 @@ function formatRowsWithReasons(
 	width: number,
 ): string {
 	const lines = columns(rows).split("\n");
-	const tableWidth = lines.reduce((most, line) => Math.max(most, line.length), 0) + 2;
+	const tableWidth = lines.reduce((widest, line) => Math.max(widest, line.length), 0) + 2;
 	return reasons
 		.map((reason, at) =>
 			tableWidth + reason.length <= width
@@ -282,13 +282,13 @@ function parseServiceName(
 	// "service" needs a name before it, and can be followed only by a datacenter.
 	if (serviceIndex < 1 || labels.length > serviceIndex + 2) return undefined;
 
-	const left = labels.slice(0, serviceIndex);
+	const leadingLabels = labels.slice(0, serviceIndex);
 	const datacenter = labels[serviceIndex + 1] ?? "";
-	const [first = "", second = ""] = left;
-	if (left.length === 2 && first.startsWith("_") && second.startsWith("_")) {
+	const [first = "", second = ""] = leadingLabels;
+	if (leadingLabels.length === 2 && first.startsWith("_") && second.startsWith("_")) {
 		return { service: first.slice(1), tag: second === "_tcp" ? "" : second.slice(1), datacenter };
 	}
-	return { service: left.at(-1) ?? "", tag: left.slice(0, -1).join("."), datacenter };
+	return { service: leadingLabels.at(-1) ?? "", tag: leadingLabels.slice(0, -1).join("."), datacenter };
 }
 
 /** Returns why an instance is left out of answers, or undefined if it is included. */
@@ -306,7 +306,7 @@ function exclusionReason(
 	}
 
 	const tags = Service.Tags ?? [];
-	if (tag !== "" && !tags.some((own) => own.toLowerCase() === tag)) {
+	if (tag !== "" && !tags.some((instanceTag) => instanceTag.toLowerCase() === tag)) {
 		return `left out: it has no tag "${tag}" (${tags.length === 0 ? "no tags" : tags.join(", ")})`;
 	}
 	return undefined;

@@ -4,7 +4,7 @@ import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { listFindings } from "./doctor/finding.ts";
 import { gatherVerdict } from "./doctor/gather.ts";
-import { findingsJson, formatFindings, formatUnchecked } from "./doctor/report.ts";
+import { findingsToJson, formatFindings, formatUnchecked } from "./doctor/report.ts";
 
 const exitCodeProblemsFound = 1;
 
@@ -48,7 +48,7 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 		const width = outputWidth(io);
 		const unchecked = formatUnchecked(verdict.Unchecked, width);
 		if (json) {
-			io.stdout(jsonText(findingsJson(findings)));
+			io.stdout(jsonText(findingsToJson(findings)));
 			if (unchecked !== "") io.stderr(unchecked);
 		} else if (unchecked === "") {
 			io.stdout(findings.length === 0 ? "Nothing is wrong.\n" : formatFindings(findings, width));

@@ -27,7 +27,7 @@ export const event = simpleCommand({
 		requireArguments(rest, 0, 1, "at most one PAYLOAD");
 		const { name = "", node, service, tag } = values;
 		if (name === "") throw new DiscoError("ARGUMENT_INVALID", "-name is missing; specify the event's name");
-		requireFilters({ node, service, tag });
+		validateNodeFilters({ node, service, tag });
 
 		const [payload] = rest;
 		const sent = await withClient(values, io, (client) =>
@@ -45,7 +45,7 @@ export const event = simpleCommand({
 });
 
 /** Validates the regular expressions that select the nodes. Fails with `FLAG_VALUE_INVALID` or `ARGUMENT_INVALID`. */
-export function requireFilters(filters: {
+export function validateNodeFilters(filters: {
 	readonly node: string | undefined;
 	readonly service: string | undefined;
 	readonly tag: string | undefined;

@@ -4,10 +4,10 @@ import { type Client, kvText } from "../../client/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { untilSignals } from "../signals.ts";
-import { requireFilters } from "./event.ts";
+import { catchStopSignals } from "../signals.ts";
+import { validateNodeFilters } from "./event.ts";
 
-const exitCodeFailedSomewhere = 2;
+const exitCodeCommandFailed = 2;
 const sessionTtl = "15s";
 const renewIntervalMs = 7_000;
 /** Interval between polls for new output. */
@@ -50,7 +50,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "the COMMAND, or - for a script on standard input");
 		const { node, service, tag } = values;
-		requireFilters({ node, service, tag });
+		validateNodeFilters({ node, service, tag });
 
 		const waitMs = values.wait ?? 2_000;
 		const script = rest[0] === "-" ? (await io.stdin()).toString("base64") : null;
@@ -71,7 +71,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
 			const dir = `${prefix}/${session}/`;
 			const renewTimer = setInterval(() => void client.session.renew(session).catch(() => undefined), renewIntervalMs);
-			const signals = untilSignals();
+			const signals = catchStopSignals();
 
 			try {
 				progress(`Session ${session} owns the job`);
@@ -113,23 +113,23 @@ async function collectOutput(
 	},
 ): Promise<number> {
 	const { io, waitMs, signal } = options;
-	const seen = new Set<string>();
+	const seenKeys = new Set<string>();
 	const reportedNodes = new Set<string>();
 	const acknowledged = new Set<string>();
 	const exitCodes = new Map<string, string>();
-	let quietSince = performance.now();
+	let lastOutputAtMs = performance.now();
 
 	while (!signal.aborted) {
-		const polledAt = performance.now();
+		const polledAtMs = performance.now();
 		for (const pair of (await client.kv.list(dir)).value) {
-			if (seen.has(pair.Key)) continue;
-			seen.add(pair.Key);
+			if (seenKeys.has(pair.Key)) continue;
+			seenKeys.add(pair.Key);
 
 			const [node = "", kind] = pair.Key.slice(dir.length).split("/");
 			// The key of the job itself has no second part.
 			if (kind === undefined) continue;
 
-			quietSince = performance.now();
+			lastOutputAtMs = performance.now();
 			if (kind === "ack") {
 				acknowledged.add(node);
 				options.progress(`${node} has started the command`);
@@ -147,7 +147,7 @@ async function collectOutput(
 		const quietMsMax = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
 		// Measure up to the start of the last poll, not up to now. Otherwise, if this process was suspended after the poll,
 		// it would give up without reading the output that arrived in the meantime.
-		if (polledAt - quietSince >= quietMsMax) break;
+		if (polledAtMs - lastOutputAtMs >= quietMsMax) break;
 		await sleep(pollIntervalMs);
 	}
 
@@ -155,5 +155,5 @@ async function collectOutput(
 	if (acknowledged.size === 0) {
 		io.stderr("No agent ran the command. Agents run it only if their configuration has disable_remote_exec = false\n");
 	}
-	return [...exitCodes.values()].some((code) => code !== "0") ? exitCodeFailedSomewhere : 0;
+	return [...exitCodes.values()].some((code) => code !== "0") ? exitCodeCommandFailed : 0;
 }

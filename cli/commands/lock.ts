@@ -1,4 +1,4 @@
-import { jobStopSpec, shellCommand, waitOrStop } from "../../agent/watch/index.ts";
+import { jobStopSpec, resolveCommand, waitOrStop } from "../../agent/watch/index.ts";
 import { acquireLock, type Client } from "../../client/index.ts";
 import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
@@ -10,7 +10,7 @@ import { startWatchdog } from "../../lib/process/watchdog.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { describeFileError } from "../output/file-reason.ts";
-import { untilFatalSignals } from "../signals.ts";
+import { catchFatalSignals } from "../signals.ts";
 
 const exitCodeChildFailed = 2;
 
@@ -50,30 +50,30 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -monitor-retry must not be negative (got ${monitorRetries})`);
 		}
 
-		const tell = (text: string) => {
+		const reportProgress = (text: string) => {
 			if (values.verbose === true) io.stdout(`${text}\n`);
 		};
 
 		const run = async (client: Client) => {
-			const signals = untilFatalSignals();
+			const signals = catchFatalSignals();
 			// -timeout=0 means no timeout.
 			const timeoutMs = values.timeout || undefined;
-			const limit = timeoutMs === undefined ? undefined : createTimeoutSignal(signals.signal, timeoutMs);
+			const timeout = timeoutMs === undefined ? undefined : createTimeoutSignal(signals.signal, timeoutMs);
 
 			try {
-				tell(`Waiting for the lock at ${prefix} ...`);
-				const held = await acquireLock({
+				reportProgress(`Waiting for the lock at ${prefix} ...`);
+				const heldLock = await acquireLock({
 					client,
 					prefix: prefix.replace(/^\/+|\/+$/g, ""),
 					holders,
-					name: values.name ?? `disco lock for "${toInvocation({ text: words.join(" ") }).shown}" at ${prefix}`,
+					name: values.name ?? `disco lock for "${toInvocation({ text: words.join(" ") }).displayText}" at ${prefix}`,
 					monitorRetries,
-					signal: limit?.signal ?? signals.signal,
-					tell,
+					signal: timeout?.signal ?? signals.signal,
+					tell: reportProgress,
 				});
-				limit?.end();
+				timeout?.end();
 				// The wait was aborted, either by a signal or by the timeout.
-				if (held === undefined) {
+				if (heldLock === undefined) {
 					if (signals.signal.aborted) return 0;
 					throw new DiscoError(
 						"LOCK_TIMEOUT",
@@ -81,20 +81,20 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 					);
 				}
 
-				tell("Acquired the lock; starting the command");
+				reportProgress("Acquired the lock; starting the command");
 				let exitCode: number | undefined;
 				try {
 					const command = { words, shell: values.shell !== false, passStdin: values["pass-stdin"] === true };
-					exitCode = await runUntilAborted(command, io, AbortSignal.any([held.lost, signals.signal]));
+					exitCode = await runUntilAborted(command, io, AbortSignal.any([heldLock.lost, signals.signal]));
 				} finally {
-					tell("Releasing the lock");
-					await held.release();
+					reportProgress("Releasing the lock");
+					await heldLock.release();
 				}
 
-				if (held.lost.aborted) io.stderr("Error: the lock was lost, so the command was stopped\n");
+				if (heldLock.lost.aborted) io.stderr("Error: the lock was lost, so the command was stopped\n");
 				if (signals.signal.aborted) return 0;
 				if (exitCode !== 0) io.stderr(`Error: the command exited with ${exitCode ?? "a signal"}\n`);
-				if (held.lost.aborted) return 1;
+				if (heldLock.lost.aborted) return 1;
 				return exitCode !== 0 && values["child-exit-code"] === true ? exitCodeChildFailed : 0;
 			} finally {
 				signals.release();
@@ -114,7 +114,7 @@ async function runUntilAborted(
 	io: CommandIo,
 	signal: AbortSignal,
 ): Promise<number | undefined> {
-	const [file, args] = shellCommand(command, io.env);
+	const [file, args] = resolveCommand(command, io.env);
 	const env = { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" };
 
 	// Run the command in its own process group, so that all of its processes can be killed together. That is not possible
@@ -141,11 +141,11 @@ async function runUntilAborted(
 
 	// Ctrl-Z would suspend this process, which renews the lock, but not the command in its own process group. The command
 	// would then keep running without the lock, so ignore Ctrl-Z.
-	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
-	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
+	const warnAboutSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
+	if (hasOwnGroup) process.on("SIGTSTP", warnAboutSuspension);
 
 	const { code } = await waitOrStop(job, signal);
-	process.off("SIGTSTP", refuseSuspension);
+	process.off("SIGTSTP", warnAboutSuspension);
 	releaseWatchdog();
 	return code ?? undefined;
 }

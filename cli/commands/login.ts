@@ -59,12 +59,12 @@ commands use it with -token-file. Run "disco logout" to delete the token.`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		if (values.docker === true || values.container !== undefined) {
-			allowOnly(values, "docker", "container");
+			rejectOtherOptions(values, "docker", "container");
 			return (await import("./login/docker.ts")).loginWithDocker(values.container ?? "disco", io);
 		}
 
 		if (values.server === true || values["data-dir"] !== undefined) {
-			allowOnly(values, "server", "data-dir", "http-addr");
+			rejectOtherOptions(values, "server", "data-dir", "http-addr");
 			return (await import("./login/server.ts")).loginAtServer(values["data-dir"], values["http-addr"], io);
 		}
 
@@ -87,16 +87,16 @@ commands use it with -token-file. Run "disco logout" to delete the token.`,
 });
 
 /** Fails if any option other than `mode` and the listed `options` was specified. */
-function allowOnly(values: object, mode: string, ...options: readonly string[]): void {
+function rejectOtherOptions(values: object, mode: string, ...options: readonly string[]): void {
 	const other = Object.keys(values).find((name) => name !== mode && !options.includes(name));
 	if (other !== undefined) throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; remove it`);
 }
 
-function parseMeta(given: readonly string[]): Readonly<Record<string, string>> {
-	const pairs = given.map((each) => {
-		const at = each.indexOf("=");
-		if (at < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);
-		return [each.slice(0, at), each.slice(at + 1)] as const;
+function parseMeta(entries: readonly string[]): Readonly<Record<string, string>> {
+	const pairs = entries.map((each) => {
+		const equalsIndex = each.indexOf("=");
+		if (equalsIndex < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);
+		return [each.slice(0, equalsIndex), each.slice(equalsIndex + 1)] as const;
 	});
 	return Object.fromEntries(pairs);
 }

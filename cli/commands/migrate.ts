@@ -10,7 +10,7 @@ import { describeFileError } from "../output/file-reason.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { warning } from "./doctor/finding.ts";
 import { formatFindings } from "./doctor/report.ts";
-import { certificateObstacles } from "./migrate/certificates.ts";
+import { findCertificateObstacles } from "./migrate/certificates.ts";
 import { findReachableServers } from "./migrate/freeze.ts";
 import { findObstacles, type OmittedRecords, unreachableServerWarnings } from "./migrate/obstacles.ts";
 import { productName, readSide, type Side, syncMembers } from "./migrate/side.ts";
@@ -65,9 +65,9 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 
 		// Three clients are needed. `fromClient` talks to the old servers, and `toClient` to the new ones. `movedClient`
 		// talks to the new servers with the old servers' token, which is the valid one once the state has been copied.
-		const fromValues = withFromToken(values);
-		return withClient({ ...fromValues, "http-addr": address }, io, (fromClient) =>
-			withClient(fromValues, io, (movedClient) =>
+		const oldTokenValues = withFromToken(values);
+		return withClient({ ...oldTokenValues, "http-addr": address }, io, (fromClient) =>
+			withClient(oldTokenValues, io, (movedClient) =>
 				withClient(values, io, async (toClient) => {
 					await syncMembers(fromClient);
 					const [from, to] = await Promise.all([
@@ -77,15 +77,15 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 					await assertMayRestore(toClient);
 
 					// Check whether the migration can begin.
-					const others = from.servers.filter(({ Node }) => Node !== from.node);
+					const oldFollowers = from.servers.filter(({ Node }) => Node !== from.node);
 					const { leftOut, unusable } = await findLosses(fromClient, { from, to });
 					const findings = [
 						...findObstacles(from, to, leftOut),
 						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
-						...unreachableServerWarnings(others, await findReachableServers({ portState }, others)),
+						...unreachableServerWarnings(oldFollowers, await findReachableServers({ portState }, oldFollowers)),
 					];
 					const trust = { nowMs: nodeClock.nowMs(), trustsBoth: values["trusts-both"] === true };
-					for await (const finding of certificateObstacles(from, to, trust)) findings.push(finding);
+					for await (const finding of findCertificateObstacles(from, to, trust)) findings.push(finding);
 
 					io.stdout(formatFindings(findings, outputWidth(io)));
 					if (findings.some(({ severity }) => severity === "critical")) return 1;
@@ -112,7 +112,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 							environment: definedVariables(io),
 						}),
 					);
-					io.stdout(doneText(to));
+					io.stdout(formatCompletion(to));
 					return 0;
 				}),
 			),
@@ -216,13 +216,13 @@ function definedVariables({ env }: CommandIo): Readonly<Record<string, string>> 
 }
 
 function formatPlan(from: Side, to: Side): string {
-	const others = from.servers.filter(({ Node }) => Node !== from.node).map(({ Node }) => Node);
+	const oldFollowers = from.servers.filter(({ Node }) => Node !== from.node).map(({ Node }) => Node);
 	const agents = from.clients.length === 1 ? "the other agent" : `the ${from.clients.length} other agents`;
 	const steps = [
 		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything keeps running.`,
-		...(others.length === 0
+		...(oldFollowers.length === 0
 			? []
-			: [`Stop ${productName(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
+			: [`Stop ${productName(from)} on ${oldFollowers.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
 		`Copy the state of ${from.node} again.`,
 		...(from.clients.length === 0 ? [] : [`Connect ${agents} to the new servers, which accept writes from then on.`]),
 		`Stop ${productName(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
@@ -232,7 +232,7 @@ function formatPlan(from: Side, to: Side): string {
 	return `The migration can begin. Add -run to perform these steps:\n${lines.join("")}`;
 }
 
-function doneText(to: Side): string {
+function formatCompletion(to: Side): string {
 	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure that everything works.
 Point retry_join on the other agents to the new servers: ${to.joinAddresses.join(", ")}
 `;

@@ -3,7 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { logLevels, parseLogLevel } from "../../lib/log/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { untilSignals } from "../signals.ts";
+import { catchStopSignals } from "../signals.ts";
 
 export const monitor = simpleCommand({
 	usage: "[options]",
@@ -21,18 +21,18 @@ export const monitor = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = values["log-level"] ?? "info";
-		const level = parseLogLevel(given);
+		const levelText = values["log-level"] ?? "info";
+		const level = parseLogLevel(levelText);
 		if (level === undefined) {
 			throw new DiscoError(
 				"FLAG_VALUE_INVALID",
-				`option -log-level: invalid value "${given}"; expected one of ${logLevels.join(", ")}`,
+				`option -log-level: invalid value "${levelText}"; expected one of ${logLevels.join(", ")}`,
 			);
 		}
 
 		const path = "/v1/agent/monitor";
 		return withClient(values, io, async (client) => {
-			const signals = untilSignals();
+			const signals = catchStopSignals();
 			try {
 				const query = { loglevel: level, logjson: values["log-json"] };
 				const response = await client.stream({ path, query, signal: signals.signal });

@@ -39,7 +39,7 @@ async function backUpOtherProfile(path: string, token: string): Promise<void> {
  * function afterwards to store the new certificates. That function does nothing if the profile belongs to another
  * cluster, which is the case if it has none of this cluster's current certificates.
  */
-export async function followCaCerts({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
+export async function prepareProfileCaUpdate({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
 	const readCaCerts = async () => (await authority.roots()).value.Roots.map(({ RootCert: certificate }) => certificate);
 	const profile = readProfile(env);
 	const currentCerts = new Set(await readCaCerts());

@@ -54,7 +54,7 @@ ${commandList(commands)}`,
 			}
 
 			const { showServices } = await import("./services/show.ts");
-			return showServices(name, { values, json: wantsJson(values.format), io, otherwise: subcommandHint(name) });
+			return showServices(name, { values, json: wantsJson(values.format), io, fallbackAdvice: subcommandHint(name) });
 		},
 	});
 

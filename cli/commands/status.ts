@@ -7,9 +7,9 @@ import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
-import { untilSignals } from "../signals.ts";
+import { catchStopSignals } from "../signals.ts";
 import { listFindings } from "./doctor/finding.ts";
-import { findingsJson } from "./doctor/report.ts";
+import { findingsToJson } from "./doctor/report.ts";
 import { readVerdict } from "./status/read-verdict.ts";
 import { formatClusterStatus } from "./status/text.ts";
 
@@ -45,7 +45,7 @@ critical or the agent cannot be queried.`,
 				return exitCodes[current.Status];
 			}
 
-			const signals = untilSignals();
+			const signals = catchStopSignals();
 			try {
 				while (!signals.signal.aborted) {
 					const current = await fetchStatus(client);
@@ -93,7 +93,7 @@ function formatStatus(verdict: Verdict, { json, io }: { readonly json: boolean; 
 		Status: statusNames[Status],
 		Headline,
 		...overviewFields,
-		Findings: findingsJson(listFindings(verdict)),
+		Findings: findingsToJson(listFindings(verdict)),
 		Problems,
 	});
 }

@@ -41,16 +41,16 @@ browser. On a machine without a desktop, such as a server, print an ssh tunnel c
 		}
 
 		const token = resolveClientToken(values, io);
-		const login = token === "" ? "" : `#token=${encodeURIComponent(token)}`;
+		const tokenFragment = token === "" ? "" : `#token=${encodeURIComponent(token)}`;
 		const url = `${address}/`;
 		if (values.print ?? !hasBrowser(io.env)) {
-			io.stdout(remoteAccessInstructions(new URL(`${location}${login}`, url), io.env));
+			io.stdout(remoteAccessInstructions(new URL(`${location}${tokenFragment}`, url), io.env));
 			return 0;
 		}
 
 		io.stdout(`Opening ${url}\n`);
 		if (token === "") await openBrowser(url, io.env);
-		else await openWithToken(`${url}${login}`, io.env);
+		else await openWithToken(`${url}${tokenFragment}`, io.env);
 		return 0;
 	},
 });

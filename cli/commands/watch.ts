@@ -4,7 +4,7 @@ import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { untilFatalSignals } from "../signals.ts";
+import { catchFatalSignals } from "../signals.ts";
 
 export const watch = simpleCommand({
 	usage: "[options] [COMMAND ...]",
@@ -47,7 +47,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 				return 0;
 			}
 
-			const signals = untilFatalSignals();
+			const signals = catchFatalSignals();
 			try {
 				await followWatch({
 					client,

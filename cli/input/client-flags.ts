@@ -36,7 +36,7 @@ export async function withClient<Result>(
 	overrides: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
 ): Promise<Result> {
 	const connection = resolveConnection(values, io);
-	const tls = Object.fromEntries(
+	const tlsOverrides = Object.fromEntries(
 		Object.entries({
 			caFile: values["ca-file"],
 			caFolder: values["ca-path"],
@@ -50,7 +50,7 @@ export async function withClient<Result>(
 		...connection,
 		...overrides,
 		...(values.datacenter === undefined ? {} : { datacenter: values.datacenter }),
-		tls: { ...connection.tls, ...tls },
+		tls: { ...connection.tls, ...tlsOverrides },
 		quickReads: true,
 	};
 

@@ -22,15 +22,15 @@ export function parseCommandLine<const Specs extends FlagSpecs>(
 	warn: (text: string) => void,
 ): ParsedFlags<Specs> {
 	// This parse accepts options only before the first argument.
-	const early = parseFlags(args, flags);
-	if (literal === "command") return early;
-	if (literal?.(early.rest) !== true) return parseFlags(args, flags, { anywhere: true });
+	const leadingOnly = parseFlags(args, flags);
+	if (literal === "command") return leadingOnly;
+	if (literal?.(leadingOnly.rest) !== true) return parseFlags(args, flags, { anywhere: true });
 
 	// Warn if an argument looks like one of the command's options. Print only its name, because its value may be a token.
-	const name = early.rest
+	const optionName = leadingOnly.rest
 		.map((word) => /^--?([^=]+)/.exec(word)?.[1] ?? "")
 		.find((each) => Object.hasOwn(flags, each) || each === "h" || each === "help");
-	if (name !== undefined && !args.includes("--"))
-		warn(`-${name} is treated as an argument here; to use it as an option, put it before the arguments`);
-	return early;
+	if (optionName !== undefined && !args.includes("--"))
+		warn(`-${optionName} is treated as an argument here; to use it as an option, put it before the arguments`);
+	return leadingOnly;
 }

@@ -4,10 +4,10 @@ import { DiscoError } from "../../lib/errors.ts";
 export function parseKeyValues(words: readonly string[] | undefined, flag: string): Readonly<Record<string, string>> {
 	return Object.fromEntries(
 		(words ?? []).map((word) => {
-			const equals = word.indexOf("=");
-			if (equals < 1)
+			const equalsIndex = word.indexOf("=");
+			if (equalsIndex < 1)
 				throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: "${word}" is not of the form key=value`);
-			return [word.slice(0, equals), word.slice(equals + 1)];
+			return [word.slice(0, equalsIndex), word.slice(equalsIndex + 1)];
 		}),
 	);
 }

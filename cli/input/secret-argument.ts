@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { printedSecret } from "../../lib/options/printed-secret.ts";
+import { extractTokenSecret } from "../../lib/options/printed-secret.ts";
 import type { CommandIo } from "../command.ts";
 import { readDataArgument } from "./data-argument.ts";
 
@@ -11,14 +11,14 @@ const secretBytesMax = 16 * 1024;
  * secret out of the process list. Anything else is the secret itself. A file may also contain the output of
  * `disco acl token create`. Error: `ARGUMENT_INVALID` if the input is empty or contains more than the secret.
  */
-export async function readSecretArgument(given: string, io: CommandIo): Promise<string> {
-	const text = (await readDataArgument(given, io, { maxBytes: secretBytesMax })).toString("utf8").trim();
-	const secret = printedSecret(text) ?? text;
+export async function readSecretArgument(argument: string, io: CommandIo): Promise<string> {
+	const text = (await readDataArgument(argument, io, { maxBytes: secretBytesMax })).toString("utf8").trim();
+	const secret = extractTokenSecret(text) ?? text;
 	if (secret !== "" && !/\s/.test(secret)) return secret;
 
 	let source = "the secret";
-	if (given === "-") source = "standard input";
-	else if (given.startsWith("@")) source = `file ${given.slice(1)}`;
+	if (argument === "-") source = "standard input";
+	else if (argument.startsWith("@")) source = `file ${argument.slice(1)}`;
 
 	throw new DiscoError(
 		"ARGUMENT_INVALID",

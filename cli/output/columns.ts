@@ -2,8 +2,8 @@ import { oneLine } from "../../lib/api/verdict/one-line.ts";
 import { wrapText } from "./wrap.ts";
 
 /** Formats rows as a text table. Columns are separated by two spaces, and lines have no trailing spaces. */
-export function columns(given: readonly (readonly string[])[]): string {
-	const rows = given.map((row) => row.map(oneLine));
+export function columns(rawRows: readonly (readonly string[])[]): string {
+	const rows = rawRows.map((row) => row.map(oneLine));
 	const widths: number[] = [];
 	for (const row of rows) {
 		for (const [index, cell] of row.entries()) widths[index] = Math.max(widths[index] ?? 0, cell.length);
@@ -52,11 +52,11 @@ interface Clip {
  * table fits.
  */
 export function clippedLines(
-	given: readonly (readonly string[])[],
+	rawRows: readonly (readonly string[])[],
 	{ width, clips }: { readonly width: number; readonly clips: readonly Clip[] },
 ): readonly string[] {
-	let rows = given.map((row) => row.map(oneLine));
-	const titles = given[0] ?? [];
+	let rows = rawRows.map((row) => row.map(oneLine));
+	const titles = rawRows[0] ?? [];
 
 	for (const { title, min, keeps } of clips) {
 		const widths = titles.map((_, at) => rows.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0));
@@ -65,9 +65,9 @@ export function clippedLines(
 		const excess = tableWidth - width;
 
 		const at = titles.indexOf(title);
-		const max = Math.max(min, (widths[at] ?? 0) - excess);
-		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - max)}` : `${cell.slice(0, max - 1)}…`);
-		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > max ? clip(cell) : cell)));
+		const cellWidthMax = Math.max(min, (widths[at] ?? 0) - excess);
+		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - cellWidthMax)}` : `${cell.slice(0, cellWidthMax - 1)}…`);
+		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > cellWidthMax ? clip(cell) : cell)));
 	}
 
 	return columns(rows).split(/(?<=\n)/);

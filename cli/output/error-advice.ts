@@ -1,7 +1,7 @@
 import { errorMessage } from "../../lib/errors.ts";
 
 /** Advice for errors that any command can run into, matched by the error's text. The first match wins. */
-const advice: readonly (readonly [pattern: RegExp, text: string])[] = [
+const adviceByPattern: readonly (readonly [pattern: RegExp, text: string])[] = [
 	[/No cluster leader/, "run disco status to see why, and what to do"],
 	// Matches a 400 response for a KV path that contains a percent-encoded control character.
 	[
@@ -24,6 +24,6 @@ const advice: readonly (readonly [pattern: RegExp, text: string])[] = [
 export function messageWithAdvice(error: unknown): string {
 	// Go programs format even a single error as a list, so strip the list's heading.
 	const text = errorMessage(error).replace(/1 error occurred:\s+\* /, "");
-	const [, next] = advice.find(([pattern]) => pattern.test(text)) ?? [];
-	return next === undefined || text.includes(next) ? text : `${text}; ${next}`;
+	const [, matchingAdvice] = adviceByPattern.find(([pattern]) => pattern.test(text)) ?? [];
+	return matchingAdvice === undefined || text.includes(matchingAdvice) ? text : `${text}; ${matchingAdvice}`;
 }

@@ -30,18 +30,18 @@ const nameWidth = 15;
 /** Returns the text of `disco help`: the main commands in groups, or every command if `showsAll` is set. */
 export function formatHelpOverview(
 	commands: Readonly<Record<string, { readonly summary: string }>>,
-	all: boolean,
+	showsAll: boolean,
 ): string {
 	// `cluster init` is a subcommand, so it is not in `commands`.
-	const known: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
+	const summaries: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
 	const blocks = groups.flatMap(({ title, main, more }) => {
-		const lines = (all ? [...main, ...more] : main).map(
-			(name) => `  ${name.padEnd(nameWidth)}${known[name]?.summary}\n`,
+		const lines = (showsAll ? [...main, ...more] : main).map(
+			(name) => `  ${name.padEnd(nameWidth)}${summaries[name]?.summary}\n`,
 		);
 		return lines.length === 0 ? [] : [`${title}\n${lines.join("")}`];
 	});
 
-	const footer = all
+	const footer = showsAll
 		? 'Run "disco COMMAND -h" for options and examples.\n'
 		: 'Run "disco help -all" for every command, or "disco COMMAND -h" for options.\n';
 	return ["Usage: disco COMMAND [OPTIONS]\n", ...blocks, footer].join("\n");

@@ -11,7 +11,7 @@ const redrawIntervalMs = 200;
  * Shows a running count on stderr, followed by `label`, as in `12 of 40 (30 %) keys written`. The total is shown only
  * if it is known.
  */
-export function createProgress(what: string, total?: number, terminal: ProgressTerminal = process.stderr): Progress {
+export function createProgress(label: string, total?: number, terminal: ProgressTerminal = process.stderr): Progress {
 	const startedMs = performance.now();
 	let done = 0;
 	let drawnAtMs = startedMs;
@@ -25,9 +25,9 @@ export function createProgress(what: string, total?: number, terminal: ProgressT
 
 			drawnAtMs = nowMs;
 			isShown = true;
-			const share = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
+			const totalSuffix = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
 			// `\r` returns to the start of the line, and `ESC [K` erases the rest of it.
-			terminal.write(`\r${done}${share} ${what}\u001b[K`);
+			terminal.write(`\r${done}${totalSuffix} ${label}\u001b[K`);
 		},
 
 		end() {
@@ -38,14 +38,14 @@ export function createProgress(what: string, total?: number, terminal: ProgressT
 }
 
 /** Shows the elapsed time of a single long call, starting after one second. */
-export function showElapsedTime(what: string, terminal: ProgressTerminal = process.stderr): { end(): void } {
+export function showElapsedTime(label: string, terminal: ProgressTerminal = process.stderr): { end(): void } {
 	if (terminal.isTTY !== true) return { end: () => {} };
 
 	const startedMs = performance.now();
 	let isShown = false;
 	const timer = setInterval(() => {
 		isShown = true;
-		terminal.write(`\r${Math.round((performance.now() - startedMs) / 1000)} s ${what}\u001b[K`);
+		terminal.write(`\r${Math.round((performance.now() - startedMs) / 1000)} s ${label}\u001b[K`);
 	}, 1000);
 
 	return {

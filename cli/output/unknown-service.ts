@@ -11,13 +11,13 @@ const idsMax = 5;
  */
 export async function unknownServiceError(client: Client, id: string): Promise<DiscoError> {
 	const registered = Object.values(await client.agent.services());
-	const named = registered.filter(({ Service }) => Service === id);
-	const ids = (named.length > 0 ? named : registered).map(({ ID }) => ID);
+	const withThatName = registered.filter(({ Service }) => Service === id);
+	const ids = (withThatName.length > 0 ? withThatName : registered).map(({ ID }) => ID);
 
 	const idList = `${ids.slice(0, idsMax).join(", ")}${ids.length > idsMax ? " ..." : ""}`;
 	const otherIds = ids.length === 0 ? "" : `; this agent has ${idList}`;
 	const hint =
-		named.length > 0
+		withThatName.length > 0
 			? `service ${id} is registered here as ${idList}`
 			: `services belong to the agent where they were registered${otherIds}`;
 
@@ -29,11 +29,11 @@ export async function unknownServiceError(client: Client, id: string): Promise<D
 
 /** Returns a "did you mean" suggestion, or undefined if no name is similar. */
 function suggestService(typed: string, names: readonly string[]): string | undefined {
-	const byLower = new Map(names.map((name) => [name.toLowerCase(), name]));
-	const lower = typed.toLowerCase();
+	const byLowercaseName = new Map(names.map((name) => [name.toLowerCase(), name]));
+	const lowercaseTyped = typed.toLowerCase();
 	const similar =
-		nearest(lower, byLower.keys()) ?? [...byLower.keys()].find((each) => lower.length > 2 && each.includes(lower));
-	return similar === undefined ? undefined : `did you mean "${oneLine(byLower.get(similar) ?? "")}"?`;
+		nearest(lowercaseTyped, byLowercaseName.keys()) ?? [...byLowercaseName.keys()].find((each) => lowercaseTyped.length > 2 && each.includes(lowercaseTyped));
+	return similar === undefined ? undefined : `did you mean "${oneLine(byLowercaseName.get(similar) ?? "")}"?`;
 }
 
 /**
@@ -43,12 +43,12 @@ function suggestService(typed: string, names: readonly string[]): string | undef
 export async function describeMissingService(
 	client: Client,
 	name: string,
-	{ read = {}, otherwise }: { readonly read?: ReadOptions; readonly otherwise?: string | undefined } = {},
+	{ read = {}, fallbackAdvice }: { readonly read?: ReadOptions; readonly fallbackAdvice?: string | undefined } = {},
 ): Promise<string | undefined> {
 	const { value, filteredByAcls } = await client.catalog.services(read);
 	const names = Object.keys(value);
 	if (names.some((each) => each.toLowerCase() === name.toLowerCase())) return undefined;
 
-	const advice = suggestService(name, names) ?? otherwise ?? "run disco services to list them all";
+	const advice = suggestService(name, names) ?? fallbackAdvice ?? "run disco services to list them all";
 	return `no service "${oneLine(name)}" is ${filteredByAcls ? "visible to this token" : "registered"}; ${advice}`;
 }

@@ -12,18 +12,18 @@ const lineLengthMax = 1024 * 1024;
 export async function* streamLines(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
 	const response = await open();
 	const decoder = new StringDecoder("utf8");
-	let rest = "";
+	let partialLine = "";
 
 	try {
 		for await (const chunk of response.body) {
-			const parts = (rest + decoder.write(chunk)).split("\n");
-			rest = parts.pop() ?? "";
-			if (rest.length > lineLengthMax) {
+			const lines = (partialLine + decoder.write(chunk)).split("\n");
+			partialLine = lines.pop() ?? "";
+			if (partialLine.length > lineLengthMax) {
 				throw new DiscoError("ANSWER_TOO_LARGE", `a line is longer than ${lineLengthMax} characters`);
 			}
-			for (const line of parts) yield line;
+			for (const line of lines) yield line;
 		}
-		if (rest !== "") yield rest;
+		if (partialLine !== "") yield partialLine;
 	} finally {
 		response.cancel();
 	}

@@ -15,9 +15,9 @@ export interface ConnectionPool {
 	/** Retries a request whose keep-alive connection turned out to be closed. */
 	retry(exchange: Exchange): void;
 	/** Called when a connection has finished its request and can be reused. */
-	keep(connection: QuickConnection): void;
+	onIdle(connection: QuickConnection): void;
 	/** Called when a connection is closed. */
-	forget(connection: QuickConnection): void;
+	onClosed(connection: QuickConnection): void;
 }
 
 /** All connections share this read buffer, which is safe because response data is copied out as soon as it arrives. */
@@ -50,7 +50,7 @@ export class QuickConnection {
 			onread: {
 				buffer: readBuffer,
 				callback: (length) => {
-					this.#read(readBuffer.subarray(0, length));
+					this.#onData(readBuffer.subarray(0, length));
 					return true;
 				},
 			},
@@ -93,7 +93,7 @@ export class QuickConnection {
 		this.#fail(Object.assign(new Error("socket hang up"), { code: "ECONNRESET" }));
 	}
 
-	#read(data: Buffer): void {
+	#onData(data: Buffer): void {
 		const exchange = this.#exchange;
 		// The agent sent data without a request, so the connection cannot be trusted.
 		if (exchange === undefined) {
@@ -110,11 +110,11 @@ export class QuickConnection {
 			return;
 		}
 
-		this.#finish();
+		this.#clearExchange();
 		if (progress === "complete" && response.keepsAlive) {
 			this.#isReused = true;
 			this.#socket.unref();
-			this.#pool.keep(this);
+			this.#pool.onIdle(this);
 		} else this.close();
 
 		const { status, headers } = response;
@@ -124,7 +124,7 @@ export class QuickConnection {
 	readonly #onAbort = () => this.#fail(abortedError());
 
 	/** Detaches the current request and stops its timer. The connection stays open. */
-	#finish(): void {
+	#clearExchange(): void {
 		this.#exchange?.request.signal?.removeEventListener("abort", this.#onAbort);
 		clearTimeout(this.#requestTimer);
 		this.#exchange = undefined;
@@ -138,10 +138,10 @@ export class QuickConnection {
 		const isReset = /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 		const isStale = this.#isReused && this.#response === undefined && isReset;
 
-		this.#finish();
+		this.#clearExchange();
 		clearTimeout(this.#connectTimer);
 		this.#socket.destroy();
-		this.#pool.forget(this);
+		this.#pool.onClosed(this);
 
 		if (exchange === undefined) return;
 		if (isStale) {

@@ -11,7 +11,7 @@ import {
 } from "./transport-limits.ts";
 
 /** Maximum number of idle connections, as in `node:http`. */
-const idleMax = 256;
+const idleConnectionsMax = 256;
 
 /**
  * A minimal client for read-only requests over plain HTTP. Without it, a program that sends a thousand requests and
@@ -42,14 +42,14 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 		idleMs,
 		connectTimeoutMs,
 		retry: start,
-		keep(connection: QuickConnection) {
-			if (idle.length < idleMax) idle.push(connection);
+		onIdle(connection: QuickConnection) {
+			if (idle.length < idleConnectionsMax) idle.push(connection);
 			else connection.close();
 		},
-		forget(connection: QuickConnection) {
+		onClosed(connection: QuickConnection) {
 			connections.delete(connection);
-			const at = idle.indexOf(connection);
-			if (at >= 0) idle.splice(at, 1);
+			const position = idle.indexOf(connection);
+			if (position >= 0) idle.splice(position, 1);
 		},
 	};
 

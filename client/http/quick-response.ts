@@ -6,7 +6,7 @@
  * - `unusual`: this parser does not support the response's format.
  * - `too large`: the body exceeds the size limit.
  */
-export type Progress = "incomplete" | "complete" | "unusual" | "too large";
+export type ParseProgress = "incomplete" | "complete" | "unusual" | "too large";
 
 /**
  * The part of the response that the parser expects next.
@@ -23,9 +23,9 @@ type ParserState = "head" | "body" | "chunk size" | "chunk" | "chunk end" | "fin
 const headBytesMax = 16_384;
 /** Maximum length of the line with a chunk's size. */
 const chunkLineMax = 16;
-const version = "HTTP/1.1 ";
+const statusLinePrefix = "HTTP/1.1 ";
 /** Matches a status line followed by `name: value` header lines. */
-const usualHead = /^HTTP\/1\.1 ([2-5]\d\d)(?: [^\r\n]*)?(?:\r\n[\w-]+:[^\r\n]*)*$/;
+const headPattern = /^HTTP\/1\.1 ([2-5]\d\d)(?: [^\r\n]*)?(?:\r\n[\w-]+:[^\r\n]*)*$/;
 const lineFeed = 0x0a;
 const headEnd = Buffer.from("\r\n\r\n");
 
@@ -41,42 +41,42 @@ export class QuickResponse {
 
 	readonly #bytesMax: number;
 	/** The bytes of the head that have arrived so far, if it spans several reads. */
-	#head: Buffer | undefined;
+	#partialHead: Buffer | undefined;
 	#state: ParserState = "head";
 	/** Bytes of the body or of the current chunk that have not arrived yet. */
 	#remainingBytes = 0;
 	/** The part of a chunk framing line that has arrived so far. */
 	#line = "";
-	readonly #parts: Buffer[] = [];
-	#sizeBytes = 0;
+	readonly #bodyParts: Buffer[] = [];
+	#bodyBytes = 0;
 
 	constructor(bytesMax: number) {
 		this.#bytesMax = bytesMax;
 	}
 
 	body(): Buffer {
-		return this.#parts.length === 1 ? (this.#parts[0] as Buffer) : Buffer.concat(this.#parts, this.#sizeBytes);
+		return this.#bodyParts.length === 1 ? (this.#bodyParts[0] as Buffer) : Buffer.concat(this.#bodyParts, this.#bodyBytes);
 	}
 
 	/** Parses the next bytes. They are copied, so the caller can reuse the buffer. */
-	push(received: Buffer): Progress {
+	push(received: Buffer): ParseProgress {
 		let data = received;
-		let at = 0;
+		let offset = 0;
 
 		if (this.#state === "head") {
-			if (this.#head !== undefined) data = Buffer.concat([this.#head, received]);
+			if (this.#partialHead !== undefined) data = Buffer.concat([this.#partialHead, received]);
 			const end = data.indexOf(headEnd);
 			if (end < 0) {
-				this.#head = this.#head === undefined ? Buffer.from(data) : data;
-				const isHttp = data.toString("latin1", 0, version.length) === version.slice(0, data.length);
+				this.#partialHead = this.#partialHead === undefined ? Buffer.from(data) : data;
+				const isHttp = data.toString("latin1", 0, statusLinePrefix.length) === statusLinePrefix.slice(0, data.length);
 				return isHttp && data.length <= headBytesMax ? "incomplete" : "unusual";
 			}
 
 			if (!this.#readHead(data.toString("latin1", 0, end))) return "unusual";
-			at = end + headEnd.length;
+			offset = end + headEnd.length;
 		}
 
-		return this.#readBody(data, at);
+		return this.#readBody(data, offset);
 	}
 
 	/**
@@ -84,18 +84,18 @@ export class QuickResponse {
 	 * unsupported.
 	 */
 	#readHead(text: string): boolean {
-		const status = usualHead.exec(text)?.[1];
+		const status = headPattern.exec(text)?.[1];
 		if (status === undefined) return false;
 		this.status = Number(status);
 
-		for (let at = text.indexOf("\r\n"); at >= 0; ) {
-			const colon = text.indexOf(":", at);
+		for (let offset = text.indexOf("\r\n"); offset >= 0; ) {
+			const colon = text.indexOf(":", offset);
 			const end = text.indexOf("\r\n", colon);
-			const name = text.slice(at + 2, colon).toLowerCase();
+			const name = text.slice(offset + 2, colon).toLowerCase();
 			// Leave repeated headers and cookies to `node:http`, which merges repeated headers and returns cookies as a list.
 			if (this.headers[name] !== undefined || name === "set-cookie") return false;
 			this.headers[name] = text.slice(colon + 1, end < 0 ? undefined : end).trim();
-			at = end;
+			offset = end;
 		}
 
 		const { connection, "content-length": length, "transfer-encoding": encoding } = this.headers;
@@ -114,31 +114,31 @@ export class QuickResponse {
 	}
 
 	/** Parses as much of the body as `data` contains, starting at the offset `from`. */
-	#readBody(data: Buffer, from: number): Progress {
-		let at = from;
+	#readBody(data: Buffer, from: number): ParseProgress {
+		let offset = from;
 		for (;;) {
 			// The state is still `head` if the response has no body.
-			if (this.#state === "head") return this.#end(data, at);
+			if (this.#state === "head") return this.#complete(data, offset);
 
 			if (this.#state === "body" || this.#state === "chunk") {
-				if (this.#sizeBytes + this.#remainingBytes > this.#bytesMax) return "too large";
-				const part = data.subarray(at, at + this.#remainingBytes);
-				this.#parts.push(Buffer.from(part));
-				this.#sizeBytes += part.length;
+				if (this.#bodyBytes + this.#remainingBytes > this.#bytesMax) return "too large";
+				const part = data.subarray(offset, offset + this.#remainingBytes);
+				this.#bodyParts.push(Buffer.from(part));
+				this.#bodyBytes += part.length;
 				this.#remainingBytes -= part.length;
-				at += part.length;
+				offset += part.length;
 
 				if (this.#remainingBytes > 0) return "incomplete";
-				if (this.#state === "body") return this.#end(data, at);
+				if (this.#state === "body") return this.#complete(data, offset);
 				this.#state = "chunk end";
 			}
 
 			// In all remaining states, the next item is a line of the chunked encoding.
-			const lineEnd = data.indexOf(lineFeed, at);
-			this.#line += data.toString("latin1", at, lineEnd < 0 ? data.length : lineEnd + 1);
+			const lineEnd = data.indexOf(lineFeed, offset);
+			this.#line += data.toString("latin1", offset, lineEnd < 0 ? data.length : lineEnd + 1);
 			if (this.#line.length > chunkLineMax) return "unusual";
 			if (lineEnd < 0) return "incomplete";
-			at = lineEnd + 1;
+			offset = lineEnd + 1;
 
 			const line = this.#line;
 			this.#line = "";
@@ -150,15 +150,15 @@ export class QuickResponse {
 				this.#state = this.#remainingBytes === 0 ? "final line" : "chunk";
 			} else {
 				if (line !== "\r\n") return "unusual";
-				if (this.#state === "final line") return this.#end(data, at);
+				if (this.#state === "final line") return this.#complete(data, offset);
 				this.#state = "chunk size";
 			}
 		}
 	}
 
 	/** Completes the response. Any bytes after it are unexpected and make the connection unusable. */
-	#end(data: Buffer, at: number): Progress {
-		if (at < data.length) this.keepsAlive = false;
+	#complete(data: Buffer, offset: number): ParseProgress {
+		if (offset < data.length) this.keepsAlive = false;
 		return "complete";
 	}
 }

@@ -114,19 +114,19 @@ export function callOptions(options: CallOptions): CallOptions {
 
 /** Combines a value with the metadata in the response headers. */
 export function toReadResult<T>(response: Answer, value: T): ReadResult<T> {
-	const effective = header(response, "x-consul-effective-consistency");
+	const consistency = getHeader(response, "x-consul-effective-consistency");
 	return {
 		value,
-		index: parseUnsigned(header(response, "x-consul-index")),
-		knownLeader: header(response, "x-consul-knownleader") === "true",
-		lastContactMs: parseUnsigned(header(response, "x-consul-lastcontact")),
-		...(effective === undefined ? {} : { effectiveConsistency: effective }),
-		...(header(response, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
-		...(header(response, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
+		index: parseUnsigned(getHeader(response, "x-consul-index")),
+		knownLeader: getHeader(response, "x-consul-knownleader") === "true",
+		lastContactMs: parseUnsigned(getHeader(response, "x-consul-lastcontact")),
+		...(consistency === undefined ? {} : { effectiveConsistency: consistency }),
+		...(getHeader(response, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
+		...(getHeader(response, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
 	};
 }
 
-function header(response: Answer, name: string): string | undefined {
+function getHeader(response: Answer, name: string): string | undefined {
 	const value = response.headers[name];
 	return Array.isArray(value) ? value[0] : value;
 }
@@ -137,10 +137,10 @@ function parseUnsigned(text: string | undefined): number {
 }
 
 function buildQuery(params: Readonly<Record<string, QueryValue>>, options: ReadOptions): Record<string, QueryValue> {
-	const blocking = options.index !== undefined && options.index > 0;
+	const isBlocking = options.index !== undefined && options.index > 0;
 	return Object.assign({}, params, {
 		// An index in `params` takes precedence. Event lists need this, because their index is too large for a number.
-		index: params["index"] ?? (blocking ? options.index : undefined),
+		index: params["index"] ?? (isBlocking ? options.index : undefined),
 		wait: options.waitMs === undefined ? undefined : `${Math.round(options.waitMs)}ms`,
 		consistent: options.consistency === "consistent",
 		stale: options.consistency === "stale",

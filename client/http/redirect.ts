@@ -35,7 +35,7 @@ export function redirectedAddress(
  * Returns the headers to send after a redirect. Credentials are removed if `to` is a different host or downgrades HTTPS
  * to HTTP.
  */
-export function headersFor(
+export function headersForRedirect(
 	to: AgentAddress,
 	from: AgentAddress,
 	headers: Readonly<Record<string, string>>,

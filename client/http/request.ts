@@ -60,7 +60,7 @@ export interface Requester {
 const timeoutMsDefault = 60_000;
 const responseBytesMaxDefault = 256 * 1024 * 1024;
 
-const emptyResponses: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
+const emptyJsonBodies: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
 
 /** Returns whether the agent has left out entries that the token may not read. */
 function isFiltered({ headers }: Answer): boolean {
@@ -78,26 +78,26 @@ function areAllEntriesHidden(request: TransportRequest, response: Answer): boole
 	const isProbablyFiltered = request.isRead && deniesByDefault && !hasToken(request);
 	if (!isFiltered(response) && !isProbablyFiltered) return false;
 
-	return response.status === 404 || emptyResponses.has(response.body.toString("latin1", 0, 10).trim());
+	return response.status === 404 || emptyJsonBodies.has(response.body.toString("latin1", 0, 10).trim());
 }
 
 /** Creates the requester for an agent. Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
 export function createRequester(options: ClientOptions): Requester {
 	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
 	const transport = createTransport(address, options);
-	const clientToken =
+	const getClientToken =
 		options.token === undefined && options.tokenFile !== undefined
 			? followTokenFile(options.tokenFile)
 			: () => options.token ?? "";
 
 	const quickClient = createQuickReads(address, options);
 	// Becomes undefined when the quick client is disabled. `quickClient` is kept so that it can still be closed.
-	let quickReads = quickClient;
+	let enabledQuickClient = quickClient;
 
 	const toTransportRequest = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
 		method: request.method ?? "GET",
 		target: request.path + formatQuery({ dc: request.datacenter ?? options.datacenter, ...request.query }),
-		headers: buildHeaders(request, options, clientToken),
+		headers: buildHeaders(request, options, getClientToken),
 		timeoutMs: request.timeoutMs ?? timeoutMs,
 		isRead: request.isRead ?? (request.method === undefined || request.method === "GET"),
 		...encodeBody(request),
@@ -105,16 +105,16 @@ export function createRequester(options: ClientOptions): Requester {
 	});
 
 	/** Tries the quick client. Returns undefined if the request must go through the regular transport instead. */
-	const readQuickly = async (request: TransportRequest, bytesMax: number): Promise<Answer | undefined> => {
-		if (quickReads === undefined || !request.isRead) return undefined;
-		const reading = quickReads.read(request, bytesMax);
-		if (reading === undefined) return undefined;
-		const response = await reading;
+	const tryQuickRead = async (request: TransportRequest, bytesMax: number): Promise<Answer | undefined> => {
+		if (enabledQuickClient === undefined || !request.isRead) return undefined;
+		const pendingResponse = enabledQuickClient.read(request, bytesMax);
+		if (pendingResponse === undefined) return undefined;
+		const response = await pendingResponse;
 		if (response !== undefined && !isRedirect(response)) return response;
 
 		// The quick client cannot handle this response. The agent, or a proxy in front of it, will probably keep responding
 		// this way, so disable the quick client.
-		quickReads = undefined;
+		enabledQuickClient = undefined;
 		return undefined;
 	};
 
@@ -122,7 +122,7 @@ export function createRequester(options: ClientOptions): Requester {
 		const transportRequest = toTransportRequest(requestOptions, options.timeoutMs ?? timeoutMsDefault);
 		const bytesMax = requestOptions.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
 
-		const quickResponse = await readQuickly(transportRequest, bytesMax);
+		const quickResponse = await tryQuickRead(transportRequest, bytesMax);
 		const response =
 			quickResponse ?? (await bufferResponse(await transport.send(transportRequest), bytesMax, requestOptions.path));
 
@@ -177,9 +177,9 @@ function encodeBody(request: RequestOptions): { readonly body?: string | Uint8Ar
 function buildHeaders(
 	request: RequestOptions,
 	options: ClientOptions,
-	clientToken: () => string,
+	getClientToken: () => string,
 ): Record<string, string> {
-	const token = validateToken(request.token ?? clientToken(), "token");
+	const token = validateToken(request.token ?? getClientToken(), "token");
 	const auth = options.basicAuth;
 
 	const headers: Record<string, string> = {};

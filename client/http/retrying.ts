@@ -23,17 +23,17 @@ export function withRetries(requester: Requester, retries: ReadRetries): Request
 		 * the retry, and the last response is returned if no attempt succeeds.
 		 */
 		async request(options) {
-			let last: { readonly answer: Answer; readonly error: HttpStatusError } | undefined;
+			let lastFailure: { readonly response: Answer; readonly error: HttpStatusError } | undefined;
 			try {
 				return await retryIfRead(options, async () => {
-					const answer = await requester.request(options);
-					const error = statusError(requester.address, options.method ?? "GET", options.path, answer);
-					if (!error.retryable) return answer;
-					last = { answer, error };
+					const response = await requester.request(options);
+					const error = statusError(requester.address, options.method ?? "GET", options.path, response);
+					if (!error.retryable) return response;
+					lastFailure = { response, error };
 					throw error;
 				});
 			} catch (thrown) {
-				if (last !== undefined && thrown === last.error) return last.answer;
+				if (lastFailure !== undefined && thrown === lastFailure.error) return lastFailure.response;
 				throw thrown;
 			}
 		},

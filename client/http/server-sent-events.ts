@@ -23,7 +23,7 @@ export async function* parseServerSentEvents(
 ): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
 	// The text after the last line break, kept in pieces so that a long line is not joined again for every chunk.
-	let pieces: string[] = [];
+	let pendingText: string[] = [];
 	let sizeBytes = 0;
 	let event = "";
 	let id = "";
@@ -35,11 +35,11 @@ export async function* parseServerSentEvents(
 			throw new DiscoError("ANSWER_TOO_LARGE", `an event is larger than ${eventBytesMax} bytes; request less data`);
 		}
 
-		pieces.push(decoder.decode(chunk, { stream: true }));
+		pendingText.push(decoder.decode(chunk, { stream: true }));
 		if (!chunk.includes(0x0a)) continue;
 
-		const lines = pieces.join("").split("\n");
-		pieces = [lines.pop() ?? ""];
+		const lines = pendingText.join("").split("\n");
+		pendingText = [lines.pop() ?? ""];
 		for (const rawLine of lines) {
 			const line = rawLine.endsWith("\r") ? rawLine.slice(0, -1) : rawLine;
 			// An empty line ends the event.

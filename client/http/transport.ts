@@ -10,7 +10,7 @@ import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { AgentAddress } from "../address.ts";
 import { transportError } from "../errors.ts";
 import type { ClientOptions } from "../options.ts";
-import { headersFor, redirectedAddress, tokenWithheldError } from "./redirect.ts";
+import { headersForRedirect, redirectedAddress, tokenWithheldError } from "./redirect.ts";
 import {
 	abortedError,
 	connectTimeoutError,
@@ -61,23 +61,23 @@ export interface Transport {
  */
 export function createTransport(address: AgentAddress, options: ClientOptions): Transport {
 	const idleMs = options.idleConnectionMs ?? idleConnectionMsDefault;
-	const pool = { keepAlive: idleMs > 0, keepAliveMsecs: 30_000, maxSockets: Number.POSITIVE_INFINITY, timeout: idleMs };
+	const poolOptions = { keepAlive: idleMs > 0, keepAliveMsecs: 30_000, maxSockets: Number.POSITIVE_INFINITY, timeout: idleMs };
 
-	let plain: Agent | undefined;
-	const plainAgent = () => {
-		plain ??= new Agent(pool);
-		return plain;
+	let httpAgent: Agent | undefined;
+	const getHttpAgent = () => {
+		httpAgent ??= new Agent(poolOptions);
+		return httpAgent;
 	};
 
-	let secure: Promise<{ agent: HttpsAgent; request: typeof httpRequest }> | undefined;
-	const loadSecure = () => {
-		secure ??= Promise.all([import("node:https"), import("../../lib/tls/client-files.ts")]).then(
+	let httpsClient: Promise<{ agent: HttpsAgent; request: typeof httpRequest }> | undefined;
+	const loadHttpsClient = () => {
+		httpsClient ??= Promise.all([import("node:https"), import("../../lib/tls/client-files.ts")]).then(
 			([https, { tlsOptions }]) => ({
-				agent: new https.Agent({ ...pool, ...tlsOptions(options.tls ?? {}) }),
+				agent: new https.Agent({ ...poolOptions, ...tlsOptions(options.tls ?? {}) }),
 				request: https.request,
 			}),
 		);
-		return secure;
+		return httpsClient;
 	};
 
 	/** Counts the calls to `close`, so that the requests it interrupts are not retried. */
@@ -85,8 +85,8 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 
 	const attempt = (to: AgentAddress, request: TransportRequest) =>
 		to.protocol === "http"
-			? sendOnce(httpRequest, plainAgent(), to, request, options.connectTimeoutMs)
-			: loadSecure().then((client) => sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs));
+			? sendOnce(httpRequest, getHttpAgent(), to, request, options.connectTimeoutMs)
+			: loadHttpsClient().then((client) => sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs));
 
 	// Sends a request to one address, and retries it if its keep-alive connection turns out to be closed.
 	const sendTo = async (to: AgentAddress, request: TransportRequest): Promise<StreamedAnswer> => {
@@ -113,8 +113,8 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 		},
 		close() {
 			closeCount++;
-			plain?.destroy();
-			secure?.then(({ agent }) => agent.destroy()).catch(() => undefined);
+			httpAgent?.destroy();
+			httpsClient?.then(({ agent }) => agent.destroy()).catch(() => undefined);
 		},
 	};
 }
@@ -134,7 +134,7 @@ async function followRedirects(
 
 	for (let count = 0; count < redirectsMax; count++) {
 		response.cancel();
-		headers = headersFor(to, from, headers);
+		headers = headersForRedirect(to, from, headers);
 		response = await sendTo(to, { ...request, headers });
 
 		const next = redirectedAddress(to, request, response);
@@ -161,7 +161,7 @@ class StaleConnectionError extends Error {}
 
 /** Makes a single attempt to send a request, and resolves when the response headers have arrived. */
 function sendOnce(
-	start: typeof httpRequest,
+	createRequest: typeof httpRequest,
 	agent: Agent,
 	address: AgentAddress,
 	request: TransportRequest,
@@ -173,7 +173,7 @@ function sendOnce(
 			return;
 		}
 
-		const outgoing = start({
+		const outgoing = createRequest({
 			agent,
 			method: request.method,
 			path: address.pathPrefix + request.target,
@@ -182,7 +182,7 @@ function sendOnce(
 				? { host: address.host, port: address.port }
 				: { socketPath: address.socketPath, headers: { host: "localhost", ...headersWithLength(request) } }),
 		});
-		const limits = watchLimits(outgoing, address, request, connectTimeoutMs);
+		const watchdog = startWatchdog(outgoing, address, request, connectTimeoutMs);
 
 		let hasResponse = false;
 		outgoing.once("response", (incoming) => {
@@ -190,9 +190,9 @@ function sendOnce(
 			resolve({
 				status: incoming.statusCode ?? 0,
 				headers: incoming.headers,
-				body: readBody(incoming, address, limits),
+				body: readBody(incoming, address, watchdog),
 				cancel: () => {
-					limits.stop();
+					watchdog.stop();
 					incoming.destroy();
 				},
 			});
@@ -200,9 +200,9 @@ function sendOnce(
 
 		outgoing.on("error", (error) => {
 			if (hasResponse) return;
-			limits.stop();
+			watchdog.stop();
 
-			const abortReason = limits.failure();
+			const abortReason = watchdog.failure();
 			const isStale = outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 			if (abortReason !== undefined) reject(abortReason);
 			else if (isStale) reject(new StaleConnectionError("kept connection closed", { cause: error }));
@@ -214,19 +214,19 @@ function sendOnce(
 }
 
 /** Aborts a request when the caller's signal fires, or when connecting or the whole call takes too long. */
-interface Limits {
+interface Watchdog {
 	/** Returns the reason why the request was aborted, or undefined if it was not. */
 	failure(): DiscoError | undefined;
 	/** Cancels the timeouts and stops listening to the caller's signal. */
 	stop(): void;
 }
 
-function watchLimits(
+function startWatchdog(
 	outgoing: ClientRequest,
 	address: AgentAddress,
 	request: TransportRequest,
 	connectTimeoutMs: number,
-): Limits {
+): Watchdog {
 	let reason: DiscoError | undefined;
 	const abortWith = (error: DiscoError) => {
 		reason ??= error;
@@ -259,17 +259,17 @@ function watchLimits(
 	return { failure: () => reason, stop };
 }
 
-async function* readBody(incoming: IncomingMessage, address: AgentAddress, limits: Limits): AsyncGenerator<Buffer> {
+async function* readBody(incoming: IncomingMessage, address: AgentAddress, watchdog: Watchdog): AsyncGenerator<Buffer> {
 	try {
 		for await (const chunk of incoming) yield chunk as Buffer;
 	} catch (error) {
-		throw limits.failure() ?? transportError(error, address.text);
+		throw watchdog.failure() ?? transportError(error, address.text);
 	} finally {
-		limits.stop();
+		watchdog.stop();
 	}
 
 	// An aborted response can end without an error, and must not be mistaken for a complete one.
-	const failure = limits.failure();
+	const failure = watchdog.failure();
 	if (failure !== undefined) throw failure;
 }
 

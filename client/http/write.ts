@@ -2,7 +2,7 @@ import { callOptions, parseJson } from "./read.ts";
 import type { CallOptions, QueryValue, Requester } from "./request.ts";
 
 /** The method, body and query of a write request. */
-interface Content {
+interface WriteContent {
 	readonly method?: "PUT" | "POST" | "DELETE";
 	readonly json?: unknown;
 	readonly body?: string | Uint8Array;
@@ -14,7 +14,7 @@ export async function write(
 	requester: Requester,
 	path: string,
 	options: CallOptions = {},
-	content: Content = {},
+	content: WriteContent = {},
 ): Promise<void> {
 	await requester.call({ method: "PUT", path, ...callOptions(options), ...content });
 }
@@ -24,7 +24,7 @@ export async function writeJson<T>(
 	requester: Requester,
 	path: string,
 	options: CallOptions = {},
-	content: Content = {},
+	content: WriteContent = {},
 ): Promise<T> {
 	const response = await requester.call({ method: "PUT", path, ...callOptions(options), ...content });
 	return parseJson<T>(response.body.toString("utf8"), path);

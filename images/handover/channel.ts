@@ -64,23 +64,23 @@ export function connectToHolder(path: string, onChange: () => void): Peer {
  * Accepts connections from the other containers, and calls `greet` for each. Only the holder of the volume's lock may
  * call this.
  */
-export async function acceptVisitors(path: string, greet: (visitor: Peer) => void, onChange: () => void) {
-	const visitors = new Set<Peer>();
+export async function acceptPeers(path: string, greet: (peer: Peer) => void, onChange: () => void) {
+	const peers = new Set<Peer>();
 
 	rmSync(path, { force: true });
 	const server = createServer((socket) => {
-		const visitor = new Peer(socket, onChange);
-		visitors.add(visitor);
-		socket.once("close", () => visitors.delete(visitor));
-		greet(visitor);
+		const peer = new Peer(socket, onChange);
+		peers.add(peer);
+		socket.once("close", () => peers.delete(peer));
+		greet(peer);
 	});
 	await once(server.listen(path), "listening");
 
 	return {
-		all: () => [...visitors].filter(({ isOpen }) => isOpen),
+		all: () => [...peers].filter(({ isOpen }) => isOpen),
 		close() {
 			server.close();
-			for (const visitor of visitors) visitor.close();
+			for (const peer of peers) peer.close();
 		},
 	};
 }

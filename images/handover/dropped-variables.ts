@@ -24,16 +24,16 @@ export function checkDroppedVariables(previous: readonly string[], env: Environm
 	const names = previous.flatMap((entry) => /^(\w+)=./s.exec(entry)?.[1] ?? []);
 	const dropped = names.filter((name) => env[name] === undefined).sort();
 
-	const reasons = new Map(Object.entries(protectiveVariables));
+	const consequences = new Map(Object.entries(protectiveVariables));
 	if (env["DISCO_LABELS"]?.toLowerCase().includes("nginx-proxy"))
-		reasons.set(
+		consequences.set(
 			"DISCO_CERTIFICATES",
 			"hosts that are protected by nginx-proxy's files would be served without that protection",
 		);
 
 	const problems = dropped
-		.filter((name) => reasons.has(name))
-		.map((name) => `${name} is missing, so ${reasons.get(name)} (to drop it on purpose, add -e ${name}=)`);
+		.filter((name) => consequences.has(name))
+		.map((name) => `${name} is missing, so ${consequences.get(name)} (to drop it on purpose, add -e ${name}=)`);
 	if (problems.length > 0) throw new DiscoError("OPTION_INVALID", problems.join("; "));
 	return dropped;
 }

@@ -2,14 +2,14 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
-import { containerIdIn } from "../../lib/node/own-container.ts";
+import { parseContainerId } from "../../lib/node/own-container.ts";
 
 /**
  * Returns the container's short ID, which Docker and Podman include in the paths of its mounts. With other engines, it
  * returns a random ID, so each start counts as a new container.
  */
 export function containerId(mountInfo: string): string {
-	return containerIdIn(mountInfo)?.slice(0, 12) ?? randomBytes(6).toString("hex");
+	return parseContainerId(mountInfo)?.slice(0, 12) ?? randomBytes(6).toString("hex");
 }
 
 /**
@@ -21,7 +21,7 @@ export function containerId(mountInfo: string): string {
  * - `trial-ID` exists while a container has started a takeover but not completed it, and contains the error if the
  *   takeover failed.
  */
-export class History {
+export class HolderHistory {
 	readonly #id: string;
 	readonly #orderFile: string;
 	readonly #lastFile: string;
@@ -36,7 +36,7 @@ export class History {
 
 	/** Returns whether this container is newer than `other`. A container that has never held the volume is the newest. */
 	isNewerThan(other: string): boolean {
-		const order = this.#order();
+		const order = this.#readOrder();
 		return !order.includes(this.#id) || order.indexOf(this.#id) > order.indexOf(other);
 	}
 
@@ -46,12 +46,12 @@ export class History {
 
 	/** Whether another container has held the volume after this one. */
 	get isReplaced(): boolean {
-		return this.#order().includes(this.#id) && readOrEmpty(this.#lastFile) !== this.#id;
+		return this.#readOrder().includes(this.#id) && readOrEmpty(this.#lastFile) !== this.#id;
 	}
 
 	/** Records this container as the holder. Only the holder of the volume's lock may call this. */
 	async recordHolder(): Promise<void> {
-		const order = this.#order();
+		const order = this.#readOrder();
 		if (readOrEmpty(this.#lastFile) !== this.#id) await writeFileAtomic(this.#lastFile, this.#id, { mode: 0o600 });
 		if (!order.includes(this.#id))
 			await writeFileAtomic(this.#orderFile, [...order, this.#id].join("\n"), { mode: 0o600 });
@@ -79,7 +79,7 @@ export class History {
 		rmSync(this.#trialFile, { force: true });
 	}
 
-	#order(): readonly string[] {
+	#readOrder(): readonly string[] {
 		return readOrEmpty(this.#orderFile).match(/\S+/g) ?? [];
 	}
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { containerId, History } from "./history.ts";
+import { containerId, HolderHistory } from "./history.ts";
 import { type Container, Turns } from "./turns.ts";
 
 /** Returns a volume with real locks and sockets, whose containers only record what they would do. */
@@ -64,7 +64,7 @@ test("only a container that passes its checks takes over, and the old listeners 
 
 test("a container stays the older one after it has served again", async () => {
 	const { dir } = volume();
-	const [first, second] = [new History(dir, "first"), new History(dir, "second")];
+	const [first, second] = [new HolderHistory(dir, "first"), new HolderHistory(dir, "second")];
 	for (const history of [first, second, first]) await history.recordHolder();
 	expect([first.isNewerThan("second"), second.isNewerThan("first")]).toEqual([false, true]);
 	expect([first.isReplaced, second.isReplaced]).toEqual([false, true]);

@@ -6,14 +6,14 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { tryFlock } from "../../lib/process/flock.ts";
 import type { HaproxyProcesses } from "../haproxy/processes.ts";
 import { handoverReason } from "../supervisor.ts";
-import { acceptVisitors, connectToHolder, type Peer } from "./channel.ts";
-import { History } from "./history.ts";
+import { acceptPeers, connectToHolder, type Peer } from "./channel.ts";
+import { HolderHistory } from "./history.ts";
 
 const pollMs = 100;
 /**
  * A replaced container waits this long before it takes a free volume, so that the newer container can take it first.
  */
-const yieldMs = 3_000;
+const deferMs = 3_000;
 /**
  * How long a stopping holder waits for a successor to announce itself, because `docker stop` may follow `docker run`
  * before the new container has connected.
@@ -62,18 +62,18 @@ export class Turns {
 	/** Whether this container is idle because a newer one is serving. */
 	isIdle = false;
 	readonly #container: Container;
-	readonly #history: History;
-	readonly #socket: string;
+	readonly #history: HolderHistory;
+	readonly #holderSocket: string;
 	readonly #events = new EventEmitter();
 	readonly #emitChange = () => void this.#events.emit("change");
-	#isChecked = false;
+	#areOptionsChecked = false;
 	// Until this time, the container does not take the volume even if it is free.
-	#yieldsUntilMs = 0;
+	#deferUntilMs = 0;
 
 	constructor(container: Container) {
 		this.#container = container;
-		this.#history = new History(container.dir, container.id);
-		this.#socket = join(container.dir, "holder.sock");
+		this.#history = new HolderHistory(container.dir, container.id);
+		this.#holderSocket = join(container.dir, "holder.sock");
 		container.stop.addEventListener("abort", this.#emitChange);
 	}
 
@@ -87,14 +87,14 @@ export class Turns {
 
 		// A container whose takeover did not complete waits longest, so that the one that served before gets the volume
 		// first.
-		if (this.#history.isOnTrial) this.#yield(2 * yieldMs);
-		else if (this.#history.isReplaced) this.#yield(yieldMs);
+		if (this.#history.isOnTrial) this.#deferToOthers(2 * deferMs);
+		else if (this.#history.isReplaced) this.#deferToOthers(deferMs);
 
 		while (!this.#isDone()) {
-			const holder = connectToHolder(this.#socket, this.#emitChange);
+			const holder = connectToHolder(this.#holderSocket, this.#emitChange);
 			await this.#negotiate(holder).finally(() => holder.close());
 
-			if (clock.monotonicMs() >= this.#yieldsUntilMs) {
+			if (clock.monotonicMs() >= this.#deferUntilMs) {
 				if (stop.aborted) return;
 				await this.#serveIfFree();
 			}
@@ -114,34 +114,34 @@ export class Turns {
 			await this.#waitUntil(hasReplied);
 		}
 
-		const [other, network] = holder.received("holder") ?? [];
-		if (other === undefined) return;
-		if (this.#history.isNewerThan(other) && !stop.aborted) await this.#replace(holder, other, network);
-		else await this.#standBy(holder, other);
+		const [holderId, network] = holder.received("holder") ?? [];
+		if (holderId === undefined) return;
+		if (this.#history.isNewerThan(holderId) && !stop.aborted) await this.#takeOverFrom(holder, holderId, network);
+		else await this.#standBy(holder, holderId);
 	}
 
 	/** Announces this container as the successor, checks its options, and asks the holder to release the volume. */
-	async #replace(holder: Peer, other: string, otherNetwork: string | undefined): Promise<void> {
+	async #takeOverFrom(holder: Peer, holderId: string, holderNetwork: string | undefined): Promise<void> {
 		const { network, log, stop } = this.#container;
 		// Do not try again after a failure. Docker restarts a failed container, and every new attempt would restart the
 		// other container's programs.
 		if (this.#history.failure !== "") throw handoverError(this.#history.failure);
 		this.#history.recordTrial();
-		if (network !== otherNetwork)
-			throw handoverError(`container ${other} is in a different network; both containers need --network host`);
+		if (network !== holderNetwork)
+			throw handoverError(`container ${holderId} is in a different network; both containers need --network host`);
 
 		holder.send("successor");
-		await this.#check();
+		await this.#checkOptionsOnce();
 		if (stop.aborted) return;
 
-		log(`taking over from container ${other}`);
+		log(`taking over from container ${holderId}`);
 		holder.send("release");
 		await this.#waitUntil(() => !holder.isOpen || stop.aborted);
-		this.#yield(0);
+		this.#deferToOthers(0);
 	}
 
 	/** Waits while a newer container holds the volume. Our HAProxy keeps serving until the holder's is listening. */
-	async #standBy(holder: Peer, other: string): Promise<void> {
+	async #standBy(holder: Peer, holderId: string): Promise<void> {
 		const { haproxies, log } = this.#container;
 		const isOver = () => !holder.isOpen || this.#isDone();
 		await this.#waitUntil(() => isOver() || holder.received("listening") !== undefined);
@@ -149,37 +149,37 @@ export class Turns {
 		if (!isOver()) {
 			await haproxies.stopListening();
 			holder.send("stopped");
-			log(`container ${other} is now serving; this one is idle and can be removed`);
+			log(`container ${holderId} is now serving; this one is idle and can be removed`);
 			this.isIdle = true;
 			await this.#waitUntil(isOver);
 			this.isIdle = false;
 		}
 
 		// If our HAProxy is still serving, the holder has failed to start, so take the volume back immediately.
-		this.#yield(haproxies.isListening ? 0 : yieldMs);
+		this.#deferToOthers(haproxies.isListening ? 0 : deferMs);
 	}
 
 	/** Checks this container's options, unless they have already passed. */
-	async #check(): Promise<void> {
-		if (this.#isChecked) return;
+	async #checkOptionsOnce(): Promise<void> {
+		if (this.#areOptionsChecked) return;
 		await this.#container.check(this.#history.lastHolder).catch((error: unknown) => {
 			throw handoverError(errorMessage(error));
 		});
-		this.#isChecked = true;
+		this.#areOptionsChecked = true;
 	}
 
 	/** Takes the volume's lock and serves. Returns immediately if another container holds the lock. */
 	async #serveIfFree(): Promise<void> {
 		const { dir, log } = this.#container;
 		const history = this.#history;
-		if (history.isOnTrial) await this.#check();
+		if (history.isOnTrial) await this.#checkOptionsOnce();
 
 		const lock = await tryFlock(dir);
 		if (lock === "taken") return;
 		try {
 			if (history.isReplaced && !history.isOnTrial) log("no newer container is running, so this one is serving again");
 			await history.recordHolder();
-			await this.#hold();
+			await this.#serveTurn();
 		} catch (error) {
 			if (!history.isOnTrial) throw error;
 			history.recordTrial(errorMessage(error));
@@ -190,18 +190,18 @@ export class Turns {
 	}
 
 	/** Runs this container's turn: serves until it is stopped or another container asks it to release the volume. */
-	async #hold(): Promise<void> {
+	async #serveTurn(): Promise<void> {
 		const { id, network, haproxies, serve, log, stop } = this.#container;
 
 		let isListening = false;
-		const greet = (visitor: Peer) => {
-			visitor.send("holder", id, network);
-			if (isListening) visitor.send("listening");
+		const greet = (peer: Peer) => {
+			peer.send("holder", id, network);
+			if (isListening) peer.send("listening");
 		};
-		const visitors = await acceptVisitors(this.#socket, greet, this.#emitChange);
+		const peers = await acceptPeers(this.#holderSocket, greet, this.#emitChange);
 
-		const hasSuccessor = () => visitors.all().some((visitor) => visitor.received("successor"));
-		const isReleaseRequested = () => visitors.all().some((visitor) => visitor.received("release"));
+		const hasSuccessor = () => peers.all().some((peer) => peer.received("successor"));
+		const isReleaseRequested = () => peers.all().some((peer) => peer.received("release"));
 
 		const end = new AbortController();
 		const endWhenDue = async () => {
@@ -220,21 +220,21 @@ export class Turns {
 		const onListening = async () => {
 			isListening = true;
 			this.#history.endTrial();
-			for (const visitor of visitors.all()) visitor.send("listening");
+			for (const peer of peers.all()) peer.send("listening");
 			await haproxies.stopListening();
 			// Wait until the older containers have closed their listeners. A successor has none to close.
 			await this.#waitUntil(
-				() => visitors.all().every((each) => each.received("stopped") ?? each.received("successor")),
+				() => peers.all().every((each) => each.received("stopped") ?? each.received("successor")),
 				replyTimeoutMs,
 			);
 		};
 
 		try {
 			await Promise.all([endWhenDue(), serve({ stop: end.signal, isTrial: this.#history.isOnTrial, onListening })]);
-			if (hasSuccessor()) this.#yield(yieldMs);
+			if (hasSuccessor()) this.#deferToOthers(deferMs);
 			else if (stop.aborted) await haproxies.stopListening();
 		} finally {
-			visitors.close();
+			peers.close();
 		}
 	}
 
@@ -244,8 +244,8 @@ export class Turns {
 	}
 
 	/** Leaves a free volume to other containers for this long. */
-	#yield(forMs: number): void {
-		this.#yieldsUntilMs = this.#container.clock.monotonicMs() + forMs;
+	#deferToOthers(forMs: number): void {
+		this.#deferUntilMs = this.#container.clock.monotonicMs() + forMs;
 	}
 
 	/** Waits for a condition. Returns false if it is not met within the limit. */

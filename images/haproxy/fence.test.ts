@@ -28,7 +28,7 @@ function attachedFence(isCluster = false) {
 	const log = vi.fn();
 	const fence = new Fence({ clock, isCluster, sendCommand, stopServing, log });
 	fence.containersChanged([shop, blog]);
-	fence.confirmed();
+	fence.balancerConfirmed();
 	fence.balancerAttached(kill);
 	return { clock, fence, kill, stopServing, disabled, haproxy, log };
 }
@@ -37,7 +37,7 @@ test("leaves the server of a new owner alone if the balancer had confirmed the l
 	const { clock, fence, kill, stopServing, disabled, haproxy } = attachedFence();
 	haproxy.containers.push(successor);
 	fence.containersChanged([successor, blog]);
-	fence.confirmed();
+	fence.balancerConfirmed();
 	await clock.advanceAsync(600_000);
 	fence.balancerExited();
 	await clock.advanceAsync(600_000);
@@ -64,7 +64,7 @@ test.each([true, false])(
 		if (!isCluster) fence.containersChanged([blog]);
 		await clock.advanceAsync(299_000);
 		// A balancer that crashes on every start does not extend the deadline.
-		fence.confirmed();
+		fence.balancerConfirmed();
 		fence.balancerExited();
 		expect(stopServing).not.toHaveBeenCalled();
 		await clock.advanceAsync(2_000);
@@ -76,7 +76,7 @@ test.each([/^show servers/, /^set server/])("retries until HAProxy replies to %s
 	const { clock, fence, disabled, haproxy, log } = attachedFence();
 	haproxy.silentFor = command;
 	fence.containersChanged([blog]);
-	fence.confirmed();
+	fence.balancerConfirmed();
 	await clock.advanceAsync(60_000);
 	expect([[...disabled], log.mock.calls]).toEqual([
 		[],
@@ -91,7 +91,7 @@ test.each([/^show servers/, /^set server/])("retries until HAProxy replies to %s
 test("disables a server again that a reload or a lagging balancer has enabled, and stops polling later", async () => {
 	const { clock, fence, disabled } = attachedFence();
 	fence.containersChanged([blog]);
-	fence.confirmed();
+	fence.balancerConfirmed();
 	await clock.advanceAsync(1_000);
 
 	disabled.clear();
@@ -108,7 +108,7 @@ test("leaves the server of a successor alone that a deployment uses while Docker
 	await clock.advanceAsync(1_000);
 
 	fence.containersChanged([{ ...shop, status: "critical", isStarting: true }, blog]);
-	fence.confirmed();
+	fence.balancerConfirmed();
 	disabled.clear();
 	await clock.advanceAsync(5_000);
 	expect([...disabled]).toEqual([]);

@@ -66,30 +66,30 @@ export class Fence {
 			]),
 		);
 
-		const kept = new Set([...owned].flatMap(([owner, { endpoint }]) => (this.#owned.has(owner) ? endpoint : [])));
-		for (const { id, endpoint } of this.#owned.values()) if (!kept.has(endpoint)) this.#stale.release(endpoint, id);
+		const unchangedEndpoints = new Set([...owned].flatMap(([owner, { endpoint }]) => (this.#owned.has(owner) ? endpoint : [])));
+		for (const { id, endpoint } of this.#owned.values()) if (!unchangedEndpoints.has(endpoint)) this.#stale.release(endpoint, id);
 		this.#owned = owned;
 
 		this.#isConfirmed = false;
-		this.#update();
+		this.#updateTimers();
 	}
 
 	/** Called when the balancer has handled the latest list of containers. */
-	confirmed(): void {
+	balancerConfirmed(): void {
 		this.#isConfirmed = true;
-		if (this.#killBalancer !== undefined) this.#update();
+		if (this.#killBalancer !== undefined) this.#updateTimers();
 	}
 
 	/** Called when a balancer has taken control of HAProxy. `kill` is used if that balancer hangs. */
 	balancerAttached(kill: () => void): void {
 		this.#killBalancer = kill;
 		this.#cancel("kill", "stop");
-		this.#update();
+		this.#updateTimers();
 	}
 
 	balancerExited(): void {
 		this.#killBalancer = undefined;
-		this.#update();
+		this.#updateTimers();
 	}
 
 	close(): void {
@@ -98,7 +98,7 @@ export class Fence {
 	}
 
 	/** Starts and cancels the timers to match the current state. */
-	#update(): void {
+	#updateTimers(): void {
 		this.#cancel("forget");
 
 		if (this.#killBalancer === undefined) {

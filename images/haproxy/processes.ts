@@ -13,14 +13,14 @@ const startTimeoutMs = 300_000;
 const reloadTimeoutMs = 60_000;
 const pollMs = 100;
 /** Time for HAProxy to close its listeners, which it does in the next iteration of its event loop after the signal. */
-const signalMs = 100;
+const closeListenersMs = 100;
 /** Time to wait after the last request, because the rest of its response may still be in HAProxy's buffers. */
 const quietMs = 1_000;
 /**
  * Grace period for WebSockets and TCP connections. They may never close by themselves, and their clients will
  * reconnect.
  */
-const tunnelMs = 3_000;
+const tunnelGraceMs = 3_000;
 
 export interface ProcessesDependencies {
 	readonly client: HaproxyClient;
@@ -60,10 +60,10 @@ export class HaproxyProcesses {
 	async start({ argv: [program = "", ...args], env }: HaproxyCommand, isQuiet: boolean): Promise<AbortSignal> {
 		const { client, system } = this.#dependencies;
 		// With -x, HAProxy takes over the listening sockets of a running HAProxy, so that no connection is refused.
-		const takeover = (await system.accepts(haproxySocket)) ? ["-x", haproxySocket] : [];
+		const takeoverArgs = (await system.accepts(haproxySocket)) ? ["-x", haproxySocket] : [];
 
 		const exited = new AbortController();
-		const pid = await system.spawn({ argv: [program, ...takeover, ...args], env }, isQuiet, (reason) =>
+		const pid = await system.spawn({ argv: [program, ...takeoverArgs, ...args], env }, isQuiet, (reason) =>
 			exited.abort(`HAProxy exited with ${reason}`),
 		);
 		const master = { pid, exited: exited.signal, socket: masterSocket, isListening: true };
@@ -121,7 +121,7 @@ export class HaproxyProcesses {
 			if (!master.isListening) continue;
 			master.isListening = false;
 			system.signal(master.pid, "SIGUSR1");
-			await pause(signalMs, client.clock);
+			await pause(closeListenersMs, client.clock);
 		}
 	}
 
@@ -136,14 +136,14 @@ export class HaproxyProcesses {
 		const { client, system } = this.#dependencies;
 		const { clock } = client;
 		const hasSuccessor = await system.accepts(haproxySocket);
-		const tunnelsEndMs = clock.monotonicMs() + tunnelMs;
+		const tunnelsEndMs = clock.monotonicMs() + tunnelGraceMs;
 
 		const isBusy = async (socket: string) => {
-			const open = await new HaproxyMaster(client, socket).openStreams().catch(ignoreNoReply);
-			if (open === undefined) return true;
+			const streams = await new HaproxyMaster(client, socket).countOpenStreams().catch(ignoreNoReply);
+			if (streams === undefined) return true;
 
-			const waitsForTunnels = open.webSockets + open.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
-			return open.requests > 0 || waitsForTunnels || (hasSuccessor && open.tcp > 0);
+			const waitsForTunnels = streams.webSockets + streams.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
+			return streams.requests > 0 || waitsForTunnels || (hasSuccessor && streams.tcp > 0);
 		};
 
 		for (const { socket, exited } of this.#retired) {

@@ -31,7 +31,7 @@ export interface StaleServersDependencies {
 }
 
 /** The state of a released endpoint: an `ADDRESS:PORT` whose container has gone away. */
-interface Release {
+interface ReleasedEndpoint {
 	/** The IDs of the services that used to own the endpoint. */
 	readonly previousIds: Set<string>;
 	/** Whether the balancer knows of a new owner, and may have added servers for it. */
@@ -47,7 +47,7 @@ interface Release {
  */
 export class StaleServers {
 	readonly #dependencies: StaleServersDependencies;
-	readonly #releases = new Map<string, Release>();
+	readonly #releases = new Map<string, ReleasedEndpoint>();
 	/** Set while the polling loop is running. Aborting it cuts short the pause between two polls. */
 	#wake: AbortController | undefined;
 
@@ -60,7 +60,7 @@ export class StaleServers {
 		const previousIds = new Set(this.#releases.get(endpoint)?.previousIds).add(serviceId);
 		this.#releases.set(endpoint, { previousIds, isHandedOver: false, wasDisabled: false });
 
-		if (this.#wake === undefined) void this.#run();
+		if (this.#wake === undefined) void this.#poll();
 		else this.#wake.abort();
 	}
 
@@ -88,7 +88,7 @@ export class StaleServers {
 		this.#wake?.abort();
 	}
 
-	async #run(): Promise<void> {
+	async #poll(): Promise<void> {
 		const { clock, log } = this.#dependencies;
 		const timeout = new Backoff(replyTimeout);
 		let timeoutMs = timeout.nextMs();
@@ -100,7 +100,7 @@ export class StaleServers {
 
 			let readBytes = 0;
 			try {
-				readBytes = await this.#disable(timeoutMs);
+				readBytes = await this.#disableStaleServers(timeoutMs);
 				failures = 0;
 			} catch (error) {
 				if (errorCode(error) === "HAPROXY_TIMEOUT") timeoutMs = timeout.nextMs();
@@ -118,8 +118,8 @@ export class StaleServers {
 	 * Disables the stale servers, and returns the size of HAProxy's server list in bytes. Errors: `HAPROXY_REFUSED`, and
 	 * those of `sendCommand`.
 	 */
-	async #disable(timeoutMs: number): Promise<number> {
-		const ask = async (command: string, expected: RegExp) => {
+	async #disableStaleServers(timeoutMs: number): Promise<number> {
+		const sendExpecting = async (command: string, expected: RegExp) => {
 			const reply = await this.#dependencies.sendCommand(command, timeoutMs);
 			if (expected.test(reply)) return reply;
 			throw new DiscoError("HAPROXY_REFUSED", `HAProxy rejected "${command}": ${reply.split("\n")[0]}`);
@@ -130,14 +130,14 @@ export class StaleServers {
 		const pending = [...this.#releases.values()];
 
 		// The reply starts with its format version, followed by one line of space-separated columns per server.
-		const state = await ask("show servers state", /^1\n/);
+		const state = await sendExpecting("show servers state", /^1\n/);
 		for (const row of state.split("\n")) {
 			const { 1: backend, 3: server = "", 4: address, 6: adminState, 18: port } = row.split(" ");
 			const isDisabled = (Number(adminState) & maintenanceBit) !== 0;
 			if (isDisabled || !this.#isStale(`${address}:${port}`, server)) continue;
 
 			// "No such server" is fine, because the balancer may have removed the server meanwhile.
-			await ask(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
+			await sendExpecting(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
 		}
 
 		for (const release of pending) release.wasDisabled = true;

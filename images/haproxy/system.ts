@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import type { HaproxyCommand } from "../../lib/process/edge-start.ts";
 import { signalGroup, signalProcess } from "../../lib/process/group.ts";
-import { accepts } from "../child.ts";
-import { copyUnlessRoutine } from "../edge-log.ts";
+import { acceptsConnections } from "../child.ts";
+import { forwardHaproxyLog } from "../edge-log.ts";
 
 /** The operations on processes and socket files that `HaproxyProcesses` needs from the operating system. */
 export interface HaproxySystem {
@@ -31,7 +31,7 @@ export const nodeHaproxySystem: HaproxySystem = {
 			detached: true,
 		});
 		await once(child, "spawn");
-		copyUnlessRoutine(child.stderr);
+		forwardHaproxyLog(child.stderr);
 
 		const pid = child.pid as number;
 		child.once("exit", (code, signal) => {
@@ -42,7 +42,7 @@ export const nodeHaproxySystem: HaproxySystem = {
 		return pid;
 	},
 	signal: signalProcess,
-	accepts: (path) => accepts({ path }),
+	accepts: (path) => acceptsConnections({ path }),
 	move(socket, to) {
 		if (existsSync(socket)) renameSync(socket, to);
 	},

@@ -1,4 +1,4 @@
-import { addressText, type InterfaceAddress } from "./interface-address.ts";
+import { formatInterfaceAddress, type InterfaceAddress } from "./interface-address.ts";
 
 const bitWidth = ({ version }: Pick<InterfaceAddress, "version">) => (version === 4 ? 32 : 128);
 
@@ -15,11 +15,11 @@ const lastAddress = (address: InterfaceAddress) => networkAddress(address) | (al
  * Returns whether the network's first and last addresses are usable by hosts. IPv4 reserves them, except in networks
  * of only one or two addresses (RFC 3021).
  */
-const isTiny = (address: InterfaceAddress) => address.version === 6 || address.prefixLength >= bitWidth(address) - 1;
+const hasNoReservedAddresses = (address: InterfaceAddress) => address.version === 6 || address.prefixLength >= bitWidth(address) - 1;
 
 /** Formats `value` as an address of the same IP version as `address`. */
 function formatValue(address: InterfaceAddress, value: bigint): string {
-	return addressText({ version: address.version, value });
+	return formatInterfaceAddress({ version: address.version, value });
 }
 
 /** Formats `value` in CIDR notation. The prefix length is left out for a single address. */
@@ -39,7 +39,7 @@ function numericAttribute(version: 4 | 6, name: string): (address: InterfaceAddr
 /** Returns the bytes of the address in decimal, separated by spaces: `10 0 0 1`. */
 function formatOctets(address: InterfaceAddress): string {
 	const bits = bitWidth(address);
-	return Array.from({ length: bits / 8 }, (_, at) => (address.value >> BigInt(bits - 8 * (at + 1))) & 0xffn).join(" ");
+	return Array.from({ length: bits / 8 }, (_, target) => (address.value >> BigInt(bits - 8 * (target + 1))) & 0xffn).join(" ");
 }
 
 /** The attributes that the template functions `attr` and `join` can read from an address, named as in go-sockaddr. */
@@ -48,11 +48,11 @@ export const attributes: Readonly<Record<string, (address: InterfaceAddress) => 
 	binary: (address) => address.value.toString(2).padStart(bitWidth(address), "0"),
 	broadcast: (address) => formatValue(address, lastAddress(address)),
 	first_usable: (address) =>
-		formatValue(address, isTiny(address) ? networkAddress(address) : networkAddress(address) + 1n),
+		formatValue(address, hasNoReservedAddresses(address) ? networkAddress(address) : networkAddress(address) + 1n),
 	flags: ({ flags }) => flags.join("|"),
 	hex: (address) => address.value.toString(16).padStart(bitWidth(address) / 4, "0"),
 	host: (address) => formatValue(address, address.value),
-	last_usable: (address) => formatValue(address, isTiny(address) ? lastAddress(address) : lastAddress(address) - 1n),
+	last_usable: (address) => formatValue(address, hasNoReservedAddresses(address) ? lastAddress(address) : lastAddress(address) - 1n),
 	mask_bits: ({ prefixLength }) => String(prefixLength),
 	name: ({ name }) => name,
 	netmask: (address) => formatValue(address, netmask(address)),
@@ -87,9 +87,9 @@ export const operations: Readonly<
 		value: (address.value + (isNegative ? -amount : amount)) & allOnes(address),
 	}),
 	network(address, amount, isNegative) {
-		const hosts = allOnes(address) ^ netmask(address);
-		const at = isNegative ? lastAddress(address) - amount + 1n : networkAddress(address) + amount;
-		return { ...address, value: networkAddress(address) | (at & hosts) };
+		const hostMask = allOnes(address) ^ netmask(address);
+		const target = isNegative ? lastAddress(address) - amount + 1n : networkAddress(address) + amount;
+		return { ...address, value: networkAddress(address) | (target & hostMask) };
 	},
 	mask(address, length) {
 		const prefixLength = Number(length);

@@ -12,10 +12,10 @@ import { type InterfaceAddress, interfaceAddresses } from "./interface-address.t
  * Errors: `CONFIG_INVALID` if a template is invalid, and `ADDRESS_NONE` if the result is empty. Their messages name the
  * configuration key `key`.
  */
-export function expandAddresses(key: string, text: string, known?: readonly InterfaceAddress[]): string {
+export function expandAddresses(key: string, text: string, knownAddresses?: readonly InterfaceAddress[]): string {
 	if (!text.includes("{{")) return text;
 
-	const addresses = known ?? interfaceAddresses();
+	const addresses = knownAddresses ?? interfaceAddresses();
 	// The pattern skips over quoted strings, because they may contain "}}".
 	const expanded = text
 		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, expression: string) => {
@@ -31,8 +31,8 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
 
 	if (expanded.includes("{{")) throw configError(`${key}: "${text}" has a {{ without a matching }}`);
 	if (expanded === "") {
-		const all = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
-		throw new DiscoError("ADDRESS_NONE", `${key}: "${text}" selects no address; this machine has ${all || "none"}`);
+		const addressList = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
+		throw new DiscoError("ADDRESS_NONE", `${key}: "${text}" selects no address; this machine has ${addressList || "none"}`);
 	}
 	return expanded;
 }
@@ -43,27 +43,27 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
  */
 function evaluate(expression: string, addresses: readonly InterfaceAddress[]): PipeValue {
 	let value: PipeValue = addresses;
-	for (const [at, words] of parsePipeline(expression).entries()) {
-		const [name = "", ...rest] = words;
+	for (const [position, words] of parsePipeline(expression).entries()) {
+		const [name = "", ...args] = words;
 		// In Go templates, "." is the input, which is the list of all addresses here.
-		if (name === "." && at === 0 && rest.length === 0) continue;
+		if (name === "." && position === 0 && args.length === 0) continue;
 
 		const templateFunction = Object.hasOwn(functions, name) ? functions[name] : undefined;
 		if (templateFunction === undefined) {
 			throw new Error(`unknown function "${name}"; use one of ${Object.keys(functions).join(", ")}`);
 		}
 
-		if (templateFunction.isSource === true && at > 0) throw new Error(`${name} must be the first function`);
-		if (templateFunction.isSource !== true && at === 0) {
+		if (templateFunction.isSource === true && position > 0) throw new Error(`${name} must be the first function`);
+		if (templateFunction.isSource !== true && position === 0) {
 			throw new Error(`${name} needs addresses; begin with GetAllInterfaces | ${name}`);
 		}
-		if (rest.length !== templateFunction.words) {
-			const expected = templateFunction.words === 1 ? "one argument" : `${templateFunction.words} arguments`;
-			throw new Error(`${name} takes ${expected}, not ${rest.length}`);
+		if (args.length !== templateFunction.arity) {
+			const expected = templateFunction.arity === 1 ? "one argument" : `${templateFunction.arity} arguments`;
+			throw new Error(`${name} takes ${expected}, not ${args.length}`);
 		}
 		if (typeof value === "string") throw new Error(`${name} needs a list of addresses, not a string`);
 
-		value = templateFunction.run(rest, value);
+		value = templateFunction.run(args, value);
 	}
 
 	return value;
@@ -75,10 +75,10 @@ function evaluate(expression: string, addresses: readonly InterfaceAddress[]): P
  */
 function parsePipeline(expression: string): string[][] {
 	const calls: string[][] = [[]];
-	const token = /\s*(?:("(?:[^"\\]|\\.)*")|`([^`]*)`|(\|)|([^\s|"`()]+))\s*/y;
+	const tokenPattern = /\s*(?:("(?:[^"\\]|\\.)*")|`([^`]*)`|(\|)|([^\s|"`()]+))\s*/y;
 
-	while (token.lastIndex < expression.length) {
-		const match = token.exec(expression);
+	while (tokenPattern.lastIndex < expression.length) {
+		const match = tokenPattern.exec(expression);
 		if (match === null) throw new Error("only function calls, quoted strings and | are supported");
 
 		const [, quoted, backquoted, pipe, bareWord] = match;

@@ -1,5 +1,5 @@
 import { attributes, compareNetworkSize, operations } from "./attributes.ts";
-import { addressText, type InterfaceAddress } from "./interface-address.ts";
+import { formatInterfaceAddress, type InterfaceAddress } from "./interface-address.ts";
 import { isForwardable, isInAny, rfcNetworks } from "./networks.ts";
 
 /** A value in a pipeline: a list of addresses or, at the end, possibly a string. */
@@ -11,33 +11,33 @@ export type PipeValue = readonly InterfaceAddress[] | string;
  */
 export interface TemplateFunction {
 	/** Number of arguments that it expects, not counting the piped input. */
-	readonly words: number;
+	readonly arity: number;
 	/** Set if the function starts a pipeline with the machine's addresses. Other functions use the piped input. */
 	readonly isSource?: true;
-	readonly run: (words: readonly string[], addresses: readonly InterfaceAddress[]) => PipeValue;
+	readonly run: (args: readonly string[], addresses: readonly InterfaceAddress[]) => PipeValue;
 }
 
 /** A selector of `include` and `exclude`, such as `"network"`. It turns its argument into a predicate for addresses. */
-type Selector = (word: string) => (address: InterfaceAddress) => boolean;
+type Selector = (text: string) => (address: InterfaceAddress) => boolean;
 
 /** Looks up a name, ignoring case and surrounding whitespace. `kind` describes the name in the error message. */
-function lookUp<Value>(table: Readonly<Record<string, Value>>, word: string, what: string): Value {
-	const key = word.trim().toLowerCase();
+function lookUp<Value>(table: Readonly<Record<string, Value>>, text: string, kind: string): Value {
+	const key = text.trim().toLowerCase();
 	const found = Object.hasOwn(table, key) ? table[key] : undefined;
-	if (found === undefined) throw new Error(`${what} "${word}" is not one of ${Object.keys(table).join(", ")}`);
+	if (found === undefined) throw new Error(`${kind} "${text}" is not one of ${Object.keys(table).join(", ")}`);
 	return found;
 }
 
-function compilePattern(word: string): RegExp {
+function compilePattern(text: string): RegExp {
 	try {
-		return new RegExp(word);
+		return new RegExp(text);
 	} catch {
-		throw new Error(`"${word}" is not a valid regular expression`);
+		throw new Error(`"${text}" is not a valid regular expression`);
 	}
 }
 
 /** The flags that `include "flags"` can test. As in go-sockaddr, `down` matches every interface. */
-const flags: Readonly<Record<string, (address: InterfaceAddress) => boolean>> = {
+const flagTests: Readonly<Record<string, (address: InterfaceAddress) => boolean>> = {
 	broadcast: (address) => address.flags.includes("broadcast"),
 	down: () => true,
 	forwardable: isForwardable,
@@ -60,10 +60,10 @@ const interfaceFlags = new Set(["broadcast", "down", "loopback", "multicast", "p
  * Returns a filter for flags. An address matches if it has all of the given interface flags, or any one of the other
  * flags. This mirrors the effect of go-sockaddr's bit mask.
  */
-function selectByFlags(word: string): (address: InterfaceAddress) => boolean {
-	const named = word.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flags, name, "flag") }));
-	const forInterface = named.filter(({ name }) => interfaceFlags.has(name));
-	const forAddress = named.filter(({ name }) => !interfaceFlags.has(name));
+function selectByFlags(text: string): (address: InterfaceAddress) => boolean {
+	const requested = text.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flagTests, name, "flag") }));
+	const forInterface = requested.filter(({ name }) => interfaceFlags.has(name));
+	const forAddress = requested.filter(({ name }) => !interfaceFlags.has(name));
 
 	return (address) => {
 		const hasAllInterfaceFlags = forInterface.length > 0 && forInterface.every(({ has }) => has(address));
@@ -72,32 +72,32 @@ function selectByFlags(word: string): (address: InterfaceAddress) => boolean {
 }
 
 const selectors: Readonly<Record<string, Selector>> = {
-	address: (word) => {
-		const matches = compilePattern(word);
-		return (address) => matches.test(attributes["string"]?.(address) ?? "");
+	address: (text) => {
+		const matcher = compilePattern(text);
+		return (address) => matcher.test(attributes["string"]?.(address) ?? "");
 	},
 	flag: selectByFlags,
 	flags: selectByFlags,
-	name: (word) => {
-		const matches = compilePattern(word);
-		return ({ name }) => matches.test(name);
+	name: (text) => {
+		const matcher = compilePattern(text);
+		return ({ name }) => matcher.test(name);
 	},
-	network: (word) => (address) => isInAny(address, word.split("|")),
-	port: (word) => {
-		const matches = compilePattern(word);
-		return (address) => matches.test(attributes["port"]?.(address) ?? "");
+	network: (text) => (address) => isInAny(address, text.split("|")),
+	port: (text) => {
+		const matcher = compilePattern(text);
+		return (address) => matcher.test(attributes["port"]?.(address) ?? "");
 	},
-	rfc: (word) => {
-		const networks = word.split("|").flatMap((number) => lookUp(rfcNetworks, number, "RFC"));
+	rfc: (text) => {
+		const networks = text.split("|").flatMap((number) => lookUp(rfcNetworks, number, "RFC"));
 		return (address) => isInAny(address, networks);
 	},
-	rfcs: (word) => selectors["rfc"]?.(word) ?? (() => false),
-	size: (word) => {
-		if (!/^\d{1,3}$/.test(word)) throw new Error(`size "${word}" is not a prefix length such as 24`);
-		return ({ prefixLength }) => prefixLength === Number(word);
+	rfcs: (text) => selectors["rfc"]?.(text) ?? (() => false),
+	size: (text) => {
+		if (!/^\d{1,3}$/.test(text)) throw new Error(`size "${text}" is not a prefix length such as 24`);
+		return ({ prefixLength }) => prefixLength === Number(text);
 	},
-	type: (word) => {
-		const versions = word
+	type: (text) => {
+		const versions = text
 			.split("|")
 			.flatMap((name) => lookUp({ ip: [4, 6], ipv4: [4], ipv6: [6], unix: [] }, name, "type"));
 		return ({ version }) => versions.includes(version);
@@ -126,8 +126,8 @@ const comparisons: Readonly<Record<string, Compare>> = {
  * Sorts by a list of criteria such as `default,-type,+size`. The first criterion on which two addresses differ decides
  * their order.
  */
-function sortAddresses(word: string, addresses: readonly InterfaceAddress[]): InterfaceAddress[] {
-	const clauses = word.split(",").map((clause): Compare => {
+function sortAddresses(text: string, addresses: readonly InterfaceAddress[]): InterfaceAddress[] {
+	const clauses = text.split(",").map((clause): Compare => {
 		const [, sign, name = ""] = /^\s*([+-]?)(.*?)\s*$/.exec(clause) ?? [];
 		const compare = lookUp(comparisons, name, "order");
 		return sign === "-" ? (one, other) => -compare(one, other) : compare;
@@ -144,13 +144,13 @@ function sortAddresses(word: string, addresses: readonly InterfaceAddress[]): In
 
 /** Implements `include` (`isIncluded` is true) and `exclude`. The arguments are the selector's name and its value. */
 function filterAddresses(
-	words: readonly string[],
+	args: readonly string[],
 	addresses: readonly InterfaceAddress[],
-	isWanted: boolean,
+	isIncluded: boolean,
 ): InterfaceAddress[] {
-	const [selectorName = "", word = ""] = words;
-	const matches = lookUp(selectors, selectorName, "selector")(word);
-	return addresses.filter((address) => matches(address) === isWanted);
+	const [selectorName = "", text = ""] = args;
+	const matcher = lookUp(selectors, selectorName, "selector")(text);
+	return addresses.filter((address) => matcher(address) === isIncluded);
 }
 
 /**
@@ -164,9 +164,9 @@ function forwardableAddresses(addresses: readonly InterfaceAddress[], scope: "pr
 }
 
 const formatFirst = (addresses: readonly InterfaceAddress[]) =>
-	addresses[0] === undefined ? "" : addressText(addresses[0]);
+	addresses[0] === undefined ? "" : formatInterfaceAddress(addresses[0]);
 
-const formatAll = (addresses: readonly InterfaceAddress[]) => addresses.map(addressText).join(" ");
+const formatAll = (addresses: readonly InterfaceAddress[]) => addresses.map(formatInterfaceAddress).join(" ");
 
 const addressesOfInterface = (name: string, addresses: readonly InterfaceAddress[]) =>
 	sortAddresses("type,size", filterAddresses(["name", name], addresses, true));
@@ -185,87 +185,87 @@ function allForwardableAddresses(
 	);
 }
 
-function parseInteger(word: string, min: number): number {
-	const value = /^[+-]?\d{1,9}$/.test(word) ? Number(word) : Number.NaN;
-	if (!(value >= min)) throw new Error(`"${word}" is not a whole number${min === 0 ? " of 0 or more" : ""}`);
+function parseInteger(text: string, min: number): number {
+	const value = /^[+-]?\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
+	if (!(value >= min)) throw new Error(`"${text}" is not a whole number${min === 0 ? " of 0 or more" : ""}`);
 	return value;
 }
 
 /** Defines a function that starts a pipeline and takes no arguments. */
-const source = (run: (addresses: readonly InterfaceAddress[]) => PipeValue): TemplateFunction => ({
-	words: 0,
+const sourceFunction = (run: (addresses: readonly InterfaceAddress[]) => PipeValue): TemplateFunction => ({
+	arity: 0,
 	isSource: true,
 	run: (_words, addresses) => run(addresses),
 });
 
 /** The functions of go-sockaddr's template language, by name. */
 export const functions: Readonly<Record<string, TemplateFunction>> = {
-	GetAllInterfaces: source((addresses) => addresses),
-	GetDefaultInterfaces: source((addresses) => addresses.filter(({ isDefault }) => isDefault)),
+	GetAllInterfaces: sourceFunction((addresses) => addresses),
+	GetDefaultInterfaces: sourceFunction((addresses) => addresses.filter(({ isDefault }) => isDefault)),
 	GetInterfaceIP: {
-		words: 1,
+		arity: 1,
 		isSource: true,
 		run: ([name = ""], addresses) => formatFirst(addressesOfInterface(name, addresses).filter(isForwardable)),
 	},
 	GetInterfaceIPs: {
-		words: 1,
+		arity: 1,
 		isSource: true,
 		run: ([name = ""], addresses) => formatAll(addressesOfInterface(name, addresses)),
 	},
-	GetPrivateIP: source((addresses) => formatFirst(forwardableAddresses(addresses, "private"))),
-	GetPrivateIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, "private"))),
-	GetPrivateInterfaces: source((addresses) => forwardableAddresses(addresses, "private")),
-	GetPublicIP: source((addresses) => formatFirst(forwardableAddresses(addresses, "public"))),
-	GetPublicIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, "public"))),
-	GetPublicInterfaces: source((addresses) => forwardableAddresses(addresses, "public")),
+	GetPrivateIP: sourceFunction((addresses) => formatFirst(forwardableAddresses(addresses, "private"))),
+	GetPrivateIPs: sourceFunction((addresses) => formatAll(allForwardableAddresses(addresses, "private"))),
+	GetPrivateInterfaces: sourceFunction((addresses) => forwardableAddresses(addresses, "private")),
+	GetPublicIP: sourceFunction((addresses) => formatFirst(forwardableAddresses(addresses, "public"))),
+	GetPublicIPs: sourceFunction((addresses) => formatAll(allForwardableAddresses(addresses, "public"))),
+	GetPublicInterfaces: sourceFunction((addresses) => forwardableAddresses(addresses, "public")),
 	attr: {
-		words: 1,
+		arity: 1,
 		run([name = ""], [address]) {
 			const attribute = lookUp(attributes, name, "attribute");
 			return address === undefined ? "" : attribute(address);
 		},
 	},
-	exclude: { words: 2, run: (words, addresses) => filterAddresses(words, addresses, false) },
-	include: { words: 2, run: (words, addresses) => filterAddresses(words, addresses, true) },
+	exclude: { arity: 2, run: (args, addresses) => filterAddresses(args, addresses, false) },
+	include: { arity: 2, run: (args, addresses) => filterAddresses(args, addresses, true) },
 	join: {
-		words: 2,
+		arity: 2,
 		run: ([name = "", separator = ""], addresses) =>
 			addresses.map(lookUp(attributes, name, "attribute")).join(separator),
 	},
-	limit: { words: 1, run: ([count = ""], addresses) => addresses.slice(0, parseInteger(count, 0)) },
+	limit: { arity: 1, run: ([count = ""], addresses) => addresses.slice(0, parseInteger(count, 0)) },
 	math: {
-		words: 2,
-		run([name = "", by = ""], addresses) {
+		arity: 2,
+		run([name = "", amount = ""], addresses) {
 			const operation = lookUp(operations, name, "operation");
-			const [, sign = "", digits] = /^([+-]?)(\d{1,39})$/.exec(by) ?? [];
+			const [, sign = "", digits] = /^([+-]?)(\d{1,39})$/.exec(amount) ?? [];
 			const isMask = name.toLowerCase() === "mask";
 			// An offset must have a sign, and a mask length must not.
 			const hasSign = sign !== "";
 			if (digits === undefined || hasSign === isMask) {
-				throw new Error(`math "${name}" "${by}": expected ${isMask ? "a length such as 24" : "+N or -N"}`);
+				throw new Error(`math "${name}" "${amount}": expected ${isMask ? "a length such as 24" : "+N or -N"}`);
 			}
 
 			return addresses.map((address) => operation(address, BigInt(digits), sign === "-"));
 		},
 	},
 	offset: {
-		words: 1,
-		run([by = ""], addresses) {
-			const offset = parseInteger(by, Number.NEGATIVE_INFINITY);
+		arity: 1,
+		run([amount = ""], addresses) {
+			const offset = parseInteger(amount, Number.NEGATIVE_INFINITY);
 			if (Math.abs(offset) > addresses.length)
 				throw new Error(`offset ${offset} is greater than the number of addresses (${addresses.length})`);
 			return addresses.slice(offset);
 		},
 	},
-	sort: { words: 1, run: ([word = ""], addresses) => sortAddresses(word, addresses) },
+	sort: { arity: 1, run: ([text = ""], addresses) => sortAddresses(text, addresses) },
 	unique: {
-		words: 1,
+		arity: 1,
 		run([name = ""], addresses) {
 			const key = lookUp({ address: attributes["string"], name: attributes["name"] }, name, "unique") ?? String;
 			// Like uniq(1), this removes only adjacent duplicates.
-			return addresses.filter((address, at) => {
-				const before = addresses[at - 1];
-				return before === undefined || key(before) !== key(address);
+			return addresses.filter((address, index) => {
+				const previous = addresses[index - 1];
+				return previous === undefined || key(previous) !== key(address);
 			});
 		},
 	},

@@ -2,4 +2,4 @@
 export { attributes } from "./attributes.ts";
 export { expandAddresses } from "./expand.ts";
 export { functions as addressFunctions, type PipeValue } from "./functions.ts";
-export { addressText, type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";
+export { formatInterfaceAddress, type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";

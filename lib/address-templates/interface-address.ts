@@ -37,13 +37,13 @@ const defaultInterfaceFlags = 0x1003;
  * The sort index for interfaces that are missing from /sys, as in some network namespaces. They are sorted last and
  * keep Node's order, which is also the kernel's.
  */
-const lastIndex = Number.MAX_SAFE_INTEGER;
+const unknownInterfaceIndex = Number.MAX_SAFE_INTEGER;
 
 /** Returns every address of every interface that is up, in the kernel's order of interfaces. */
 export function interfaceAddresses(): InterfaceAddress[] {
 	const defaultName = defaultInterface();
 	return Object.entries(networkInterfaces())
-		.map(([name, entries = []]) => ({ name, entries, index: Number(readSysfs(name, "ifindex")) || lastIndex }))
+		.map(([name, entries = []]) => ({ name, entries, index: Number(readSysfs(name, "ifindex")) || unknownInterfaceIndex }))
 		.sort((one, other) => one.index - other.index)
 		.flatMap(({ name, entries }) => {
 			const isLoopback = entries.some(({ internal }) => internal);
@@ -74,16 +74,16 @@ export function parseBareAddress(
 }
 
 /** Returns an address as text, such as `10.0.0.1`. */
-export function addressText({ version, value }: Pick<InterfaceAddress, "version" | "value">): string {
+export function formatInterfaceAddress({ version, value }: Pick<InterfaceAddress, "version" | "value">): string {
 	const length = version === 4 ? 4 : 16;
-	const bytes = Uint8Array.from({ length }, (_, at) => Number((value >> BigInt(8 * (length - 1 - at))) & 0xffn));
+	const bytes = Uint8Array.from({ length }, (_, index) => Number((value >> BigInt(8 * (length - 1 - index))) & 0xffn));
 	return formatIpAddress({ version, bytes });
 }
 
 /** Returns the name of the interface that has the default route, or an empty string if there is none. */
 function defaultInterface(): string {
 	return process.platform === "darwin"
-		? parseMacDefaultInterface(macRoute())
+		? parseMacDefaultInterface(runMacRouteCommand())
 		: parseLinuxDefaultInterface(readOrEmpty("/proc/net/route"));
 }
 
@@ -102,7 +102,7 @@ export function parseMacDefaultInterface(output: string): string {
 	return /^\s*interface:\s*(\S+)/m.exec(output)?.[1] ?? "";
 }
 
-function macRoute(): string {
+function runMacRouteCommand(): string {
 	return spawnSync("/sbin/route", ["-n", "get", "default"], { encoding: "utf8", timeout: 1_000 }).stdout ?? "";
 }
 

@@ -35,7 +35,7 @@ export const rfcNetworks: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Networks that routers do not forward. */
-const notForwarded = [
+const unroutableNetworks = [
 	"0.0.0.0/8",
 	"127.0.0.0/8",
 	"169.254.0.0/16",
@@ -52,7 +52,7 @@ const notForwarded = [
 ];
 
 export function isForwardable(address: InterfaceAddress): boolean {
-	return !isInAny(address, notForwarded);
+	return !isInAny(address, unroutableNetworks);
 }
 
 /** Returns whether the address is in one of the networks (`10.0.0.0/8`, `fd00::/8`, or a single address). */

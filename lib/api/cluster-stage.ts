@@ -14,6 +14,6 @@ export const clusterStages = ["offered", "joined", "used", "required", "counted"
 export type ClusterStage = (typeof clusterStages)[number];
 
 /** Returns whether a cluster in `stage` has reached or passed the stage `minimum`. */
-export function includesStage(stage: ClusterStage, part: ClusterStage): boolean {
-	return clusterStages.indexOf(stage) >= clusterStages.indexOf(part);
+export function includesStage(stage: ClusterStage, minimum: ClusterStage): boolean {
+	return clusterStages.indexOf(stage) >= clusterStages.indexOf(minimum);
 }

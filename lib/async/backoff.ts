@@ -22,8 +22,8 @@ export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): 
  * Shortens a delay by a random fraction between 0 and `fractionMax` (at most 1), so that many clients do not retry at
  * the same time.
  */
-export function withJitter(delayMs: number, share: number, random: Pick<Random, "next">): number {
-	return delayMs * (1 - share * random.next());
+export function withJitter(delayMs: number, fractionMax: number, random: Pick<Random, "next">): number {
+	return delayMs * (1 - fractionMax * random.next());
 }
 
 /** Exponential backoff for one sequence of attempts. */

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../env/testing/fake-clock.ts";
 import { hurriedClock } from "../env/testing/hurried-clock.ts";
 import { nodeClock } from "../node/index.ts";
-import { inSlices, slicePauses } from "./in-slices.ts";
+import { inSlices, createSlicePause } from "./in-slices.ts";
 import { type Steps, sharedSteps, withoutPause } from "./steps.ts";
 
 /** Each step takes longer than a slice. */
@@ -56,9 +56,9 @@ it("does shared steps only once, and gives every caller their result or error", 
 });
 
 it("pauses a loop that awaits only when its slice is used up", async () => {
-	expect(slicePauses(new FakeClock())()).toBeUndefined();
+	expect(createSlicePause(new FakeClock())()).toBeUndefined();
 	const slices: (() => void)[] = [];
-	const paused = slicePauses(hurriedClock((slice) => slices.push(slice)))();
+	const paused = createSlicePause(hurriedClock((slice) => slices.push(slice)))();
 	expect(slices).toHaveLength(1);
 	slices[0]?.();
 	await paused;

@@ -27,7 +27,7 @@ const firstSlicesMsMax = 20;
 
 interface Job {
 	/** Runs steps until `endMs`, and returns whether the job has finished. */
-	readonly proceed: (endMs: number) => boolean;
+	readonly runSteps: (endMs: number) => boolean;
 	/** The time that the job has spent in slices since it was queued. */
 	usedMs: number;
 }
@@ -62,7 +62,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
 
 	// The work is not finished, so queue the rest.
 	return new Promise((resolve, reject) => {
-		const proceed = (endMs: number) => {
+		const runSteps = (endMs: number) => {
 			try {
 				const step = runUntil(steps, endMs, clock);
 				if (step.done === true) resolve(step.value);
@@ -72,7 +72,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
 				return true;
 			}
 		};
-		schedule({ proceed, usedMs: 0 }, clock);
+		schedule({ runSteps, usedMs: 0 }, clock);
 	});
 }
 
@@ -80,7 +80,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
  * Returns a pause function for async loops, which cannot be written as a `Steps` generator. Await the function in every
  * iteration: it returns immediately while the current slice lasts, and otherwise yields to the event loop.
  */
-export function slicePauses(clock: Clock): () => MaybePromise<void> {
+export function createSlicePause(clock: Clock): () => MaybePromise<void> {
 	let endMs = clock.monotonicMs() + sliceMs;
 	return () => {
 		if (clock.monotonicMs() < endMs) return undefined;
@@ -122,7 +122,7 @@ function runSlice(queue: JobQueue, clock: Clock): void {
 		const job = leastServed(jobs);
 		if (job === undefined) break;
 		const startMs = nowMs;
-		if (job.proceed(endMs)) jobs.delete(job);
+		if (job.runSteps(endMs)) jobs.delete(job);
 		nowMs = clock.monotonicMs();
 		job.usedMs += nowMs - startMs;
 	}

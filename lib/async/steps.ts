@@ -62,12 +62,12 @@ export function* forEachInSteps<Item>(items: readonly Item[], visit: (item: Item
  * Works like `Array.filter`, but can pause after each item, because a filter expression from an API client can be slow.
  */
 export function* filterInSteps<Item>(items: readonly Item[], test: (item: Item) => boolean): Steps<Item[]> {
-	const kept: Item[] = [];
+	const matches: Item[] = [];
 	for (let at = 0; at < items.length; at++) {
 		if (at > 0) yield;
-		if (test(items[at] as Item)) kept.push(items[at] as Item);
+		if (test(items[at] as Item)) matches.push(items[at] as Item);
 	}
-	return kept;
+	return matches;
 }
 
 /** Applies `filterInSteps` to each group, and returns the filtered groups. */
@@ -75,12 +75,12 @@ export function* filterGroupsInSteps<Item>(
 	groups: readonly (readonly Item[])[],
 	test: (item: Item) => boolean,
 ): Steps<Item[][]> {
-	const kept: Item[][] = [];
+	const matches: Item[][] = [];
 	for (const group of groups) {
-		if (kept.length > 0) yield;
-		kept.push(yield* filterInSteps(group, test));
+		if (matches.length > 0) yield;
+		matches.push(yield* filterInSteps(group, test));
 	}
-	return kept;
+	return matches;
 }
 
 /** Works like `Array.some`, but can pause after each item. */
@@ -130,8 +130,8 @@ export function* sortedInSteps<Item>(items: readonly Item[], compare?: (a: Item,
 	let [l, r] = [0, 0];
 	while (l < left.length && r < right.length) {
 		const [a, b] = [left[l] as Item, right[r] as Item];
-		const isLeft = compare === undefined ? a <= b : compare(a, b) <= 0;
-		merged.push((isLeft ? left[l++] : right[r++]) as Item);
+		const isLeftFirst = compare === undefined ? a <= b : compare(a, b) <= 0;
+		merged.push((isLeftFirst ? left[l++] : right[r++]) as Item);
 		if (merged.length % itemsPerStep === 0) yield;
 	}
 

@@ -22,15 +22,15 @@ export function createTimeoutSignal(
 
 	let remainingMs = timeoutMs;
 	let timer: NodeJS.Timeout;
-	const step = () => {
+	const scheduleStep = () => {
 		const stepMs = Math.min(remainingMs, timeoutMs / 4, stepMsMax);
 		timer = setTimeout(() => {
 			remainingMs -= stepMs;
 			if (remainingMs <= 0) abort();
-			else step();
+			else scheduleStep();
 		}, stepMs);
 	};
-	step();
+	scheduleStep();
 
 	if (signal.aborted) abort();
 	signal.addEventListener("abort", abort, { once: true });

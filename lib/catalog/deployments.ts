@@ -92,17 +92,17 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 	const { Author, Since, Pending, Gates, Usual } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
-	const lists = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
+	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
 	return {
 		Author,
 		Since,
-		Pending: Object.fromEntries(lists),
+		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
-		...(Usual !== undefined && { Usual: parseUsual(Usual) }),
+		...(Usual !== undefined && { Usual: parseBaselines(Usual) }),
 	};
 }
 
-function parseUsual(value: unknown): NonNullable<DeploymentProgress["Usual"]> {
+function parseBaselines(value: unknown): NonNullable<DeploymentProgress["Usual"]> {
 	const keepNumbers = (counts: unknown) =>
 		Object.fromEntries(
 			Object.entries(toFields(counts)).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),

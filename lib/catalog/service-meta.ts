@@ -3,19 +3,19 @@ const keyLengthMax = 128;
 const valueLengthMax = 512;
 
 /** Validates a service's metadata. Returns Consul's error message, or undefined if the metadata is valid. */
-export function metaProblem(meta: Readonly<Record<string, string>>): string | undefined {
+export function findMetaProblem(meta: Readonly<Record<string, string>>): string | undefined {
 	const pairs = Object.entries(meta);
 	if (pairs.length > pairsMax) return `Node metadata cannot contain more than ${pairsMax} key/value pairs`;
 
 	for (const [name, value] of pairs) {
-		const problem = pairProblem(name, value);
+		const problem = findPairProblem(name, value);
 		if (problem !== undefined) return `Couldn't load metadata pair ('${name}', '${value}'): ${problem}`;
 	}
 
 	return undefined;
 }
 
-function pairProblem(name: string, value: string): string | undefined {
+function findPairProblem(name: string, value: string): string | undefined {
 	if (name === "") return "Key cannot be blank";
 	if (!/^[a-zA-Z0-9_-]+$/.test(name)) return "Key contains invalid characters";
 	if (name.length > keyLengthMax) return `Key is too long (limit: ${keyLengthMax} characters)`;

@@ -25,7 +25,7 @@ const fileBytesMax = 1024 * 1024;
  * Returns the region from the settings, or else the region of this ECS task or EC2 instance. Fails with
  * `CLOUD_REFUSED`.
  */
-export async function awsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
+export async function resolveAwsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
 	try {
 		const region = settings.get("region") || (await detectRegion(variables));
 		if (region === undefined || !/^[a-z\d-]+$/.test(region)) throw new Error("expected a name such as eu-west-1");
@@ -64,8 +64,8 @@ export async function awsCredentials(settings: ProviderSettings, variables: Vari
 				variables["AWS_SECRET_ACCESS_KEY"] || variables["AWS_SECRET_KEY"],
 				variables["AWS_SESSION_TOKEN"],
 			) ??
-			sharedCredentials(variables) ??
-			(await roleCredentials(variables));
+			readSharedCredentials(variables) ??
+			(await fetchRoleCredentials(variables));
 
 		if (found === undefined) throw new Error("the role has no keys");
 		return found;
@@ -85,16 +85,16 @@ function toCredentials(
 }
 
 /** Reads the selected profile from the shared credentials file, which has INI syntax. */
-function sharedCredentials(variables: Variables): AwsCredentials | undefined {
+function readSharedCredentials(variables: Variables): AwsCredentials | undefined {
 	const path = variables["AWS_SHARED_CREDENTIALS_FILE"] || join(variables["HOME"] || homedir(), ".aws/credentials");
-	const wantedProfile = variables["AWS_PROFILE"] || "default";
+	const selectedProfile = variables["AWS_PROFILE"] || "default";
 
 	const values = new Map<string, string>();
 	let profile: string | undefined;
 	for (const line of readOptionalFile(path).split("\n")) {
 		profile = /^\s*\[(.*)\]/.exec(line)?.[1]?.trim() ?? profile;
 		const [, key, value = ""] = /^\s*(\w+)\s*[=:]\s*"?([^\s"]+)/.exec(line) ?? [];
-		if (profile === wantedProfile && key !== undefined) values.set(key.toLowerCase(), value);
+		if (profile === selectedProfile && key !== undefined) values.set(key.toLowerCase(), value);
 	}
 
 	return toCredentials(
@@ -118,10 +118,10 @@ function readOptionalFile(path: string): string {
 }
 
 /** Fetches the temporary credentials of the container's IAM role or, outside of a container service, the instance's. */
-async function roleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
-	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
-	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentialsUrl}${relative}`);
-	const response = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
+async function fetchRoleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
+	const relativeUri = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
+	const containerUrl = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relativeUri && `${taskCredentialsUrl}${relativeUri}`);
+	const response = containerUrl ? await get(containerUrl, containerHeaders(variables)) : await fetchInstanceRoleCredentials(variables);
 
 	const keys = parseJsonResponse<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(
 		response,
@@ -138,7 +138,7 @@ function containerHeaders(variables: Variables): Readonly<Record<string, string>
 	return token ? { authorization: token } : {};
 }
 
-async function instanceRole(variables: Variables): Promise<CloudResponse> {
+async function fetchInstanceRoleCredentials(variables: Variables): Promise<CloudResponse> {
 	const read = await openInstanceMetadata(variables);
 	const [role = ""] = (await read("meta-data/iam/security-credentials/")).text.split("\n");
 	return read(`meta-data/iam/security-credentials/${role.trim()}`);

@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import aws4 from "aws4";
 import { DiscoError } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
-import { awsCredentials, awsRegion } from "./aws-identity.ts";
+import { awsCredentials, resolveAwsRegion } from "./aws-identity.ts";
 import { type CloudResponse, parseJsonResponse, request, type Variables } from "./request.ts";
 import { endpointUrl, type ProviderSettings } from "./settings.ts";
 
@@ -20,7 +20,7 @@ type SignedCall = (headers: Readonly<Record<string, string>>, body: string) => P
  */
 export async function awsAddresses(settings: ProviderSettings, variables: Variables): Promise<readonly string[]> {
 	const service = settings.get("service") === "ecs" ? "ecs" : "ec2";
-	const region = await awsRegion(settings, variables);
+	const region = await resolveAwsRegion(settings, variables);
 	const credentials = await awsCredentials(settings, variables);
 	const domain = region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
 	const url = new URL(endpointUrl(settings.get("endpoint") || `${service}.${region}.${domain}`));
@@ -42,7 +42,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 		return response;
 	};
 
-	const listAddresses = service === "ecs" ? taskAddresses : instanceAddresses;
+	const listAddresses = service === "ecs" ? listTaskAddresses : listInstanceAddresses;
 	const found = await listAddresses(settings, call);
 	const addresses = found.filter((address) => isIP(address) !== 0);
 	if (addresses.length > 0) return addresses;
@@ -68,7 +68,7 @@ function rejectionError(url: URL, { status, text }: CloudResponse): DiscoError {
 }
 
 /** Collects the items of all pages. `read` receives the page token, which is undefined for the first page. */
-async function allPages(
+async function readAllPages(
 	read: (
 		token: string | undefined,
 	) => Promise<{ readonly items: readonly string[]; readonly next: string | undefined }>,
@@ -94,9 +94,9 @@ const addressPaths: ReadonlyMap<string | undefined, string> = new Map([
 	["public_v6", `${instancePath}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
 ]);
 
-function instanceAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
+function listInstanceAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
 	const path = addressPaths.get(settings.get("addr_type")) ?? `${instancePath}/privateIpAddress`;
-	return allPages(async (token) => {
+	return readAllPages(async (token) => {
 		const form = new URLSearchParams({
 			Action: "DescribeInstances",
 			Version: "2016-11-15",
@@ -125,14 +125,14 @@ function instanceAddresses(settings: ProviderSettings, call: SignedCall): Promis
  */
 function findElementTexts(xml: string, path: string): readonly string[] {
 	const texts: string[] = [];
-	const open: string[] = [];
-	const last = path.slice(path.lastIndexOf("/") + 1);
+	const openElements: string[] = [];
+	const lastName = path.slice(path.lastIndexOf("/") + 1);
 
 	for (const [, slash, name = "", attributes = "", text = ""] of xml.matchAll(/<(\/?)(\w+)\b([^<>]*)>([^<]*)/g)) {
-		if (slash === "/") open.pop();
+		if (slash === "/") openElements.pop();
 		else if (!attributes.endsWith("/")) {
-			open.push(name);
-			if (name === last && open.join("/") === path) texts.push(text.trim());
+			openElements.push(name);
+			if (name === lastName && openElements.join("/") === path) texts.push(text.trim());
 		}
 	}
 
@@ -153,7 +153,7 @@ interface EcsResponse {
 	}[];
 }
 
-async function taskAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
+async function listTaskAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
 	const callEcs = async (action: string, body: object) => {
 		const headers = {
 			"Content-Type": "application/x-amz-json-1.1",
@@ -163,7 +163,7 @@ async function taskAddresses(settings: ProviderSettings, call: SignedCall): Prom
 	};
 
 	const list = (action: string, field: "clusterArns" | "taskArns", body: object) =>
-		allPages(async (nextToken) => {
+		readAllPages(async (nextToken) => {
 			const response = await callEcs(action, { ...body, nextToken });
 			return { items: response[field] ?? [], next: response.nextToken };
 		});
@@ -174,12 +174,12 @@ async function taskAddresses(settings: ProviderSettings, call: SignedCall): Prom
 
 	const clusters = configuredCluster ? [configuredCluster] : await list("ListClusters", "clusterArns", {});
 	for (const cluster of clusters) {
-		const names = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
-		for (let at = 0; at < names.length; at += pageSize) {
+		const taskArns = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
+		for (let at = 0; at < taskArns.length; at += pageSize) {
 			const { tasks = [] } = await callEcs("DescribeTasks", {
 				cluster,
 				include: ["TAGS"],
-				tasks: names.slice(at, at + pageSize),
+				tasks: taskArns.slice(at, at + pageSize),
 			});
 			addresses.push(...tasks.flatMap((task) => findTaskAddress(task, settings) ?? []));
 		}

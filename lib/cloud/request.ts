@@ -32,7 +32,7 @@ export async function request(url: URL, options: CloudRequest): Promise<CloudRes
 
 	try {
 		const reply = await exchange(url, { headers: {}, ...options, variables, signal, bytesMax: responseBytesMax });
-		if (reply.isCut) throw new Error(`the response is larger than ${responseBytesMax} bytes`);
+		if (reply.isTruncated) throw new Error(`the response is larger than ${responseBytesMax} bytes`);
 		return reply;
 	} catch (error) {
 		throw new DiscoError("CLOUD_UNREACHABLE", `${url.host}: ${errorMessage(error)}`, { cause: error });

@@ -14,10 +14,10 @@ export function isProviderText(text: string): boolean {
  */
 export function parseProviderSettings(text: string): ProviderSettings {
 	const settings = new Map<string, string>();
-	const pair = /\s*(\w+)\s*=\s*("(?:[^"\\]|\\.)*"|[^\s="]+)(?=\s|$)/y;
+	const pairPattern = /\s*(\w+)\s*=\s*("(?:[^"\\]|\\.)*"|[^\s="]+)(?=\s|$)/y;
 	const trimmed = text.trim();
-	while (pair.lastIndex < trimmed.length) {
-		const [, key, value = ""] = pair.exec(trimmed) ?? [];
+	while (pairPattern.lastIndex < trimmed.length) {
+		const [, key, value = ""] = pairPattern.exec(trimmed) ?? [];
 		if (key === undefined)
 			throw invalid(
 				'provider settings must have the form KEY=VALUE; put double quotes around a value that contains spaces or "="',

@@ -61,10 +61,10 @@ export class BoundedMap<Key, Value> {
 		this.#entries.set(key, { value, weight });
 		this.#weight += weight;
 
-		if (this.#fits()) return;
+		if (this.#isWithinLimits()) return;
 		for (const oldest of this.#entries.keys()) {
 			this.delete(oldest);
-			if (this.#fits()) return;
+			if (this.#isWithinLimits()) return;
 		}
 	}
 
@@ -94,7 +94,7 @@ export class BoundedMap<Key, Value> {
 		for (const [key, { value }] of this.#entries) yield [key, value];
 	}
 
-	#fits(): boolean {
+	#isWithinLimits(): boolean {
 		return this.#entries.size <= this.#entriesMax && this.#weight <= this.#weightMax;
 	}
 }

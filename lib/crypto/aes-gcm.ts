@@ -41,6 +41,6 @@ function algorithm(key: Uint8Array): string {
 
 /** Returns a plain Uint8Array, so that callers do not depend on Node's Buffer. */
 function concat(parts: readonly Buffer[]): Uint8Array {
-	const whole = Buffer.concat(parts);
-	return new Uint8Array(whole.buffer, whole.byteOffset, whole.length);
+	const joined = Buffer.concat(parts);
+	return new Uint8Array(joined.buffer, joined.byteOffset, joined.length);
 }

@@ -1,4 +1,4 @@
-import { untilBeatMs } from "./beat.ts";
+import { untilNextTickMs } from "./beat.ts";
 import type { Clock } from "./clock.ts";
 import { pause } from "./pause.ts";
 
@@ -59,15 +59,15 @@ export class Activity {
 		if (hasWork || !this.isIdle || signal.aborted) return pause(activeMs, this.#clock, signal);
 
 		return new Promise((resolve) => {
-			const end = () => {
+			const wake = () => {
 				timer.cancel();
 				unsubscribe();
-				signal.removeEventListener("abort", end);
+				signal.removeEventListener("abort", wake);
 				resolve();
 			};
-			const timer = this.#clock.after(untilBeatMs(idleMs, this.#clock), end);
-			const unsubscribe = this.onNextEvent(end);
-			signal.addEventListener("abort", end);
+			const timer = this.#clock.after(untilNextTickMs(idleMs, this.#clock), wake);
+			const unsubscribe = this.onNextEvent(wake);
+			signal.addEventListener("abort", wake);
 		});
 	}
 }

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "./clock.ts";
 
 /** Aligned timers fire at multiples of this interval, which are called ticks. */
-const beatMs = 500;
+const tickMs = 500;
 
 /**
  * Calls back at the half-second boundary nearest to `delayMs` from now. `delayMs` must be at least 500. Periodic tasks
@@ -9,7 +9,7 @@ const beatMs = 500;
  */
 export function afterAbout(delayMs: number, clock: Clock, callback: () => void): Timer {
 	const nowMs = clock.monotonicMs();
-	return clock.after(Math.round((nowMs + delayMs) / beatMs) * beatMs - nowMs, callback);
+	return clock.after(Math.round((nowMs + delayMs) / tickMs) * tickMs - nowMs, callback);
 }
 
 /**
@@ -22,6 +22,6 @@ const earlyMsMax = 5;
  * Returns the time until the clock reaches the next multiple of `intervalMs`. Tasks that wait this way wake up together
  * if their intervals are equal, or if one is a multiple of the other.
  */
-export function untilBeatMs(intervalMs: number, clock: Clock): number {
+export function untilNextTickMs(intervalMs: number, clock: Clock): number {
 	return intervalMs + earlyMsMax - ((clock.monotonicMs() + earlyMsMax) % intervalMs);
 }

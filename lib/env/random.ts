@@ -22,9 +22,9 @@ export function shuffle<T>(items: readonly T[], random: Random): T[] {
 	const result = [...items];
 	for (let last = result.length - 1; last > 0; last--) {
 		const chosen = Math.floor(random.next() * (last + 1));
-		const kept = result[last] as T;
+		const displaced = result[last] as T;
 		result[last] = result[chosen] as T;
-		result[chosen] = kept;
+		result[chosen] = displaced;
 	}
 	return result;
 }

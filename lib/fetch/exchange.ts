@@ -2,26 +2,26 @@ import type { IncomingHttpHeaders } from "node:http";
 import { createTimeoutSignal } from "../async/timeout-signal.ts";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
-export interface Reply {
+export interface ExchangeResponse {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	/** At most `bytesMax` bytes of the body. */
 	readonly body: Buffer;
 	readonly text: string;
 	/** Whether the body was longer than `bytesMax`. */
-	readonly isCut: boolean;
+	readonly isTruncated: boolean;
 }
 
 /**
  * Sends one HTTP request without following redirects, and reads the response. `timeoutMs` limits the total time for
  * both.
  */
-export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<Reply> {
+export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<ExchangeResponse> {
 	const { timeoutMs, bytesMax } = options;
-	const limit = createTimeoutSignal(options.signal, timeoutMs);
+	const timeout = createTimeoutSignal(options.signal, timeoutMs);
 
 	try {
-		const response = await sendRequest(url, { ...options, signal: limit.signal });
+		const response = await sendRequest(url, { ...options, signal: timeout.signal });
 
 		const chunks: Buffer[] = [];
 		let length = 0;
@@ -33,11 +33,11 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
 
 		const { statusCode: status = 0, headers } = response;
 		const body = Buffer.concat(chunks).subarray(0, bytesMax);
-		return { status, headers, body, text: body.toString(), isCut: length > bytesMax };
+		return { status, headers, body, text: body.toString(), isTruncated: length > bytesMax };
 	} catch (error) {
-		throw limit.signal.aborted ? new Error(`no response within ${timeoutMs / 1_000} s`) : error;
+		throw timeout.signal.aborted ? new Error(`no response within ${timeoutMs / 1_000} s`) : error;
 	} finally {
-		limit.end();
+		timeout.end();
 	}
 }
 
@@ -47,7 +47,7 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
  * invalid.
  */
 export function parseRetryAfter(
-	{ headers }: Pick<Reply, "headers">,
+	{ headers }: Pick<ExchangeResponse, "headers">,
 	nowMs: number,
 	waitMsMax: number,
 ): number | undefined {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { type HttpProxy, proxyFor, tunnel } from "./http-proxy.ts";
+import { type HttpProxy, selectProxy, openTunnel } from "./http-proxy.ts";
 
 it.each([
 	["vault.example.test", "", true],
@@ -19,14 +19,14 @@ it.each([
 	["192.0.2.7", "192.0.2.0/99,2.7", true],
 	["2001:db8::1", "[2001:db8::1]:8200", false],
 ])("%s with NO_PROXY=%s uses the proxy: %s", (host, no_proxy, expected) => {
-	const proxy = proxyFor({ protocol: "https", host, port: 8200 }, { HTTPS_PROXY: "proxy.test:3128", no_proxy });
+	const proxy = selectProxy({ protocol: "https", host, port: 8200 }, { HTTPS_PROXY: "proxy.test:3128", no_proxy });
 	expect(proxy).toEqual(expected ? { protocol: "http", host: "proxy.test", port: 3128, headers: {} } : undefined);
 });
 
 it("chooses the variable by the protocol, and does not quote an invalid one", () => {
 	const target = { protocol: "http", host: "a.test", port: 80 } as const;
-	expect(proxyFor(target, { HTTPS_PROXY: "proxy.test" })).toBeUndefined();
-	expect(() => proxyFor(target, { http_proxy: "socks5://u:p@proxy.test" })).toThrow(/^HTTP_PROXY is not [^@]+$/);
+	expect(selectProxy(target, { HTTPS_PROXY: "proxy.test" })).toBeUndefined();
+	expect(() => selectProxy(target, { http_proxy: "socks5://u:p@proxy.test" })).toThrow(/^HTTP_PROXY is not [^@]+$/);
 });
 
 it("opens a tunnel with the proxy's password, and reports a refusal", async () => {
@@ -38,7 +38,7 @@ it("opens a tunnel with the proxy's password, and reports a refusal", async () =
 	onTestFinished(() => void server.close());
 	const target = { protocol: "https", host: "a.test", port: 443 } as const;
 	const { port } = server.address() as AddressInfo;
-	const proxy = (user: string) => proxyFor(target, { HTTPS_PROXY: `http://${user}127.0.0.1:${port}` }) as HttpProxy;
-	expect(String(await (await tunnel(proxy("u:p%40@"), target, 5_000)).toArray())).toBe("a.test:443");
-	await expect(tunnel(proxy(""), target, 5_000)).rejects.toThrow("status 407");
+	const proxy = (user: string) => selectProxy(target, { HTTPS_PROXY: `http://${user}127.0.0.1:${port}` }) as HttpProxy;
+	expect(String(await (await openTunnel(proxy("u:p%40@"), target, 5_000)).toArray())).toBe("a.test:443");
+	await expect(openTunnel(proxy(""), target, 5_000)).rejects.toThrow("status 407");
 });

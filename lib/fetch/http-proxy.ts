@@ -22,20 +22,20 @@ export interface HttpProxy extends ProxyTarget {
  * `HTTP_PROXY` (in upper or lower case) applies, depending on the server's protocol. Loopback addresses and the hosts
  * in `NO_PROXY` use no proxy. Fails with `PROXY_INVALID`.
  */
-export function proxyFor(
+export function selectProxy(
 	target: ProxyTarget,
 	variables: Readonly<Record<string, string | undefined>>,
 ): HttpProxy | undefined {
-	const variable = (name: string) => (variables[name] || variables[name.toLowerCase()] || "").trim();
+	const readVariable = (name: string) => (variables[name] || variables[name.toLowerCase()] || "").trim();
 	const name = `${target.protocol.toUpperCase()}_PROXY`;
-	const text = variable(name);
+	const text = readVariable(name);
 
 	const host = target.host.toLowerCase();
 	if (text === "") return undefined;
 	const isLoopback = host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host);
 	if (isLoopback) return undefined;
 
-	const noProxyEntries = variable("NO_PROXY").toLowerCase().split(",");
+	const noProxyEntries = readVariable("NO_PROXY").toLowerCase().split(",");
 	if (noProxyEntries.some((entry) => matchesNoProxy(host, target.port, entry.trim()))) return undefined;
 
 	return parseProxy(text.includes("://") ? text : `http://${text}`, name);
@@ -92,7 +92,7 @@ function matchesNoProxy(host: string, port: number, entry: string): boolean {
 /**
  * Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Fails with `PROXY_FAILED`.
  */
-export async function tunnel(
+export async function openTunnel(
 	proxy: HttpProxy,
 	target: ProxyTarget,
 	timeoutMs: number,

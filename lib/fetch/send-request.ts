@@ -1,6 +1,6 @@
 import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from "node:http";
 import { isIP } from "node:net";
-import { type ProxyTarget, proxyFor, tunnel } from "./http-proxy.ts";
+import { type ProxyTarget, selectProxy, openTunnel } from "./http-proxy.ts";
 
 export interface SendOptions {
 	/** Default: `GET`. */
@@ -25,7 +25,7 @@ export interface SendOptions {
 export async function sendRequest(url: URL, options: SendOptions): Promise<IncomingMessage> {
 	const { method = "GET", body, signal } = options;
 	const target = toProxyTarget(url);
-	const proxy = proxyFor(target, options.variables ?? {});
+	const proxy = selectProxy(target, options.variables ?? {});
 	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
 
 	// With a proxy, HTTPS goes through a CONNECT tunnel, while plain HTTP is sent to the proxy itself with the full URL
@@ -48,7 +48,7 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 		};
 		// SNI must not carry an IP address, and an empty name turns it off.
 		const tls = { ...trust, servername: isIP(host) === 0 ? host : "" };
-		const tunnelOptions = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
+		const tunnelOptions = isTunnel ? { socket: await openTunnel(proxy, target, options.timeoutMs, signal) } : {};
 		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...tunnelOptions }) });
 	}
 

@@ -51,4 +51,4 @@ export const consulInternalRecords: ReadonlySet<string> = new Set([
 ]);
 
 /** The bit in a record's type byte that allows versions of Consul that do not know the type to skip the record. */
-export const consulSkippable = 0x80;
+export const consulSkippableBit = 0x80;

@@ -44,7 +44,7 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 	if (!/\S/.test(data)) throw invalid(`${name} is empty`);
 
 	const entries: KvEntry[] = [];
-	let sincePause = 0;
+	let workSincePause = 0;
 	for (const { key, flags = 0n, value = "" } of yield* readEntries(data, name, limits)) {
 		if (key === undefined || key === "") throw invalid(`entry ${entries.length + 1} has no key`);
 		const bytes = fromBase64(value);
@@ -55,9 +55,9 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 		}
 		entries.push({ key, flags, value: bytes });
 
-		sincePause += entryLength + value.length;
-		if (sincePause < stepLength) continue;
-		sincePause = 0;
+		workSincePause += entryLength + value.length;
+		if (workSincePause < stepLength) continue;
+		workSincePause = 0;
 		yield;
 	}
 
@@ -76,28 +76,28 @@ function* readEntries(data: string, name: string, limits?: JsonLimits): Steps<re
 		const values = [first];
 
 		// `jq -c '.[]'` prints one object per line.
-		while (isObject(first) && isAt(nextObject, reader)) {
+		while (isObject(first) && isAt(objectOnNextLinePattern, reader)) {
 			if (values.length === limits?.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${values.length} lines`);
 			values.push(yield* readJson(reader, limits));
 			if (values.length % 256 === 0) yield;
 		}
 
 		// Reject trailing text, because any keys in it would be silently lost.
-		if (!isAt(end, reader)) {
+		if (!isAt(endOfTextPattern, reader)) {
 			const advice = "use jq -s '.' to combine several objects into one list";
 			throw new DiscoError("JSON_INVALID", `more text follows the first value; ${advice}`);
 		}
 
 		// `disco watch` prints a single key as an object, which is treated as a list with one entry.
-		const isSequenceOfEntries = values.length > 1 || (isObject(first) && hasKey(first));
+		const isSequenceOfEntries = values.length > 1 || (isObject(first) && hasKeyField(first));
 		return decodeEntries(isSequenceOfEntries ? values : first, "");
 	} catch (error) {
 		throw invalid(`${name} is not a list of keys in the format of kv export (${errorMessage(error)})`);
 	}
 }
 
-const nextObject = /[^\S\n]*\n\s*\{/y;
-const end = /\s*$/y;
+const objectOnNextLinePattern = /[^\S\n]*\n\s*\{/y;
+const endOfTextPattern = /\s*$/y;
 
 /** Returns whether a sticky pattern matches at the reader's position. */
 function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; readonly at: number }): boolean {
@@ -105,11 +105,11 @@ function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; read
 	return pattern.test(data);
 }
 
-function hasKey(object: ReadonlyMap<string, Json>): boolean {
+function hasKeyField(object: ReadonlyMap<string, Json>): boolean {
 	return [...object.keys()].some((name) => foldedName(name) === "key");
 }
 
-const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const base64Pattern = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /** Decodes padded base64 that spans one or more lines. Returns undefined for any other text. */
 export function fromBase64(text: string): Buffer | undefined {
@@ -118,7 +118,7 @@ export function fromBase64(text: string): Buffer | undefined {
 	for (let at = 0; at < joined.length; at += pieceLength) {
 		const piece = joined.slice(at, at + pieceLength);
 		const isLast = at + pieceLength >= joined.length;
-		if (!base64.test(piece) || (!isLast && piece.endsWith("="))) return undefined;
+		if (!base64Pattern.test(piece) || (!isLast && piece.endsWith("="))) return undefined;
 	}
 	return Buffer.from(joined, "base64");
 }

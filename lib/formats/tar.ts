@@ -97,9 +97,9 @@ function formatOctal(value: number, width: number): string {
 }
 
 function readOctal(block: Uint8Array, from: number, length: number): number {
-	const digitsFound = readText(block, from, length).trim();
-	if (!/^[0-7]+$/.test(digitsFound)) throw invalid("a number in a header is damaged");
-	return Number.parseInt(digitsFound, 8);
+	const digits = readText(block, from, length).trim();
+	if (!/^[0-7]+$/.test(digits)) throw invalid("a number in a header is damaged");
+	return Number.parseInt(digits, 8);
 }
 
 function readText(block: Uint8Array, from: number, length: number): string {

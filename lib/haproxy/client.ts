@@ -50,12 +50,12 @@ export class HaproxyClient {
 			return Promise.reject(commandError(command, "HAPROXY_ANSWER", "the command is too long"));
 
 		return new Promise((resolve, reject) => {
-			const end = () => {
+			const cleanUp = () => {
 				timer.cancel();
 				close();
 			};
 			const fail = (code: string, reason: string, cause?: unknown) => {
-				end();
+				cleanUp();
 				reject(commandError(command, code, reason, cause));
 			};
 
@@ -63,7 +63,7 @@ export class HaproxyClient {
 				onEnd(reply) {
 					if (!isComplete(command, reply))
 						return fail("HAPROXY_UNREACHABLE", "the connection was closed without a reply");
-					end();
+					cleanUp();
 					resolve(reply);
 				},
 				onError(error) {

@@ -59,7 +59,7 @@ it("does not take the success of the previous master for that of a new one", asy
 it("does not know the streams of a silent worker", async () => {
 	const reply = (request: string) => (request.startsWith("@") ? "" : loaded(0));
 
-	await expect(withMaster(reply, (master) => master.openStreams())).rejects.toMatchObject({ retryable: true });
+	await expect(withMaster(reply, (master) => master.countOpenStreams())).rejects.toMatchObject({ retryable: true });
 });
 
 it.each([

@@ -59,7 +59,7 @@ export class HaproxyMaster {
 				return;
 			}
 
-			if (remainingMs() === 0) throw this.#timeout("it did not reload");
+			if (remainingMs() === 0) throw this.#timeoutError("it did not reload");
 			await pause(resendMs, clock, signal);
 		}
 	}
@@ -82,10 +82,10 @@ export class HaproxyMaster {
 		while (!signal.aborted) {
 			let reason: string;
 			try {
-				const status = await this.#status();
-				const isOther = pid !== undefined && status.pid !== pid;
-				if (!isOther && status.load !== "running") return status;
-				reason = isOther
+				const status = await this.#readStatus();
+				const isOtherMaster = pid !== undefined && status.pid !== pid;
+				if (!isOtherMaster && status.load !== "running") return status;
+				reason = isOtherMaster
 					? `another master (pid ${status.pid}) is using its socket`
 					: "it is still loading its configuration";
 			} catch (error) {
@@ -93,14 +93,14 @@ export class HaproxyMaster {
 				reason = errorMessage(error);
 			}
 
-			if (clock.monotonicMs() >= endMs) throw this.#timeout(reason);
+			if (clock.monotonicMs() >= endMs) throw this.#timeoutError(reason);
 			await backoff.wait(clock, signal);
 		}
 		return undefined;
 	}
 
 	/** Reads the master's status. Both commands share a connection, so that the same process replies to both. */
-	async #status(): Promise<MasterStatus> {
+	async #readStatus(): Promise<MasterStatus> {
 		return parseMasterStatus(await this.#client.askMaster(this.#path, "show proc; show startup-logs", replyMs));
 	}
 
@@ -108,12 +108,12 @@ export class HaproxyMaster {
 	 * Counts the HTTP requests in progress, the WebSockets and the TCP connections across all workers. Idle HTTP
 	 * connections are not counted. Fails with the errors of `HaproxyClient`.
 	 */
-	async openStreams(): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
+	async countOpenStreams(): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
 		const counts = { requests: 0, webSockets: 0, tcp: 0 };
 
-		for (const ask of this.#workers(processes, replyMs)) {
-			for (const stream of (await ask("show sess all")).split(/^0x/m)) {
+		for (const sendToWorker of this.#createWorkerSenders(processes, replyMs)) {
+			for (const stream of (await sendToWorker("show sess all")).split(/^0x/m)) {
 				// Count only streams that came in through a listener, because the Runtime API and HAProxy's own tasks have
 				// streams too.
 				if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;
@@ -134,11 +134,11 @@ export class HaproxyMaster {
 	async oldWorkers(timeoutMs: number): Promise<readonly ((command: string) => Promise<string>)[]> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
 		const [, old = ""] = processes.split("# old workers");
-		return this.#workers(old, timeoutMs);
+		return this.#createWorkerSenders(old, timeoutMs);
 	}
 
 	/** Returns one function for each worker in the output of `show proc`, which sends it a command through the master. */
-	#workers(processes: string, timeoutMs: number): readonly ((command: string) => Promise<string>)[] {
+	#createWorkerSenders(processes: string, timeoutMs: number): readonly ((command: string) => Promise<string>)[] {
 		return Array.from(
 			processes.matchAll(/^(\d+) +worker/gm),
 			([, pid]) =>
@@ -147,7 +147,7 @@ export class HaproxyMaster {
 		);
 	}
 
-	#timeout(reason: string): DiscoError {
+	#timeoutError(reason: string): DiscoError {
 		return new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${this.#path} is not responding: ${reason}`);
 	}
 }
@@ -169,18 +169,18 @@ export function ignoreNoReply(error: unknown): undefined {
  * Matches the master's row in `show proc`, and captures its PID, reloads, failed reloads, and major and minor version.
  * HAProxy 2.4 prints an extra number before the reload count, and does not count failed reloads.
  */
-const masterLine = /^(\d+) +master +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\] +)?\d+d\S+ +(\d+)\.(\d+)/m;
+const masterRowPattern = /^(\d+) +master +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\] +)?\d+d\S+ +(\d+)\.(\d+)/m;
 
 /** Parses the reply to `show proc; show startup-logs`. Fails with `HAPROXY_ANSWER`. */
 export function parseMasterStatus(reply: string): MasterStatus {
-	const [, pid, reloads, failed = 0, major, minor] = masterLine.exec(reply) ?? [];
+	const [, pid, reloads, failed = 0, major, minor] = masterRowPattern.exec(reply) ?? [];
 	if (pid === undefined)
 		throw new DiscoError("HAPROXY_ANSWER", `unexpected reply to "show proc": ${JSON.stringify(reply.slice(0, 200))}`);
 	const counts = { pid: Number(pid), reloads: Number(reloads) };
 
 	// Before HAProxy 3.1, the master replies only after loading has finished, so the failure counter shows the outcome.
-	const repliesEarly = Number(major) * 1000 + Number(minor) >= 3001;
-	if (!repliesEarly) return { ...counts, load: Number(failed) > 0 ? "failed" : "succeeded" };
+	const repliesWhileLoading = Number(major) * 1000 + Number(minor) >= 3001;
+	if (!repliesWhileLoading) return { ...counts, load: Number(failed) > 0 ? "failed" : "succeeded" };
 
 	// Later versions do not count every failure, so the startup log and the list of workers decide. After a failed
 	// reload, the surviving worker is listed as an old worker, and there is no current one.

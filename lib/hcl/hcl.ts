@@ -48,7 +48,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 		const key = cursor.peek() === '"' ? yield* takeHclString(cursor) : cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 		if (key === undefined) break;
 		// Each label adds a level of nesting.
-		if (depth + keys.length > depthMax) throw tooDeep(cursor);
+		if (depth + keys.length > depthMax) throw tooDeepError(cursor);
 		keys.push({ key, at });
 		yield* skipBlanks(cursor);
 	}
@@ -90,12 +90,12 @@ function formatKey(key: string): string {
 	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteShort(key);
 }
 
-function tooDeep(cursor: Cursor): Error {
+function tooDeepError(cursor: Cursor): Error {
 	return cursor.fail(`objects and lists are nested more than ${depthMax} levels deep`);
 }
 
 function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
-	if (depth > depthMax) throw tooDeep(cursor);
+	if (depth > depthMax) throw tooDeepError(cursor);
 
 	const at = cursor.position();
 	cursor.skip(1);
@@ -106,7 +106,7 @@ function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
 }
 
 function* takeList(cursor: Cursor, depth: number): Steps<ConfigNode> {
-	if (depth > depthMax) throw tooDeep(cursor);
+	if (depth > depthMax) throw tooDeepError(cursor);
 
 	const at = cursor.position();
 	const items: ConfigNode[] = [];

@@ -12,7 +12,7 @@ export function* takeHeredoc(cursor: Cursor): Steps<string> {
 	const opening = cursor.take(/<<-?[\p{L}\p{Nd}_]+[ \t]*\r?\n/uy);
 	if (opening === undefined) throw cursor.fail('expected a name after "<<" and then a new line, as in <<EOF', start);
 
-	const indented = opening.startsWith("<<-");
+	const shouldUnindent = opening.startsWith("<<-");
 	const mark = opening.replace(/^<<-?/, "").trim();
 	const lines: string[] = [];
 
@@ -25,10 +25,10 @@ export function* takeHeredoc(cursor: Cursor): Steps<string> {
 			);
 
 		const line = cursor.take(/[^\n]*/y) ?? "";
-		const bare = trimEndMatching(line, /\r/);
-		if (bare.trimStart() === mark) {
-			const indentation = bare.slice(0, bare.length - mark.length);
-			return indented ? unindent(lines, indentation) : joinLines(lines) + indentation;
+		const lineWithoutCr = trimEndMatching(line, /\r/);
+		if (lineWithoutCr.trimStart() === mark) {
+			const indentation = lineWithoutCr.slice(0, lineWithoutCr.length - mark.length);
+			return shouldUnindent ? unindent(lines, indentation) : joinLines(lines) + indentation;
 		}
 		lines.push(line);
 		cursor.skip(1);

@@ -3,7 +3,7 @@ import type { DiscoError } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, describeNext } from "./cursor.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
-import { unknownEscape } from "./string.ts";
+import { describeUnknownEscape } from "./string.ts";
 
 const depthMax = 100;
 
@@ -22,10 +22,10 @@ export function* readJsonConfig(text: string, file: string): Steps<ConfigObject>
 	skipBlanks(cursor);
 	if (cursor.peek() !== "{") throw cursor.fail(`expected "{", found ${describeNext(cursor)}${commentAdvice(cursor)}`);
 
-	const top = yield* takeObject(cursor, 0);
+	const root = yield* takeObject(cursor, 0);
 	skipBlanks(cursor);
 	if (!cursor.ended) throw cursor.fail(`expected the end of the file, found ${describeNext(cursor)}`);
-	return top;
+	return root;
 }
 
 function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
@@ -109,7 +109,7 @@ function takeString(cursor: Cursor): string {
 function invalidStringError(cursor: Cursor, start: Position): DiscoError {
 	// biome-ignore lint/suspicious/noControlCharactersInRegex: these end the valid part of the string
 	cursor.take(/"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*/y);
-	if (cursor.peek() === "\\") return cursor.fail(unknownEscape(cursor));
+	if (cursor.peek() === "\\") return cursor.fail(describeUnknownEscape(cursor));
 	if (cursor.ended || cursor.peek() === "\n") return cursor.fail("the string has no closing quote", start);
 	return cursor.fail(
 		`the string contains the character ${quoteShort(cursor.peek())}, which JSON allows only as an escape`,

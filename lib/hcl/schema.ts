@@ -33,11 +33,11 @@ export function decodeObject<const Schema extends Fields>(
 	schema: Schema,
 	path = "",
 ): Decoded<Schema> {
-	const known = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
+	const keysByLowerCase = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
 	const entriesByKey = new Map<string, ConfigEntry[]>();
 	const unknown: ConfigEntry[] = [];
 	for (const entry of object.entries) {
-		const key = known.get(entry.key.toLowerCase());
+		const key = keysByLowerCase.get(entry.key.toLowerCase());
 		if (key === undefined) unknown.push(entry);
 		else if (entry.value.kind !== "null") {
 			const existing = entriesByKey.get(key);
@@ -48,7 +48,7 @@ export function decodeObject<const Schema extends Fields>(
 
 	// Each unknown key becomes a decoder that throws, so that `decodeAll` reports it together with the invalid values.
 	const rejections = unknown.map((entry) => () => {
-		throw unknownKey(entry, path, Object.keys(schema));
+		throw unknownKeyError(entry, path, Object.keys(schema));
 	});
 	const decoders = [...entriesByKey].map(([key, entries]) => {
 		const keyPath = path === "" ? key : `${path}.${key}`;
@@ -209,10 +209,10 @@ function labelled<const Schema extends Fields>(
  * A string that `parse` converts. If `parse` returns undefined, decoding fails. `expected` describes valid values for
  * the error message, as in "a port number".
  */
-function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Field<T> {
+function parsed<T>(parse: (text: string) => T | undefined, expected: string): Field<T> {
 	return lastValueField((node, path) => {
 		const value = node.kind === "list" || node.kind === "object" ? undefined : parse(String(plainValue(node) ?? ""));
-		if (value === undefined) throw valueError(node, path, wanted);
+		if (value === undefined) throw valueError(node, path, expected);
 		return value;
 	});
 }
@@ -220,11 +220,11 @@ function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Fiel
 /**
  * A block that can also be written as a single string. `parse` converts the string, and `blockField` decodes the block.
  */
-function textOr<T>(parse: (text: string, path: string) => T, whole: Field<T>): Field<T> {
+function textOr<T>(parse: (text: string, path: string) => T, blockField: Field<T>): Field<T> {
 	return {
 		decode(entries, path) {
 			const value = entries.at(-1)?.value;
-			return value?.kind === "string" ? parse(value.value, path) : whole.decode(entries, path);
+			return value?.kind === "string" ? parse(value.value, path) : blockField.decode(entries, path);
 		},
 	};
 }
@@ -258,8 +258,8 @@ export const field = {
 /**
  * Returns a `CONFIG_VALUE_INVALID` error that contains the position, the key's path, the value, and what was expected.
  */
-export function invalidValue(node: ConfigNode, path: string, wanted: string): DiscoError {
-	return valueError(node, path, wanted);
+export function invalidValue(node: ConfigNode, path: string, expected: string): DiscoError {
+	return valueError(node, path, expected);
 }
 
 /** Returns a field that uses only the last of several entries. */
@@ -277,8 +277,8 @@ function collectObjects(entries: readonly ConfigEntry[], path: string): ConfigOb
 		});
 }
 
-function valueError(node: ConfigNode, path: string, wanted: string): DiscoError {
-	return configError("CONFIG_VALUE_INVALID", node.at, `${path}: ${describeNode(node)} is not ${wanted}`);
+function valueError(node: ConfigNode, path: string, expected: string): DiscoError {
+	return configError("CONFIG_VALUE_INVALID", node.at, `${path}: ${describeNode(node)} is not ${expected}`);
 }
 
 function describeNode(node: ConfigNode): string {
@@ -303,7 +303,7 @@ function describeNode(node: ConfigNode): string {
 /** Maximum number of known names that a message lists. */
 const namesMax = 30;
 
-function unknownKey(entry: ConfigEntry, path: string, knownKeys: readonly string[]): DiscoError {
+function unknownKeyError(entry: ConfigEntry, path: string, knownKeys: readonly string[]): DiscoError {
 	const location = path === "" ? "" : ` in ${path}`;
 	const suggestion = nearest(entry.key.toLowerCase(), knownKeys);
 	const keyList = knownKeys.length > namesMax ? "" : `; known keys are ${[...knownKeys].sort().join(", ")}`;

@@ -39,10 +39,10 @@ export function* takeHclString(cursor: Cursor): Steps<string> {
 function takeEscape(cursor: Cursor): string {
 	const at = cursor.position();
 	const letter = cursor.peek(1);
-	const plain = escapes[letter];
-	if (plain !== undefined) {
+	const unescaped = escapes[letter];
+	if (unescaped !== undefined) {
 		cursor.skip(2);
-		return plain;
+		return unescaped;
 	}
 
 	const octal = cursor.take(/\\[0-7]{3}/y);
@@ -51,7 +51,7 @@ function takeEscape(cursor: Cursor): string {
 	const hex = cursor.take(/\\(?:x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})/y);
 	const codePoint = hex === undefined ? Number.NaN : Number.parseInt(hex.slice(2), 16);
 	if (Number.isNaN(codePoint) || codePoint > 0x10ffff) {
-		throw cursor.fail(unknownEscape(cursor), at);
+		throw cursor.fail(describeUnknownEscape(cursor), at);
 	}
 	return String.fromCodePoint(codePoint);
 }
@@ -59,7 +59,7 @@ function takeEscape(cursor: Cursor): string {
 /**
  * Returns the message for an unknown escape at the cursor. The usual cause is a Windows path with single backslashes.
  */
-export function unknownEscape(cursor: Cursor): string {
+export function describeUnknownEscape(cursor: Cursor): string {
 	if (/[\r\n]/.test(cursor.peek(1))) return "the line ends with a backslash; use \\\\ for a backslash";
 	return `unknown escape "\\${cursor.peek(1)}"; use \\\\ for a backslash`;
 }
@@ -68,14 +68,14 @@ export function unknownEscape(cursor: Cursor): string {
 function* takeInterpolation(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	let text = cursor.skip(2);
-	let open = 1;
+	let openBraces = 1;
 
-	while (open > 0) {
+	while (openBraces > 0) {
 		if (cursor.isPauseDue()) yield;
 		text += cursor.take(/[^{}]+/y) ?? "";
 		const brace = cursor.skip(1);
 		if (brace === "") throw cursor.fail('"${" has no closing brace', start);
-		open += brace === "{" ? 1 : -1;
+		openBraces += brace === "{" ? 1 : -1;
 		text += brace;
 	}
 	return text;

@@ -11,18 +11,18 @@ export interface ToolFileRules {
 }
 
 /** For these keys, a plain number is a duration in nanoseconds. */
-const durationPath =
+const durationPathPattern =
 	/(?:^|\.)(?:(?:command|kill|dial|idle_conn|tls_handshake)_timeout|exec\.timeout|splay|max_stale|block_query_wait|(?:max_)?backoff|wait\.(?:min|max)|deduplicate\.ttl|dial_keep_alive|(?:default_lease|log_rotate)_duration)$/;
 
 /** For these keys, a string is a comma-separated list. */
-const listPath = /(?:\.env\.|\.function_)(?:allow|deny|white|black)list$/;
+const listPathPattern = /(?:\.env\.|\.function_)(?:allow|deny|white|black)list$/;
 
 /** For these keys, an empty string selects the default. */
-const optionalPath =
+const optionalPathPattern =
 	/(?:^|\.)(?:template\.(?:user|group|sandbox_path|(?:left|right)_delimiter)|default_delimiters\.\w+|consul\.(?:address|token_file|ssl\.(?:cert|key|ca_cert|ca_path|server_name)))$/;
 
 /** For these blocks, only the last one in a file takes effect. */
-const singleBlock =
+const singleBlockPattern =
 	/^(?:consul|vault|nomad|auto_auth|exec|env|wait|ssl|auth|retry|transport|syslog|log_file|deduplicate|default_delimiters|restart|routes)$/;
 
 const nanosecondsPerMs = 1_000_000;
@@ -57,17 +57,17 @@ export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, pa
 
 		// A repeated key replaces the earlier one, unless it is a block that may occur several times.
 		const last = lastByKey.get(key) ?? entry;
-		if (last !== entry && (!hasBlocks(value) || singleBlock.test(key))) {
+		if (last !== entry && (!hasBlocks(value) || singleBlockPattern.test(key))) {
 			warn(`has no effect: line ${last.at.line} replaces it; merge the two`);
 		}
 
-		if (value.kind === "number" && value.value > 0 && durationPath.test(path)) {
+		if (value.kind === "number" && value.value > 0 && durationPathPattern.test(path)) {
 			if (value.value < nanosecondsPerMs) warn(`is ${value.text} nanoseconds; add a unit, as in "${value.text}s"`);
 			return [{ ...entry, value: { kind: "string", value: `${value.value}ns`, at: value.at } }];
 		}
 
 		// Drop the entry, so that the default applies.
-		if (value.kind === "string" && value.value === "" && optionalPath.test(path)) return [];
+		if (value.kind === "string" && value.value === "" && optionalPathPattern.test(path)) return [];
 		return [{ ...entry, value: normalizeValue(value, rules, path) }];
 	});
 
@@ -75,7 +75,7 @@ export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, pa
 }
 
 function normalizeValue(node: ConfigNode, rules: ToolFileRules, path: string): ConfigNode {
-	if (node.kind === "string" && listPath.test(path)) {
+	if (node.kind === "string" && listPathPattern.test(path)) {
 		const texts = node.value.split(",").filter((text) => text !== "");
 		return { kind: "list", items: texts.map((value) => ({ ...node, value })), at: node.at };
 	}

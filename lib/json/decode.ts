@@ -38,15 +38,15 @@ export function objectOf<Fields extends Shape>(
 	};
 
 	return withSchema(schema, (value, field) => {
-		if (!isObject(value)) throw wrongType(value, field, "an object");
+		if (!isObject(value)) throw wrongTypeError(value, field, "an object");
 
 		const decoded: Record<string, unknown> = {};
-		for (const [given, member] of value) {
-			const name = names.get(given) ?? names.get(foldedName(given));
+		for (const [memberName, member] of value) {
+			const name = names.get(memberName) ?? names.get(foldedName(memberName));
 			const decode = name === undefined ? undefined : fields[name];
 			if (name === undefined || decode === undefined) {
 				if (options.ignoreUnknown === true) continue;
-				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${quoteTruncated(given, nameLengthMax)}`);
+				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${quoteTruncated(memberName, nameLengthMax)}`);
 			}
 			if (member !== null) decoded[name] = decode(member, field === "" ? name : `${field}.${name}`);
 		}
@@ -68,25 +68,25 @@ export function foldedName(name: string): string {
 
 /** Decodes a string. */
 export const text: Decoder<string> = withSchema({ type: "string" }, (value, field) => {
-	if (typeof value !== "string") throw wrongType(value, field, "a string");
+	if (typeof value !== "string") throw wrongTypeError(value, field, "a string");
 	return value;
 });
 
 export const boolean: Decoder<boolean> = withSchema({ type: "boolean" }, (value, field) => {
-	if (typeof value !== "boolean") throw wrongType(value, field, "true or false");
+	if (typeof value !== "boolean") throw wrongTypeError(value, field, "true or false");
 	return value;
 });
 
 /** Decodes an integer that JavaScript can represent exactly. */
 export const integer: Decoder<number> = withSchema({ type: "integer" }, (value, field) => {
-	if (typeof value !== "number" || !Number.isSafeInteger(value)) throw wrongType(value, field, "a whole number");
+	if (typeof value !== "number" || !Number.isSafeInteger(value)) throw wrongTypeError(value, field, "a whole number");
 	return value;
 });
 
 /** Decodes any number. */
 export const number: Decoder<number> = withSchema({ type: "number" }, (value, field) => {
 	if (typeof value === "bigint") return Number(value);
-	if (typeof value !== "number") throw wrongType(value, field, "a number");
+	if (typeof value !== "number") throw wrongTypeError(value, field, "a number");
 	return value;
 });
 
@@ -94,7 +94,7 @@ export const number: Decoder<number> = withSchema({ type: "number" }, (value, fi
 export const unsigned64: Decoder<bigint> = withSchema({ type: "integer", minimum: 0 }, (value, field) => {
 	const isInteger = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
 	if (!isInteger || BigInt(value) < 0n || BigInt(value) > 0xffff_ffff_ffff_ffffn) {
-		throw wrongType(value, field, "a whole number from 0 to 2^64-1");
+		throw wrongTypeError(value, field, "a whole number from 0 to 2^64-1");
 	}
 	return BigInt(value);
 });
@@ -109,7 +109,7 @@ export const durationMs: Decoder<number> = withSchema(
 	},
 	(value, field) => {
 		if (typeof value === "number" || typeof value === "bigint") return Number(value) / 1e6;
-		if (typeof value !== "string") throw wrongType(value, field, "a duration such as 10s or a number of nanoseconds");
+		if (typeof value !== "string") throw wrongTypeError(value, field, "a duration such as 10s or a number of nanoseconds");
 
 		const parsedMs = value === "" ? 0 : tryParseDurationMs(value);
 		if (parsedMs === undefined) {
@@ -122,7 +122,7 @@ export const durationMs: Decoder<number> = withSchema(
 	},
 );
 
-const zeros: Readonly<Record<string, Json>> = {
+const zeroValuesByType: Readonly<Record<string, Json>> = {
 	string: "",
 	integer: 0,
 	number: 0,
@@ -137,14 +137,14 @@ function zeroValue(item: Decoder<unknown>): Json {
 	// If the schema allows several types, the first one decides.
 	const types = [type ?? anyOf?.[0]?.type ?? []].flat();
 	const [firstType = ""] = types;
-	return zeros[firstType] ?? null;
+	return zeroValuesByType[firstType] ?? null;
 }
 
 /** Returns a decoder for a list. */
 export function listOf<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
 	const zero = zeroValue(item);
 	return withSchema({ type: "array", items: schemaOf(item) }, (value, field) => {
-		if (!isList(value)) throw wrongType(value, field, "a list");
+		if (!isList(value)) throw wrongTypeError(value, field, "a list");
 		return value.map((element, position) => item(element ?? zero, `${field}[${position}]`));
 	});
 }
@@ -161,7 +161,7 @@ export function oneOrMany<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
 export function mapOf<Item>(item: Decoder<Item>): Decoder<Readonly<Record<string, Item>>> {
 	const zero = zeroValue(item);
 	return withSchema({ type: "object", additionalProperties: schemaOf(item) }, (value, field) => {
-		if (!isObject(value)) throw wrongType(value, field, "an object");
+		if (!isObject(value)) throw wrongTypeError(value, field, "an object");
 
 		const decoded: Record<string, Item> = {};
 		for (const [name, member] of value) {
@@ -186,7 +186,7 @@ function isList(value: Json): value is readonly Json[] {
 	return Array.isArray(value);
 }
 
-function wrongType(value: Json, field: string, expected: string): DiscoError {
+function wrongTypeError(value: Json, field: string, expected: string): DiscoError {
 	const where = field === "" ? "the body" : `field ${field}`;
 	return new DiscoError("JSON_FIELD_INVALID", `${where} must be ${expected}, not ${describeValue(value)}`);
 }

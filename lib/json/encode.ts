@@ -35,7 +35,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 		);
 	}
 
-	const inner = pretty ? `\n${indentText.repeat(level + 1)}` : "";
+	const innerLineBreak = pretty ? `\n${indentText.repeat(level + 1)}` : "";
 	const separator = pretty ? ": " : ":";
 	const names = isMap(value) ? [...value.keys()].sort(compareUtf8) : Object.keys(value);
 
@@ -43,7 +43,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 	for (const name of names) {
 		const field = isMap(value) ? value.get(name) : value[name];
 		if (field === undefined) continue;
-		text += `${text === "" ? "{" : ","}${inner}${encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`;
+		text += `${text === "" ? "{" : ","}${innerLineBreak}${encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`;
 	}
 
 	if (text === "") return "{}";
@@ -60,9 +60,9 @@ export function joinJsonElements(
 ): string {
 	if (pieces.length === 0) return open + close;
 	if (!pretty) return open + pieces.join(",") + close;
-	const outer = `\n${indentText.repeat(level)}`;
-	const inner = outer + indentText;
-	return `${open}${inner}${pieces.join(`,${inner}`)}${outer}${close}`;
+	const outerLineBreak = `\n${indentText.repeat(level)}`;
+	const innerLineBreak = outerLineBreak + indentText;
+	return `${open}${innerLineBreak}${pieces.join(`,${innerLineBreak}`)}${outerLineBreak}${close}`;
 }
 
 /**
@@ -102,13 +102,13 @@ function encodeNumber(value: number): string {
  * Matches any character that may need escaping: everything except printable ASCII, and also `"`, `&`, `<`, `>` and the
  * backslash. Nearly all strings contain none of these.
  */
-const unusualCharacter = /[^ !#-%'-;=?-[\]-~]/;
-const htmlCharacters = /[<>&\u2028\u2029]/;
+const mayNeedEscapingPattern = /[^ !#-%'-;=?-[\]-~]/;
+const htmlUnsafePattern = /[<>&\u2028\u2029]/;
 
 function encodeString(value: string): string {
-	if (!unusualCharacter.test(value)) return `"${value}"`;
+	if (!mayNeedEscapingPattern.test(value)) return `"${value}"`;
 	const text = JSON.stringify(value);
-	return htmlCharacters.test(text) ? text.replace(/[<>&\u2028\u2029]/g, escapeCodeUnit) : text;
+	return htmlUnsafePattern.test(text) ? text.replace(/[<>&\u2028\u2029]/g, escapeCodeUnit) : text;
 }
 
 function escapeCodeUnit(character: string): string {

@@ -21,7 +21,7 @@ export type { Encodable } from "./encode.ts";
 export { compareUtf8, encodeJson, joinJsonElements } from "./encode.ts";
 export type { Json, JsonLimits } from "./parse.ts";
 export { findJsonSyntaxError, parseFirstJson, readJson } from "./parse.ts";
-export { fromPlainData, plainData } from "./plain.ts";
+export { fromPlainData, toPlainData } from "./plain.ts";
 export type { JsonSchema } from "./schema.ts";
 export { schemaOf, withSchema } from "./schema.ts";
 export { isZero, withoutZeros } from "./zero-values.ts";

@@ -28,13 +28,13 @@ export function readNumber(reader: Position): number | bigint | undefined {
 	const firstDigit = text.charCodeAt(start) === charCodes.minus ? start + 1 : start;
 
 	// In JSON, an integer part that begins with 0 has no other digits.
-	const integerEnd = text.charCodeAt(firstDigit) === charCodes.zero ? firstDigit + 1 : digitsEnd(text, firstDigit);
+	const integerEnd = text.charCodeAt(firstDigit) === charCodes.zero ? firstDigit + 1 : findDigitsEnd(text, firstDigit);
 	if (integerEnd === firstDigit) return undefined;
 
 	const hasPoint = text.charCodeAt(integerEnd) === charCodes.point;
-	const fractionDigits = hasPoint ? digitsEnd(text, integerEnd + 1) - integerEnd - 1 : 0;
+	const fractionDigits = hasPoint ? findDigitsEnd(text, integerEnd + 1) - integerEnd - 1 : 0;
 	const fractionEnd = fractionDigits === 0 ? integerEnd : integerEnd + 1 + fractionDigits;
-	const end = exponentEnd(text, fractionEnd);
+	const end = findExponentEnd(text, fractionEnd);
 	reader.at = end;
 
 	const hasExponent = end !== fractionEnd;
@@ -54,28 +54,28 @@ export function readNumber(reader: Position): number | bigint | undefined {
  * Matches a run of digits. For long runs this is several times faster than a loop, so `findDigitsEnd` switches to it
  * after 64 digits.
  */
-const digits = /\d*/y;
+const digitRunPattern = /\d*/y;
 
 /** Returns the position after the run of digits that begins at `from`. */
-function digitsEnd(text: string, from: number): number {
+function findDigitsEnd(text: string, from: number): number {
 	let end = from;
 	while (end < text.length && text.charCodeAt(end) >= charCodes.zero && text.charCodeAt(end) <= charCodes.nine) {
 		if (++end - from < 64) continue;
-		digits.lastIndex = end;
-		digits.test(text);
-		return digits.lastIndex;
+		digitRunPattern.lastIndex = end;
+		digitRunPattern.test(text);
+		return digitRunPattern.lastIndex;
 	}
 	return end;
 }
 
 /** Returns the end of the exponent at `from`, or `from` itself if no exponent begins there. */
-function exponentEnd(text: string, from: number): number {
+function findExponentEnd(text: string, from: number): number {
 	const letter = text.charCodeAt(from);
 	if (letter !== charCodes.lowerE && letter !== charCodes.upperE) return from;
 
 	const sign = text.charCodeAt(from + 1);
 	const first = sign === charCodes.plus || sign === charCodes.minus ? from + 2 : from + 1;
-	const end = digitsEnd(text, first);
+	const end = findDigitsEnd(text, first);
 	return end === first ? from : end;
 }
 

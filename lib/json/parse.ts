@@ -79,10 +79,10 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 			yield;
 		}
 
-		const inner = open.length === 0 ? undefined : open[open.length - 1];
-		if (inner?.values instanceof Map) {
-			expectName(reader, inner.values.size, limits.membersMax);
-			inner.name = readString(reader) ?? (yield* readLongString(reader));
+		const innermost = open.length === 0 ? undefined : open[open.length - 1];
+		if (innermost?.values instanceof Map) {
+			expectName(reader, innermost.values.size, limits.membersMax);
+			innermost.name = readString(reader) ?? (yield* readLongString(reader));
 			skipColon(reader);
 		}
 
@@ -159,8 +159,8 @@ function beginValue(reader: Position, open: OpenContainer[]): Json | undefined {
  * Adds a value to the innermost list or object, and closes every container that ends after it. Returns the outermost
  * value once that is complete, and undefined while more values are expected.
  */
-function addValue(reader: Position, open: OpenContainer[], complete: Json): Json | undefined {
-	let value = complete;
+function addValue(reader: Position, open: OpenContainer[], completedValue: Json): Json | undefined {
+	let value = completedValue;
 	for (; open.length > 0; open.pop()) {
 		const { values, name } = open[open.length - 1] as OpenContainer;
 		const isList = Array.isArray(values);

@@ -8,7 +8,7 @@ export const stepLength = 16 * 1024;
  * Matches a run of whitespace. For long runs this is several times faster than a loop, so `skipSpace` switches to it
  * after 64 characters.
  */
-const spaces = /[ \n\r\t]*/y;
+const whitespaceRunPattern = /[ \n\r\t]*/y;
 
 export function skipSpace(reader: Position): void {
 	for (let count = 0; count < 64; count++) {
@@ -17,9 +17,9 @@ export function skipSpace(reader: Position): void {
 		reader.at++;
 	}
 
-	spaces.lastIndex = reader.at;
-	spaces.test(reader.text);
-	reader.at = spaces.lastIndex;
+	whitespaceRunPattern.lastIndex = reader.at;
+	whitespaceRunPattern.test(reader.text);
+	reader.at = whitespaceRunPattern.lastIndex;
 }
 
 export function unexpectedEof(): DiscoError {

@@ -20,14 +20,14 @@ const escapeLengthMax = 6;
 export function readString(reader: Position): string | undefined {
 	const { text } = reader;
 	const start = reader.at + 1;
-	const plain = plainEnd(text, start);
-	const end = text.charCodeAt(plain) === quote ? plain : pieceEnd(reader, start);
+	const plainRunEnd = findPlainEnd(text, start);
+	const end = text.charCodeAt(plainRunEnd) === quote ? plainRunEnd : findPieceEnd(reader, start);
 	if (text.charCodeAt(end) !== quote) return undefined;
 
 	reader.at = end + 1;
 
 	// Only a short string without escapes is sliced directly, because a longer slice would keep the whole text in memory.
-	if (end - start < copiedLengthMax && plain === end) return text.slice(start, end);
+	if (end - start < copiedLengthMax && plainRunEnd === end) return text.slice(start, end);
 	return unescapeLiteral(text.slice(start - 1, end + 1));
 }
 
@@ -35,26 +35,26 @@ export function readString(reader: Position): string | undefined {
  * Matches a run of characters that need no unescaping. For long runs this is several times faster than a loop, so
  * `findPlainEnd` switches to it after the first few characters.
  */
-const plainRun = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax}}`, "y");
+const plainRunPattern = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax}}`, "y");
 
 /** Returns the position of the next quote, backslash or control character, but at most `start + stepLength`. */
-function plainEnd(text: string, start: number): number {
+function findPlainEnd(text: string, start: number): number {
 	for (let end = start; end < start + copiedLengthMax; end++) {
 		const code = text.charCodeAt(end);
 		// The negated comparison also stops at the end of the text, where `code` is NaN.
 		if (code === quote || code === backslash || !(code >= 0x20)) return end;
 	}
 
-	plainRun.lastIndex = start + copiedLengthMax;
-	plainRun.test(text);
-	return plainRun.lastIndex;
+	plainRunPattern.lastIndex = start + copiedLengthMax;
+	plainRunPattern.test(text);
+	return plainRunPattern.lastIndex;
 }
 
 /** Reads the string at the position in pieces of about `stepLength` characters, and pauses between them. */
 export function* readLongString(reader: Position): Steps<string> {
 	const pieces: string[] = [];
 	for (let start = reader.at + 1; ; ) {
-		const end = pieceEnd(reader, start);
+		const end = findPieceEnd(reader, start);
 		reader.at = end + 1;
 		pieces.push(unescapeLiteral(`"${reader.text.slice(start, end)}"`));
 		if (reader.text.charCodeAt(end) === quote) return pieces.join("");
@@ -67,11 +67,11 @@ export function* readLongString(reader: Position): Steps<string> {
  * Returns where the piece of a string that begins at `start` ends: at the closing quote or, if that is more than
  * `stepLength` away, at an earlier position that is not inside an escape.
  */
-function pieceEnd(reader: Position, start: number): number {
+function findPieceEnd(reader: Position, start: number): number {
 	const { text } = reader;
 	let limit = start + stepLength;
 
-	for (let end = plainEnd(text, start); ; end++) {
+	for (let end = findPlainEnd(text, start); ; end++) {
 		const code = text.charCodeAt(end);
 		if (Number.isNaN(code)) throw unexpectedEof();
 		if (code === quote) return end;

@@ -16,12 +16,12 @@ export function withoutZeros(
 	fields: Readonly<Record<string, unknown>>,
 	lists: ListHandling = "changed",
 ): Readonly<Record<string, unknown>> {
-	const kept: Record<string, unknown> = {};
-	for (const [name, given] of Object.entries(fields)) {
-		const value = name === "Config" ? given : withoutNestedZeros(given, lists);
-		if (!isZero(value)) kept[name] = value;
+	const result: Record<string, unknown> = {};
+	for (const [name, original] of Object.entries(fields)) {
+		const value = name === "Config" ? original : withoutNestedZeros(original, lists);
+		if (!isZero(value)) result[name] = value;
 	}
-	return kept;
+	return result;
 }
 
 function withoutNestedZeros(value: unknown, lists: ListHandling): unknown {

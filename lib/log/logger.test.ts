@@ -33,10 +33,10 @@ it("uses the level of the longest name that contains a module", () => {
 		"agent.raft.log: shown\n",
 		"agent.raft: shown, too\n",
 	]);
-	expect([raft.isRead?.("info"), logger.isRead?.("warn")]).toEqual([false, false]);
+	expect([raft.isLevelEnabled?.("info"), logger.isLevelEnabled?.("warn")]).toEqual([false, false]);
 
 	logger.setLevel("info");
-	expect(raft.isRead?.("info")).toBe(true);
+	expect(raft.isLevelEnabled?.("info")).toBe(true);
 });
 
 it("writes objects that Elasticsearch and Loki read without rules", () => {

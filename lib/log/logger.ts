@@ -40,14 +40,14 @@ export interface Logger {
 	 * Returns whether lines of `level` currently go anywhere (to the log or to a tap), so that callers can skip building
 	 * expensive messages. Absent on loggers that write no lines.
 	 */
-	isRead?(level: LogLevel): boolean;
+	isLevelEnabled?(level: LogLevel): boolean;
 	/**
 	 * Sets the level of all loggers that descend from the same `createLogger` call, with optional overrides for
 	 * individual modules.
 	 */
-	setLevel(level: LogLevel, ofModules?: ModuleLevels): void;
+	setLevel(level: LogLevel, moduleLevels?: ModuleLevels): void;
 	/** Returns the current levels. Absent on loggers that write no lines. */
-	levels?(): { readonly level: LogLevel; readonly ofModules: ModuleLevels };
+	levels?(): { readonly level: LogLevel; readonly moduleLevels: ModuleLevels };
 }
 
 /** Selects log lines by level, and sets their format. */
@@ -75,22 +75,22 @@ export function parseLogFormat(text: string, option: string): LogFormat {
 }
 
 /** Returns a module's name as it appears in log lines. The `agent.` prefix is optional in the input. */
-export function moduleName(given: string): string {
-	const name = given.trim().toLowerCase();
+export function moduleName(input: string): string {
+	const name = input.trim().toLowerCase();
 	return name === "agent" || name.startsWith("agent.") ? name : `agent.${name}`;
 }
 
 /** Creates a logger. `write` receives each line with its newline. */
 export function createLogger(options: {
 	readonly level: LogLevel;
-	readonly ofModules?: ModuleLevels;
+	readonly moduleLevels?: ModuleLevels;
 	readonly clock: Clock;
 	readonly write: (line: string) => void;
 	readonly module?: string;
 	readonly format?: LogFormat;
 }): Logger {
 	const noLevels: ModuleLevels = new Map();
-	let levels = { level: options.level, ofModules: options.ofModules ?? noLevels };
+	let levels = { level: options.level, moduleLevels: options.moduleLevels ?? noLevels };
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
 
 	const createModuleLogger = (module: string): Logger => {
@@ -100,7 +100,7 @@ export function createLogger(options: {
 		const isWritten = (rank: number) => {
 			if (cachedLevels !== levels) {
 				cachedLevels = levels;
-				lowestWrittenRank = logLevels.indexOf(findModuleLevel(module, levels.ofModules) ?? levels.level);
+				lowestWrittenRank = logLevels.indexOf(findModuleLevel(module, levels.moduleLevels) ?? levels.level);
 			}
 			return rank >= lowestWrittenRank;
 		};
@@ -124,7 +124,7 @@ export function createLogger(options: {
 			warn: log("warn"),
 			error: log("error"),
 			named: createModuleLogger,
-			isRead(level) {
+			isLevelEnabled(level) {
 				const rank = logLevels.indexOf(level);
 				if (isWritten(rank)) return true;
 				for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) return true;
@@ -135,8 +135,8 @@ export function createLogger(options: {
 				taps.add(tap);
 				return () => void taps.delete(tap);
 			},
-			setLevel: (level, ofModules = noLevels) => {
-				levels = { level, ofModules };
+			setLevel: (level, moduleLevels = noLevels) => {
+				levels = { level, moduleLevels };
 			},
 			levels: () => levels,
 		};
@@ -148,10 +148,10 @@ export function createLogger(options: {
 /**
  * Returns the override for a module, or else for its closest parent: `agent.raft.log`, then `agent.raft`, then `agent`.
  */
-function findModuleLevel(module: string, ofModules: ModuleLevels): LogLevel | undefined {
-	if (ofModules.size === 0) return undefined;
+function findModuleLevel(module: string, moduleLevels: ModuleLevels): LogLevel | undefined {
+	if (moduleLevels.size === 0) return undefined;
 	for (let name = module; name !== ""; name = name.slice(0, Math.max(0, name.lastIndexOf(".")))) {
-		const level = ofModules.get(name);
+		const level = moduleLevels.get(name);
 		if (level !== undefined) return level;
 	}
 	return undefined;
@@ -167,12 +167,12 @@ export const silentLogger: Logger = {
 	setLevel: () => {},
 };
 
-const formatters = { text: textLine, json: jsonLine, ecs: ecsLine } satisfies Record<LogFormat, typeof textLine>;
+const formatters = { text: formatTextLine, json: formatJsonLine, ecs: formatEcsLine } satisfies Record<LogFormat, typeof formatTextLine>;
 
-function textLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
+function formatTextLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
 	const pairs = Object.entries(fields)
 		.filter(([, value]) => value !== undefined)
-		.map(([key, value]) => `${key}=${quotedIfNeeded(String(value))}`);
+		.map(([key, value]) => `${key}=${quoteIfNeeded(String(value))}`);
 
 	const label = `[${level.toUpperCase()}]`.padEnd(7);
 	const text = [module === "" ? message : `${module}: ${message}`, pairs.join(" ")]
@@ -181,16 +181,16 @@ function textLine(time: string, level: LogLevel, module: string, message: string
 	return `${time} ${label} ${text.replaceAll("\n", "\\n")}\n`;
 }
 
-function quotedIfNeeded(value: string): string {
+function quoteIfNeeded(value: string): string {
 	return value === "" || /[\s"=]/.test(value) ? JSON.stringify(value) : value;
 }
 
-function jsonLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
+function formatJsonLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
 	const record = { "@level": level, "@message": message, "@module": module, "@timestamp": time, ...fields };
 	return `${JSON.stringify(record)}\n`;
 }
 
-function ecsLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
+function formatEcsLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
 	// Elasticsearch would reject a field whose values have different types, so all values are converted to strings.
 	const labels = Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]]));
 

@@ -31,10 +31,10 @@ const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 
 /**
  * Limits the bytes queued for syslog. Additional lines are dropped, so that a slow syslog does not delay the program.
  */
-const waitingBytesMax = 1024 * 1024;
+const queuedBytesMax = 1024 * 1024;
 
 /** Returns a facility's number, or throws `CONFIG_INVALID`. `key` is the configuration key to name in the error. */
-function facilityNumber(facility: string, key: string): number {
+function parseFacility(facility: string, key: string): number {
 	const number = facilities[facility.toUpperCase()];
 	if (number !== undefined) return number;
 	throw new DiscoError("CONFIG_INVALID", `${key}: "${facility}" is not one of ${Object.keys(facilities).join(", ")}`);
@@ -58,7 +58,7 @@ export function syslogConfig(
 
 	const facility = block?.facility || "LOCAL0";
 	// This call only validates the facility.
-	facilityNumber(facility, "syslog.facility");
+	parseFacility(facility, "syslog.facility");
 	return { facility, name: block?.name || program };
 }
 
@@ -73,7 +73,7 @@ export interface Syslog {
  * `onProblem` is called once, and all following lines are dropped.
  */
 export function openSyslog(facility: string, onProblem: (text: string) => void, name = "disco"): Syslog {
-	const number = facilityNumber(facility, "syslog_facility");
+	const number = parseFacility(facility, "syslog_facility");
 	const child = spawn("logger", ["--tag", name, "--prio-prefix"], {
 		env: utilityVariables(),
 		stdio: ["pipe", "ignore", "ignore"],
@@ -91,7 +91,7 @@ export function openSyslog(facility: string, onProblem: (text: string) => void, 
 
 	return {
 		write(line) {
-			if (isStopped || child.stdin.writableLength > waitingBytesMax) return;
+			if (isStopped || child.stdin.writableLength > queuedBytesMax) return;
 
 			// `logger --prio-prefix` reads each line's priority from this prefix (RFC 5424, section 6.2.1).
 			const priority = number * 8 + parseSeverity(line);

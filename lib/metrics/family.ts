@@ -63,8 +63,8 @@ export function buildMetricFamilies<Table extends MetricTable>(
 	readings: Readings<Table>,
 ): readonly MetricFamily[] {
 	return Object.entries(table).flatMap(([name, description]) => {
-		const given: number | readonly MetricPoint[] = readings[name as keyof Table];
-		const points = typeof given === "number" ? [{ labels: {}, value: given }] : given;
+		const reading: number | readonly MetricPoint[] = readings[name as keyof Table];
+		const points = typeof reading === "number" ? [{ labels: {}, value: reading }] : reading;
 		return points.length === 0 ? [] : [{ ...description, name, points }];
 	});
 }

@@ -116,9 +116,9 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 	const descriptions: MetricTable = table ?? {};
 	const series = new Map<string, Series>();
 	const gauges = new Map<string, { readonly name: string; readonly labels: Labels; readonly read: () => number }>();
-	const startInterval = intervalNow();
+	const startInterval = currentInterval();
 
-	function intervalNow(): number {
+	function currentInterval(): number {
 		return Math.floor(clock.nowMs() / intervalMs);
 	}
 
@@ -133,7 +133,7 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 			name,
 			labels,
 			total: new Accumulator(),
-			interval: intervalNow(),
+			interval: currentInterval(),
 			current: new Accumulator(),
 			previous: undefined,
 			recent: [],
@@ -154,7 +154,7 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 	function add(target: Series | undefined, value: number): void {
 		if (target === undefined || !Number.isFinite(value)) return;
 
-		advanceInterval(target, intervalNow());
+		advanceInterval(target, currentInterval());
 		target.current.add(value);
 		target.total.add(value);
 		if (target.kind === "counter") return;
@@ -178,21 +178,21 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 			if (gauges.size < seriesMax) gauges.set(seriesKey(name, labels), { name, labels, read });
 		},
 		report() {
-			const now = intervalNow();
+			const now = currentInterval();
 			// Report the last complete interval; during the first interval, report the current one.
 			const hasCompleteInterval = now > startInterval;
 
 			const all = [...series.values()].sort((a, b) =>
 				seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1,
 			);
-			const sums = (kind: Series["kind"], pick: (each: Series) => Accumulator | undefined) =>
+			const collectAggregates = (kind: Series["kind"], pick: (each: Series) => Accumulator | undefined) =>
 				all.flatMap((each) => {
 					if (each.kind !== kind) return [];
 					advanceInterval(each, now);
 					const sum = pick(each);
-					return sum === undefined || sum.count === 0 ? [] : [aggregate(each, sum)];
+					return sum === undefined || sum.count === 0 ? [] : [toAggregate(each, sum)];
 				});
-			const inInterval = (each: Series) => (hasCompleteInterval ? each.previous : each.current);
+			const pickReportedInterval = (each: Series) => (hasCompleteInterval ? each.previous : each.current);
 
 			return {
 				intervalStartMs: (hasCompleteInterval ? now - 1 : now) * intervalMs,
@@ -201,14 +201,14 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 					.map(({ name, labels, read }) => ({ name, labels, value: read() }))
 					.filter(({ value }) => Number.isFinite(value))
 					.sort((a, b) => (seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1)),
-				counters: sums("counter", inInterval),
-				samples: sums("sample", inInterval),
+				counters: collectAggregates("counter", pickReportedInterval),
+				samples: collectAggregates("sample", pickReportedInterval),
 				totals: {
-					counters: sums("counter", (each) => each.total),
+					counters: collectAggregates("counter", (each) => each.total),
 					samples: all
 						.filter(({ kind, total }) => kind === "sample" && total.count > 0)
 						.map((each) => ({
-							...aggregate(each, each.total),
+							...toAggregate(each, each.total),
 							recent: [...each.recent.slice(each.nextRecent), ...each.recent.slice(0, each.nextRecent)],
 							...(each.buckets === undefined ? {} : { buckets: [...each.buckets] }),
 						})),
@@ -227,7 +227,7 @@ function seriesKey(name: string, labels: Labels): string {
 	return key;
 }
 
-function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares }: Accumulator): Aggregate {
+function toAggregate({ name, labels }: Series, { count, sum, min, max, sumSquares }: Accumulator): Aggregate {
 	return { name, labels, count, sum, min, max, sumSquares };
 }
 
@@ -238,13 +238,13 @@ function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares 
 export function reportToFamilies(report: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const families = new Map<string, { readonly path: string; description: MetricDescription; points: MetricPoint[] }>();
 	const add = (name: string, type: MetricDescription["type"], point: MetricPoint) => {
-		const full = prometheusName(prefix, name);
-		const family = families.get(full) ?? {
-			description: report.table[name] ?? { type, help: full },
+		const fullName = prometheusName(prefix, name);
+		const family = families.get(fullName) ?? {
+			description: report.table[name] ?? { type, help: fullName },
 			path: name.startsWith("disco_") ? name : `${prefix}.${name}`,
 			points: [],
 		};
-		families.set(full, family);
+		families.set(fullName, family);
 		family.points.push(point);
 	};
 
@@ -259,7 +259,7 @@ export function reportToFamilies(report: MetricsReport, prefix: string): readonl
  * Returns a family with the value zero for each counter and summary in a report's table that has not been recorded yet.
  * Prometheus needs two values to compute a rate, so without the initial zero, an alert would miss the first event.
  */
-export function unusedFamilies({ table, gauges, totals }: MetricsReport, prefix: string): readonly MetricFamily[] {
+export function buildZeroFamilies({ table, gauges, totals }: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const used = new Set([...gauges, ...totals.counters, ...totals.samples].map(({ name }) => name));
 	return Object.entries(table).flatMap(([name, description]) => {
 		if (used.has(name) || (description.type !== "counter" && description.type !== "summary")) return [];

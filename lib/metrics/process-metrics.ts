@@ -15,7 +15,7 @@ export function processReadings(): Readings<typeof processMetrics> {
 	const { user, system } = process.cpuUsage();
 	return {
 		process_cpu_seconds_total: (user + system) / 1e6,
-		process_open_fds: openFiles(),
+		process_open_fds: countOpenFiles(),
 		process_resident_memory_bytes: process.memoryUsage.rss(),
 		process_start_time_seconds: Math.round(startedSeconds * 1000) / 1000,
 	};
@@ -24,7 +24,7 @@ export function processReadings(): Readings<typeof processMetrics> {
 /**
  * Counts the process's open files. Returns an empty list of points, which omits the metric, if they cannot be counted.
  */
-function openFiles(): number | readonly [] {
+function countOpenFiles(): number | readonly [] {
 	try {
 		// The list includes the directory itself, which is open while it is read.
 		return readdirSync("/proc/self/fd").length - 1;

@@ -12,7 +12,7 @@ const timeoutMs = 4_000;
 const charactersMax = 32 * 1024 * 1024;
 
 /** Returns the path of a program's metrics socket. `prefix` is the value of `DISCO_METRICS_SOCKETS`. */
-export function metricsSocket(prefix: string, program: string): string {
+export function metricsSocketPath(prefix: string, program: string): string {
 	return `${prefix}${program}.sock`;
 }
 

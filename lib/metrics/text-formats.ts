@@ -26,26 +26,26 @@ export function formatMetrics(families: readonly MetricFamily[], format: TextFor
 		.sort((a, b) => (a.name < b.name ? -1 : 1))
 		.map((family) => {
 			const needsTotalSuffix = isOpenMetrics && family.type === "counter";
-			const base = needsTotalSuffix ? family.name.replace(/_total$/, "") : family.name;
-			const sample = needsTotalSuffix ? `${base}_total` : base;
+			const familyName = needsTotalSuffix ? family.name.replace(/_total$/, "") : family.name;
+			const sampleName = needsTotalSuffix ? `${familyName}_total` : familyName;
 
 			// OpenMetrics allows a UNIT line only if the name ends with the unit.
-			const declaresUnit = isOpenMetrics && family.unit !== undefined && base.endsWith(`_${family.unit}`);
-			const unit = declaresUnit ? `# UNIT ${base} ${family.unit}\n` : "";
+			const declaresUnit = isOpenMetrics && family.unit !== undefined && familyName.endsWith(`_${family.unit}`);
+			const unit = declaresUnit ? `# UNIT ${familyName} ${family.unit}\n` : "";
 
-			const lines = family.points.flatMap((point) => pointLines(sample, point));
+			const lines = family.points.flatMap((point) => formatPointLines(sampleName, point));
 			const help = family.help.replace(/[\\\n]/g, escapeCharacter);
-			return `# HELP ${base} ${help}\n# TYPE ${base} ${family.type}\n${unit}${lines.join("\n")}\n`;
+			return `# HELP ${familyName} ${help}\n# TYPE ${familyName} ${family.type}\n${unit}${lines.join("\n")}\n`;
 		});
 	return blocks.join("") + (isOpenMetrics ? "# EOF\n" : "");
 }
 
-function pointLines(name: string, { labels, value }: MetricPoint): readonly string[] {
+function formatPointLines(name: string, { labels, value }: MetricPoint): readonly string[] {
 	if (typeof value === "number") return [`${name}${formatLabels(labels)} ${value}`];
 
 	const { count, sum, recent, buckets } = value;
 	const totalLines = [`${name}_sum${formatLabels(labels)} ${sum}`, `${name}_count${formatLabels(labels)} ${count}`];
-	if (buckets === undefined) return [...quantileLines(name, labels, recent), ...totalLines];
+	if (buckets === undefined) return [...formatQuantileLines(name, labels, recent), ...totalLines];
 
 	return [
 		...histogramLimits.map(
@@ -56,7 +56,7 @@ function pointLines(name: string, { labels, value }: MetricPoint): readonly stri
 	];
 }
 
-function quantileLines(name: string, labels: Labels, recent: readonly number[]): readonly string[] {
+function formatQuantileLines(name: string, labels: Labels, recent: readonly number[]): readonly string[] {
 	const sorted = [...recent].sort((a, b) => a - b);
 	return quantiles.map((quantile) => {
 		const value = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? Number.NaN;

@@ -23,7 +23,7 @@ export interface Codec<T> {
 /** Writes large values in parts, so that encoding them does not block the event loop. */
 export interface LongValues<T> {
 	/** Returns whether this value is large enough to be written in parts. */
-	is(value: T): boolean;
+	isLong(value: T): boolean;
 	/** Works like `Codec.write`, but pauses regularly, so that the caller can take the bytes from the writer. */
 	write(writer: Writer, value: T): Generator<undefined, void>;
 }
@@ -58,7 +58,7 @@ export function encode<T>(codec: Codec<T>, value: T, ...prefix: readonly number[
  */
 export function* encodeInParts<T>(codec: Codec<T>, value: T): Generator<Uint8Array, Uint8Array> {
 	const { long } = codec;
-	if (long?.is(value) !== true) return encode(codec, value);
+	if (long?.isLong(value) !== true) return encode(codec, value);
 
 	try {
 		for (const _ of long.write(sharedWriter, value))
@@ -155,7 +155,7 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 			writer.array(value.length);
 			for (const item of value) element.write(writer, item);
 		},
-		long: longList(
+		long: createLongListWriter(
 			(writer, count) => writer.array(count),
 			(writer, item) => element.write(writer, item),
 		),
@@ -180,15 +180,15 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 /**
  * Returns the `long` implementation for a list or map. `writeHeader` writes its length, and `writeItem` one element.
  */
-function longList<Item>(
-	begin: (writer: Writer, count: number) => void,
+function createLongListWriter<Item>(
+	writeHeader: (writer: Writer, count: number) => void,
 	writeItem: (writer: Writer, item: Item) => void,
 ): LongValues<readonly Item[] | null> {
 	return {
-		is: (value) => value !== null && value.length > elementsPerPart,
+		isLong: (value) => value !== null && value.length > elementsPerPart,
 		*write(writer, value) {
 			if (value === null) return writer.nil();
-			begin(writer, value.length);
+			writeHeader(writer, value.length);
 			for (let at = 0; at < value.length; at++) {
 				writeItem(writer, value[at] as Item);
 				if (at % elementsPerPart === 0) yield;
@@ -209,7 +209,7 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 				element.write(writer, item);
 			}
 		},
-		long: longList(
+		long: createLongListWriter(
 			(writer, count) => writer.map(count),
 			(writer, [key, item]) => {
 				writer.string(key);

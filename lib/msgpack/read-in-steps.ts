@@ -58,10 +58,10 @@ export function readConverted<Read, Value>(
  * without decoding them. Anything else is left to `read`.
  */
 export function readWithFastPath<Value>(
-	usual: { readonly encoded: Uint8Array; readonly value: Value },
+	common: { readonly encoded: Uint8Array; readonly value: Value },
 	read: Readable<Value>["read"],
 ): Readable<Value>["read"] {
-	const { encoded, value } = usual;
+	const { encoded, value } = common;
 	return withSteps(
 		{ read: (reader: Reader) => (reader.takeBytes(encoded) ? value : read(reader)) },
 		function* (reader) {
@@ -117,7 +117,7 @@ function readShortElements<Value>(
 	try {
 		for (; count < countMax && reader.offset < pauseAt; count++) {
 			add(element.read(windowed));
-			reader.follow(windowed);
+			reader.advanceTo(windowed);
 		}
 	} catch (error) {
 		// An element that extends beyond the window looks truncated. `reader` is still at its start, so it can be read

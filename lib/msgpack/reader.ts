@@ -48,7 +48,7 @@ export class Reader {
 	}
 
 	/** Moves to the position of a reader that `limitedTo` returned. */
-	follow(limited: Reader): void {
+	advanceTo(limited: Reader): void {
 		this.#at = limited.#at;
 	}
 
@@ -69,7 +69,7 @@ export class Reader {
 
 	/** Reads a single byte that is not msgpack, such as the type byte before a message. */
 	byte(): number {
-		return this.#take8();
+		return this.#takeByte();
 	}
 
 	/** Returns the first byte of the next value, which determines its type. */
@@ -79,18 +79,18 @@ export class Reader {
 
 	/** Reads an integer from `min` to `max`, inclusive; nil is 0. */
 	integer(min: number, max: number): number {
-		const value = this.#integer();
+		const value = this.#readInteger();
 		if (value < min || value > max) throw invalid(`integer ${value} is outside the range ${min} to ${max}`, this.#at);
 		return Number(value);
 	}
 
 	/** Reads a 64-bit integer with full precision; nil is 0. */
 	bigInteger(): bigint {
-		return BigInt(this.#integer());
+		return BigInt(this.#readInteger());
 	}
 
 	bool(): boolean {
-		const first = this.#take8();
+		const first = this.#takeByte();
 		if (first === 0xc3 || first === 1) return true;
 		if (first === 0xc2 || first === 0 || first === 0xc0) return false;
 		throw unexpected("a boolean", first, this.#at);
@@ -100,14 +100,14 @@ export class Reader {
 		const first = this.#peek();
 		if (first === 0xca) return this.#view.getFloat32(this.#advance(5) + 1);
 		if (first === 0xcb) return this.#view.getFloat64(this.#advance(9) + 1);
-		return Number(this.#integer());
+		return Number(this.#readInteger());
 	}
 
 	/** Reads a string; nil is the empty string. Bytes that are not valid UTF-8 are replaced by U+FFFD. */
 	string(): string {
 		if (this.takeNil()) return "";
 
-		const length = this.#rawLength("text");
+		const length = this.#readRawLength("text");
 		const start = this.#advance(length);
 
 		// For short ASCII strings, a loop is faster than the TextDecoder.
@@ -137,14 +137,14 @@ export class Reader {
 			return bytes;
 		}
 
-		const length = this.#rawLength("bytes");
+		const length = this.#readRawLength("bytes");
 		const start = this.#advance(length);
 		return this.#bytes.subarray(start, start + length);
 	}
 
 	/** Reads the header of an array. Returns the number of elements that follow, or null for nil. */
 	array(): number | null {
-		const first = this.#take8();
+		const first = this.#takeByte();
 		if (first === 0xc0) return null;
 		if ((first & 0xf0) === 0x90) return this.#checkCount(first & 0x0f, 1);
 		if (first === 0xdc) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 1);
@@ -154,7 +154,7 @@ export class Reader {
 
 	/** Reads the header of a map. Returns the number of pairs that follow, or null for nil. */
 	map(): number | null {
-		const first = this.#take8();
+		const first = this.#takeByte();
 		if (first === 0xc0) return null;
 		if ((first & 0xf0) === 0x80) return this.#checkCount(first & 0x0f, 2);
 		if (first === 0xde) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 2);
@@ -206,7 +206,7 @@ export class Reader {
 		if (startsMap(first)) return 2 * (this.map() ?? 0);
 		if (startsArray(first)) return this.array() ?? 0;
 
-		if (isRaw(first)) this.#advance(this.#rawLength("text"));
+		if (isRaw(first)) this.#advance(this.#readRawLength("text"));
 		else if (first >= 0xc7 && first <= 0xc9) this.#skipExtension(first);
 		else this.#advance(scalarSizes[first] ?? 1);
 		if (first === 0xc1) throw unexpected("a value", first, this.#at);
@@ -227,8 +227,8 @@ export class Reader {
 		this.#advance(1 + length);
 	}
 
-	#integer(): number | bigint {
-		const first = this.#take8();
+	#readInteger(): number | bigint {
+		const first = this.#takeByte();
 		if (first < 0x80) return first;
 		if (first >= 0xe0) return first - 0x100;
 
@@ -259,8 +259,8 @@ export class Reader {
 	/**
 	 * Reads the header of a string or bytes, and returns their length. `expected` names the type for the error message.
 	 */
-	#rawLength(expected: string): number {
-		const first = this.#take8();
+	#readRawLength(expected: string): number {
+		const first = this.#takeByte();
 		if ((first & 0xe0) === 0xa0) return first & 0x1f;
 		if (first === 0xd9 || first === 0xc4) return this.#view.getUint8(this.#advance(1));
 		if (first === 0xda || first === 0xc5) return this.#view.getUint16(this.#advance(2));
@@ -280,7 +280,7 @@ export class Reader {
 		return byte;
 	}
 
-	#take8(): number {
+	#takeByte(): number {
 		const byte = this.#peek();
 		this.#at++;
 		return byte;

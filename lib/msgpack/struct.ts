@@ -49,8 +49,8 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 
 	const longFields = sorted.filter((field) => field.codec.long !== undefined);
 	const long: LongValues<T> = {
-		is: (value) =>
-			longFields.some((field) => field.codec.long?.is(fieldValue(value as Readonly<Record<string, unknown>>, field))),
+		isLong: (value) =>
+			longFields.some((field) => field.codec.long?.isLong(fieldValue(value as Readonly<Record<string, unknown>>, field))),
 		*write(writer, value) {
 			const record = value as Readonly<Record<string, unknown>>;
 			const omitsSome = writeHeader(writer, record);
@@ -59,7 +59,7 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 				const member = fieldValue(record, field);
 				if (omitsSome && field.codec.omits?.(member) === true) continue;
 				writer.string(field.name);
-				if (field.codec.long?.is(member) === true) yield* field.codec.long.write(writer, member);
+				if (field.codec.long?.isLong(member) === true) yield* field.codec.long.write(writer, member);
 				else field.codec.write(writer, member);
 			}
 		},
@@ -110,7 +110,7 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 		for (let at = 0; at < count; at++) {
 			const field = isList ? declared[at] : byName.get(reader.string());
 			if (field === undefined) yield* reader.skipInSteps();
-			else store(value, field, reader.takeNil() ? field.codec.zero : yield* readInSteps(field.codec, reader));
+			else storeField(value, field, reader.takeNil() ? field.codec.zero : yield* readInSteps(field.codec, reader));
 
 			// Only a message with many unknown or repeated fields gets this far. Pause, because it may have any number of
 			// them.
@@ -143,9 +143,9 @@ function readField(reader: Reader, value: Record<string, unknown>, field: Struct
 		reader.skip();
 		return;
 	}
-	store(value, field, reader.takeNil() ? field.codec.zero : field.codec.read(reader));
+	storeField(value, field, reader.takeNil() ? field.codec.zero : field.codec.read(reader));
 }
 
-function store(value: Record<string, unknown>, { property }: StructField, member: unknown): void {
+function storeField(value: Record<string, unknown>, { property }: StructField, member: unknown): void {
 	if (property !== undefined && member !== undefined) value[property] = member;
 }

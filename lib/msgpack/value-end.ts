@@ -5,7 +5,7 @@ import { invalid, nestingMax, truncated } from "./reader.ts";
  * Fixed-size scalars consist only of their header. The list covers 0xc0 to 0xdf; `Reader` explains what each byte
  * means.
  */
-const headSizes = Uint8Array.from({ length: 256 }, (_, first) => {
+const headerSizes = Uint8Array.from({ length: 256 }, (_, first) => {
 	if (first < 0xc0 || first >= 0xe0) return 1;
 	return (
 		[1, 0, 1, 1, 2, 3, 5, 2, 3, 5, 5, 9, 2, 3, 5, 9, 2, 3, 5, 9, 3, 4, 6, 10, 18, 2, 3, 5, 3, 5, 3, 5][first - 0xc0] ??
@@ -43,16 +43,16 @@ export class ValueEndFinder {
 
 			const first = bytes[this.#at];
 			if (first === undefined) throw truncated(this.#at);
-			const headSize = headSizes[first] as number;
-			if (headSize === 0) throw invalid("0xc1 is not a valid type byte", this.#at);
-			if (this.#at + headSize > bytes.length) throw truncated(this.#at);
+			const headerSize = headerSizes[first] as number;
+			if (headerSize === 0) throw invalid("0xc1 is not a valid type byte", this.#at);
+			if (this.#at + headerSize > bytes.length) throw truncated(this.#at);
 
 			const size = payloadSize(bytes, this.#at, first);
-			if (this.#at + headSize + size > bytes.length) throw truncated(this.#at);
+			if (this.#at + headerSize + size > bytes.length) throw truncated(this.#at);
 			const children = countChildren(bytes, this.#at, first);
 			if (children > 0 && open.length >= nestingMax) throw invalid(`nested deeper than ${nestingMax}`, this.#at);
 
-			this.#at += headSize + size;
+			this.#at += headerSize + size;
 			this.#countValue(first, children);
 			open[top] = left - 1;
 			if (children > 0) open.push(children);

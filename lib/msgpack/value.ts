@@ -63,12 +63,12 @@ export function valueReader(shape: ValueShape): Readable<Value>["read"] {
 			throw invalid(`nested deeper than ${nestingMax}`, reader.offset);
 		},
 	};
-	for (let depth = nestingMax; depth >= 0; depth--) level = levelAbove(level, shape);
+	for (let depth = nestingMax; depth >= 0; depth--) level = createOuterReader(level, shape);
 	return level.read;
 }
 
 /** Returns a reader for values whose elements and members are read by `inner`. */
-function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> {
+function createOuterReader(inner: Readable<Value>, shape: ValueShape): Readable<Value> {
 	const read = (reader: Reader): Value => {
 		const first = reader.peek();
 		if (startsArray(first)) {

@@ -29,11 +29,11 @@ export class Writer {
 	}
 
 	nil(): void {
-		this.#byte(0xc0);
+		this.#writeBytes(0xc0);
 	}
 
 	bool(value: boolean): void {
-		this.#byte(value ? 0xc3 : 0xc2);
+		this.#writeBytes(value ? 0xc3 : 0xc2);
 	}
 
 	/**
@@ -41,15 +41,15 @@ export class Writer {
 	 * Go's msgpack codec does, and every peer can read it.
 	 */
 	integer(value: number | bigint): void {
-		if (typeof value === "bigint") this.#bigInteger(value);
+		if (typeof value === "bigint") this.#writeBigInteger(value);
 		else {
 			assert(Number.isSafeInteger(value), () => `${value} is not an integer that msgpack can represent exactly`);
-			if (value < 0) this.#negative(value);
-			else if (value < 0x80) this.#byte(value);
-			else if (value <= 0xff) this.#byte(0xcc, value);
-			else if (value <= 0xffff) this.#with16(0xcd, value);
-			else if (value <= 0xffff_ffff) this.#with32(0xce, value);
-			else this.#with64(0xcf, BigInt(value));
+			if (value < 0) this.#writeNegative(value);
+			else if (value < 0x80) this.#writeBytes(value);
+			else if (value <= 0xff) this.#writeBytes(0xcc, value);
+			else if (value <= 0xffff) this.#writeTagged16(0xcd, value);
+			else if (value <= 0xffff_ffff) this.#writeTagged32(0xce, value);
+			else this.#writeTagged64(0xcf, BigInt(value));
 		}
 	}
 
@@ -71,8 +71,8 @@ export class Writer {
 		// Most strings are short ASCII names and IDs, so they have a fast path that avoids the TextEncoder.
 		const { length } = value;
 		if (length < 64 && isAscii(value)) {
-			if (length < 32) this.#byte(0xa0 | length);
-			else this.#with16(0xda, length);
+			if (length < 32) this.#writeBytes(0xa0 | length);
+			else this.#writeTagged16(0xda, length);
 			this.#reserve(length);
 			for (let at = 0; at < length; at++) this.#bytes[this.#size++] = value.charCodeAt(at);
 			return;
@@ -84,9 +84,9 @@ export class Writer {
 	/** Writes bytes in the same form as strings. */
 	raw(value: Uint8Array): void {
 		const { length } = value;
-		if (length < 32) this.#byte(0xa0 | length);
-		else if (length <= 0xffff) this.#with16(0xda, length);
-		else this.#with32(0xdb, length);
+		if (length < 32) this.#writeBytes(0xa0 | length);
+		else if (length <= 0xffff) this.#writeTagged16(0xda, length);
+		else this.#writeTagged32(0xdb, length);
 		this.append(value);
 	}
 
@@ -96,24 +96,24 @@ export class Writer {
 	 */
 	bin(value: Uint8Array): void {
 		const { length } = value;
-		if (length <= 0xff) this.#byte(0xc4, length);
-		else if (length <= 0xffff) this.#with16(0xc5, length);
-		else this.#with32(0xc6, length);
+		if (length <= 0xff) this.#writeBytes(0xc4, length);
+		else if (length <= 0xffff) this.#writeTagged16(0xc5, length);
+		else this.#writeTagged32(0xc6, length);
 		this.append(value);
 	}
 
 	/** Writes the header of an array; the caller writes its `count` elements next. */
 	array(count: number): void {
-		if (count < 16) this.#byte(0x90 | count);
-		else if (count <= 0xffff) this.#with16(0xdc, count);
-		else this.#with32(0xdd, count);
+		if (count < 16) this.#writeBytes(0x90 | count);
+		else if (count <= 0xffff) this.#writeTagged16(0xdc, count);
+		else this.#writeTagged32(0xdd, count);
 	}
 
 	/** Writes the header of a map; the caller writes its `count` key-value pairs next. */
 	map(count: number): void {
-		if (count < 16) this.#byte(0x80 | count);
-		else if (count <= 0xffff) this.#with16(0xde, count);
-		else this.#with32(0xdf, count);
+		if (count < 16) this.#writeBytes(0x80 | count);
+		else if (count <= 0xffff) this.#writeTagged16(0xde, count);
+		else this.#writeTagged32(0xdf, count);
 	}
 
 	/** Writes bytes unchanged: an encoded value, or a type byte before a message. */
@@ -124,46 +124,46 @@ export class Writer {
 	}
 
 	appendByte(byte: number): void {
-		this.#byte(byte);
+		this.#writeBytes(byte);
 	}
 
-	#negative(value: number): void {
-		if (value >= -32) this.#byte(value & 0xff);
-		else if (value >= -0x80) this.#byte(0xd0, value & 0xff);
-		else if (value >= -0x8000) this.#with16(0xd1, value & 0xffff);
-		else if (value >= -0x8000_0000) this.#with32(0xd2, value >>> 0);
-		else this.#with64(0xd3, BigInt(value));
+	#writeNegative(value: number): void {
+		if (value >= -32) this.#writeBytes(value & 0xff);
+		else if (value >= -0x80) this.#writeBytes(0xd0, value & 0xff);
+		else if (value >= -0x8000) this.#writeTagged16(0xd1, value & 0xffff);
+		else if (value >= -0x8000_0000) this.#writeTagged32(0xd2, value >>> 0);
+		else this.#writeTagged64(0xd3, BigInt(value));
 	}
 
-	#bigInteger(value: bigint): void {
+	#writeBigInteger(value: bigint): void {
 		assert(value >= -(2n ** 63n) && value < 2n ** 64n, () => `${value} does not fit into 64 bits`);
 		if (value >= BigInt(Number.MIN_SAFE_INTEGER) && value <= BigInt(Number.MAX_SAFE_INTEGER))
 			this.integer(Number(value));
-		else this.#with64(value < 0n ? 0xd3 : 0xcf, value);
+		else this.#writeTagged64(value < 0n ? 0xd3 : 0xcf, value);
 	}
 
-	#byte(first: number, second?: number): void {
+	#writeBytes(first: number, second?: number): void {
 		this.#reserve(2);
 		this.#bytes[this.#size++] = first;
 		if (second !== undefined) this.#bytes[this.#size++] = second;
 	}
 
 	/** Writes a type byte followed by a 16-bit number. The next two methods do the same for 32 and 64 bits. */
-	#with16(first: number, value: number): void {
+	#writeTagged16(first: number, value: number): void {
 		this.#reserve(3);
 		this.#view.setUint8(this.#size, first);
 		this.#view.setUint16(this.#size + 1, value);
 		this.#size += 3;
 	}
 
-	#with32(first: number, value: number): void {
+	#writeTagged32(first: number, value: number): void {
 		this.#reserve(5);
 		this.#view.setUint8(this.#size, first);
 		this.#view.setUint32(this.#size + 1, value);
 		this.#size += 5;
 	}
 
-	#with64(first: number, value: bigint): void {
+	#writeTagged64(first: number, value: bigint): void {
 		this.#reserve(9);
 		this.#view.setUint8(this.#size, first);
 		this.#view.setBigUint64(this.#size + 1, BigInt.asUintN(64, value));
@@ -177,11 +177,11 @@ export class Writer {
 
 	/** Grows the buffer, if necessary, so that `count` more bytes fit. */
 	#reserve(count: number): void {
-		const wanted = this.#size + count;
-		if (wanted <= this.#bytes.length) return;
+		const requiredBytes = this.#size + count;
+		if (requiredBytes <= this.#bytes.length) return;
 
 		const previous = this.#bytes;
-		this.#allocate(Math.max(wanted, previous.length * 2, 64));
+		this.#allocate(Math.max(requiredBytes, previous.length * 2, 64));
 		this.#bytes.set(previous.subarray(0, this.#size));
 	}
 }

@@ -27,8 +27,8 @@ export function parseIpAddress(text: string): IpAddress | undefined {
 export function ipAddressFromBytes(bytes: Uint8Array): IpAddress | undefined {
 	if (bytes.length === 4) return { version: 4, bytes };
 	if (bytes.length !== 16) return undefined;
-	const mapped = bytes.subarray(0, 10).every((byte) => byte === 0) && bytes[10] === 0xff && bytes[11] === 0xff;
-	return mapped ? { version: 4, bytes: bytes.slice(12) } : { version: 6, bytes };
+	const isIpv4Mapped = bytes.subarray(0, 10).every((byte) => byte === 0) && bytes[10] === 0xff && bytes[11] === 0xff;
+	return isIpv4Mapped ? { version: 4, bytes: bytes.slice(12) } : { version: 6, bytes };
 }
 
 /** Returns the address as 8 or 32 lower-case hex digits, as in the DNS name `<hex>.addr.<domain>`. */

@@ -25,8 +25,8 @@ export function ipNetworks(texts: readonly string[]): IpNetworks {
 	return {
 		isEmpty: texts.length === 0,
 		has(address) {
-			const bare = address.replace(/^::ffff:(?=\d+\.)/i, "");
-			return isIP(bare) !== 0 && list.check(bare, detectFamily(bare));
+			const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, "");
+			return isIP(unmapped) !== 0 && list.check(unmapped, detectFamily(unmapped));
 		},
 	};
 }

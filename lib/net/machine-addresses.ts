@@ -4,9 +4,9 @@ import { ipNetworks } from "./ip-networks.ts";
 /** The part of `os.networkInterfaces()` that we use. */
 export type Interfaces = Readonly<Record<string, readonly { readonly address: string }[] | undefined>>;
 
-const containerInterface = /^(?:docker|br-[0-9a-f]{12}$|veth|virbr|podman|cni)/;
+const containerInterfacePattern = /^(?:docker|br-[0-9a-f]{12}$|veth|virbr|podman|cni)/;
 
-const notPublic = ipNetworks([
+const nonPublicIpv4Networks = ipNetworks([
 	...["0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12"],
 	...["192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15", "224.0.0.0/3"],
 ]);
@@ -16,13 +16,13 @@ const notPublic = ipNetworks([
  * The ranges reserved for documentation count as public.
  */
 export function isPublicAddress(address: string): boolean {
-	return isIP(address) === 4 ? !notPublic.has(address) : /^[23][\da-f]{3}:/i.test(address);
+	return isIP(address) === 4 ? !nonPublicIpv4Networks.has(address) : /^[23][\da-f]{3}:/i.test(address);
 }
 
 /** Returns the machine's addresses without those of container networks, which other machines cannot reach. */
 export function machineAddresses(interfaces: Interfaces): readonly string[] {
 	return Object.entries(interfaces)
-		.filter(([name]) => !containerInterface.test(name))
+		.filter(([name]) => !containerInterfacePattern.test(name))
 		.flatMap(([, addresses = []]) => addresses.map(({ address }) => address));
 }
 

@@ -36,11 +36,11 @@ export function findGroupId(nameOrId: string): number | undefined {
 function findId(nameOrId: string, file: string, command: readonly string[], idPattern: RegExp): number | undefined {
 	if (/^\d{1,9}$/.test(nameOrId)) return Number(nameOrId);
 
-	const line = readOrEmpty(file)
+	const fields = readOrEmpty(file)
 		.split("\n")
 		.map((each) => each.split(":"))
 		.find(([name]) => name === nameOrId);
-	if (line !== undefined && /^\d+$/.test(line[2] ?? "")) return Number(line[2]);
+	if (fields !== undefined && /^\d+$/.test(fields[2] ?? "")) return Number(fields[2]);
 
 	const found = idPattern.exec(run(command))?.[1];
 	return found === undefined ? undefined : Number(found);

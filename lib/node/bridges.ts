@@ -21,16 +21,16 @@ export function isBridged(address: string): boolean {
  */
 export function createBridgeCheck(): (address: string) => boolean {
 	const routes = readRoutes();
-	const bridges = new Map<string, boolean>();
+	const isBridgeByDevice = new Map<string, boolean>();
 
 	return (address) => {
-		const device = deviceFor(address, routes);
+		const device = findRouteDevice(address, routes);
 		if (device === undefined) return false;
 
 		// A bridge with the default route is the machine's uplink, not a container network.
-		const leadsOutside = routes.some((route) => route.device === device && route.mask === 0);
-		if (!bridges.has(device)) bridges.set(device, existsSync(`/sys/class/net/${device}/bridge`));
-		return !leadsOutside && bridges.get(device) === true;
+		const hasDefaultRoute = routes.some((route) => route.device === device && route.mask === 0);
+		if (!isBridgeByDevice.has(device)) isBridgeByDevice.set(device, existsSync(`/sys/class/net/${device}/bridge`));
+		return !hasDefaultRoute && isBridgeByDevice.get(device) === true;
 	};
 }
 
@@ -38,12 +38,12 @@ export function createBridgeCheck(): (address: string) => boolean {
 export function gatewayAddress(): string | undefined {
 	if (!existsSync("/proc/net/fib_trie")) return undefined;
 	const routes = readRoutes();
-	const own = readFileSync("/proc/net/fib_trie", "utf8").match(/[\d.]+(?=\s+\/32 host LOCAL)/g);
-	return own?.find((address) => deviceFor(address, routes) === "docker0");
+	const localAddresses = readFileSync("/proc/net/fib_trie", "utf8").match(/[\d.]+(?=\s+\/32 host LOCAL)/g);
+	return localAddresses?.find((address) => findRouteDevice(address, routes) === "docker0");
 }
 
 /** Returns the network device of the most specific route that matches an IPv4 address. */
-function deviceFor(address: string, routes: readonly KernelRoute[]): string | undefined {
+function findRouteDevice(address: string, routes: readonly KernelRoute[]): string | undefined {
 	if (!/^(?:\d+\.){3}\d+$/.test(address)) return undefined;
 	const number = Buffer.from(address.split(".").map(Number)).readUInt32BE();
 	return routes.find(({ network, mask }) => (number & mask) >>> 0 === network)?.device;

@@ -7,7 +7,7 @@ export const nodeClock: Clock = {
 	nowMs: () => Date.now(),
 	monotonicMs: () => performance.now(),
 	after(delayMs, callback) {
-		if (delayMs <= 0) return soon(callback);
+		if (delayMs <= 0) return callSoon(callback);
 
 		const dueMs = performance.now() + delayMs;
 		let timeout: NodeJS.Timeout;
@@ -25,7 +25,7 @@ export const nodeClock: Clock = {
  * Calls back once the events that have already arrived have been handled. `setTimeout` would wait for at least a
  * millisecond.
  */
-function soon(callback: () => void): Timer {
+function callSoon(callback: () => void): Timer {
 	const immediate = setImmediate(callback);
 	return { cancel: () => clearImmediate(immediate) };
 }

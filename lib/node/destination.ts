@@ -12,7 +12,7 @@ const linksMax = 40;
  * Matches the paths of open file descriptors, such as /dev/stdout. They are treated as streams, because their links do
  * not lead to a file that could be replaced.
  */
-const descriptorPath = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
+const descriptorPathPattern = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
 
 export interface Destination {
 	/** The path at the end of all symbolic links. It may not exist yet. */
@@ -33,11 +33,11 @@ export interface StagedContent extends Pick<StagedFile, "temporary" | "settle" |
  * Follows symbolic links to find the file that a write to `requestedPath` would change. Fails for a loop of links, an
  * untrusted link, a block device or a socket.
  */
-export function resolveDestination(given: string): Destination {
-	let path = given;
+export function resolveDestination(requestedPath: string): Destination {
+	let path = requestedPath;
 
 	for (let links = 0; links <= linksMax; links++) {
-		if (descriptorPath.test(path)) return { path, isStream: true };
+		if (descriptorPathPattern.test(path)) return { path, isStream: true };
 
 		const info = lstatSync(path, { throwIfNoEntry: false });
 		if (info === undefined || info.isFile() || info.isDirectory()) return { path, isStream: false };
@@ -73,7 +73,7 @@ export async function stageContent(
 	content: Uint8Array,
 	options: AtomicWriteOptions,
 ): Promise<StagedContent> {
-	if (isStream) return stageElsewhere(path, content, () => writeStream(path, content));
+	if (isStream) return stageInTempDir(path, content, () => writeStream(path, content));
 
 	let staged: StagedFile;
 	try {
@@ -81,7 +81,7 @@ export async function stageContent(
 	} catch (error) {
 		const isDirectoryReadOnly = errorCode(error) === "EACCES" || errorCode(error) === "EROFS";
 		if (!isDirectoryReadOnly || !existsSync(path)) throw error;
-		return stageElsewhere(path, content, () => overwrite(path, content, options));
+		return stageInTempDir(path, content, () => overwrite(path, content, options));
 	}
 
 	return {
@@ -110,7 +110,7 @@ export async function writeContent(to: Destination, content: Uint8Array, options
  * Stages the content in the system's temporary directory, only so that it can be validated. `write` does the real
  * write.
  */
-async function stageElsewhere(path: string, content: Uint8Array, write: () => Promise<void>): Promise<StagedContent> {
+async function stageInTempDir(path: string, content: Uint8Array, write: () => Promise<void>): Promise<StagedContent> {
 	const staged = await stageFile(join(tmpdir(), basename(path)), content, { mode: 0o600 });
 	return { ...staged, place: () => write().finally(() => staged.discard()) };
 }

@@ -18,13 +18,13 @@ export const nodeDisk: Disk = {
 	openAppend,
 	list: (dir) => unlessMissing(async () => (await readdir(dir)).sort(), []),
 	makeDir: async (dir) => {
-		const first = makeDirs(dir, 0o700);
-		if (first === undefined) return;
+		const firstCreated = makeDirs(dir, 0o700);
+		if (firstCreated === undefined) return;
 
 		// A new directory survives a power failure only after its parent has been synced.
 		for (let created = dir; ; created = dirname(created)) {
 			await syncDir(dirname(created));
-			if (created === first) return;
+			if (created === firstCreated) return;
 		}
 	},
 	remove: async (path) => {
@@ -47,13 +47,13 @@ const writesReachDrive = process.platform !== "darwin";
  * zeros, so the file's size does not change and only the data has to be synced. Otherwise each append would also sync
  * the new size, which takes several times as long on ext4 with its journal.
  */
-const reservedBytesMax = 256 * 1024;
+const preallocatedBytes = 256 * 1024;
 /**
  * Appends larger than this preallocate nothing, because updating the file's size is only a small part of their cost.
  */
-const reservingBytesMax = 32 * 1024;
+const smallAppendBytesMax = 32 * 1024;
 /** The padding for preallocation. It is never modified, so the system backs it with almost no memory. */
-const zeros = new Uint8Array(reservedBytesMax);
+const zeros = new Uint8Array(preallocatedBytes);
 
 async function openAppend(path: string): Promise<AppendFile> {
 	// Do not use append mode: in it, Linux ignores write positions, so the preallocated zeros could not be overwritten.
@@ -84,7 +84,7 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 	let isUnsynced = openedSizeBytes > 0;
 	/** Whether the last write failed, so that the end of the file is unknown. */
 	let isBroken = false;
-	let canReserve = writesReachDrive;
+	let canPreallocate = writesReachDrive;
 	let closed: Promise<void> | undefined;
 
 	return {
@@ -103,14 +103,14 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 			syncedDescriptor ??= await promisify(openFile)(path, constants.O_WRONLY | constants.O_DSYNC);
 			const endBytes = sizeBytes + totalSize(pieces);
 			const growsFile = endBytes > fullSizeBytes;
-			const isSmall = endBytes - sizeBytes <= reservingBytesMax;
-			const shouldReserve = canReserve && growsFile && isSmall;
+			const isSmall = endBytes - sizeBytes <= smallAppendBytesMax;
+			const shouldPreallocate = canPreallocate && growsFile && isSmall;
 
 			// A file system may reject the zeros although it has space for the data. So preallocation is turned off during
 			// the write, and back on only if it succeeds. If it fails, the caller's retry writes just the data.
-			if (shouldReserve) canReserve = false;
-			await writeAll(syncedDescriptor, shouldReserve ? [...pieces, zeros] : pieces, endBytes);
-			if (shouldReserve) canReserve = true;
+			if (shouldPreallocate) canPreallocate = false;
+			await writeAll(syncedDescriptor, shouldPreallocate ? [...pieces, zeros] : pieces, endBytes);
+			if (shouldPreallocate) canPreallocate = true;
 		},
 		sync,
 		truncate,

@@ -10,14 +10,14 @@ import { dirname } from "node:path";
  */
 export function makeDirs(dir: string, mode = 0o777): string | undefined {
 	const parent = dirname(dir);
-	const isMissing = parent !== dir && statSync(parent, { throwIfNoEntry: false }) === undefined;
-	const first = isMissing ? makeDirs(parent, mode) : undefined;
+	const isParentMissing = parent !== dir && statSync(parent, { throwIfNoEntry: false }) === undefined;
+	const firstCreated = isParentMissing ? makeDirs(parent, mode) : undefined;
 
 	try {
 		mkdirSync(dir, { mode });
-		return first ?? dir;
+		return firstCreated ?? dir;
 	} catch (error) {
-		if (statSync(dir, { throwIfNoEntry: false })?.isDirectory() === true) return first;
+		if (statSync(dir, { throwIfNoEntry: false })?.isDirectory() === true) return firstCreated;
 		throw error;
 	}
 }

@@ -146,7 +146,7 @@ function waitForAnyEvent(socket: Socket, events: readonly string[]): Promise<voi
  * Wraps a Node socket in a `Connection`. If `createEmptyStreamError` is given and the peer ends its stream without
  * sending any data, reading fails with the error that it returns.
  */
-export function wrapSocket(socket: Socket, halfOpen: boolean, onSilentEnd?: () => DiscoError): Connection {
+export function wrapSocket(socket: Socket, halfOpen: boolean, createEmptyStreamError?: () => DiscoError): Connection {
 	// Errors reach the caller through reads and writes instead.
 	socket.on("error", () => undefined);
 
@@ -157,7 +157,7 @@ export function wrapSocket(socket: Socket, halfOpen: boolean, onSilentEnd?: () =
 				if (!socket.writable) return reject(connectionLost(undefined));
 				socket.write(bytes, (error) => (error ? reject(connectionLost(error)) : resolve()));
 			}),
-		incoming: readChunks(socket, halfOpen, onSilentEnd),
+		incoming: readChunks(socket, halfOpen, createEmptyStreamError),
 		...(halfOpen ? { endWrite: () => new Promise((resolve) => socket.end(() => resolve())) } : {}),
 		close: () =>
 			new Promise((resolve) => {
@@ -175,15 +175,15 @@ export function wrapSocket(socket: Socket, halfOpen: boolean, onSilentEnd?: () =
 async function* readChunks(
 	socket: Socket,
 	halfOpen: boolean,
-	onSilentEnd: (() => DiscoError) | undefined,
+	createEmptyStreamError: (() => DiscoError) | undefined,
 ): AsyncGenerator<Uint8Array> {
 	// This is cleared as soon as any data arrives.
-	let createSilentEndError = onSilentEnd;
+	let createErrorAtEnd = createEmptyStreamError;
 	try {
 		// Iterating over the socket itself would destroy it when the peer ends its stream, but a half-open one must stay
 		// writable.
 		for await (const chunk of halfOpen ? socket.iterator({ destroyOnReturn: false }) : socket) {
-			createSilentEndError = undefined;
+			createErrorAtEnd = undefined;
 			yield chunk;
 		}
 	} catch (error) {
@@ -192,7 +192,7 @@ async function* readChunks(
 		throw connectionLost(error);
 	}
 
-	if (createSilentEndError !== undefined) throw createSilentEndError();
+	if (createErrorAtEnd !== undefined) throw createErrorAtEnd();
 }
 
 async function bindOrThrow(local: Address, bind: () => Promise<unknown>): Promise<void> {

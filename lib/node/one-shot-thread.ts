@@ -6,7 +6,7 @@ import { Worker, type WorkerOptions } from "node:worker_threads";
  * Returns the URL of a worker thread's built script, or undefined if it does not exist. The script is next to the
  * running program, or in dist/ when running from source.
  */
-export function threadProgram(fileName: string): URL | undefined {
+export function findThreadScript(fileName: string): URL | undefined {
 	const program = new URL(import.meta.url.endsWith(".ts") ? `../../dist/${fileName}` : fileName, import.meta.url);
 	return existsSync(program) ? program : undefined;
 }

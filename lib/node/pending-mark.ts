@@ -48,14 +48,14 @@ export class PendingMark {
 	recordFor(parts: readonly (string | Uint8Array)[]) {
 		const hash = createHash("sha256");
 		for (const part of parts) hash.update(part).update("\0");
-		const change = hash.digest("hex");
+		const changeHash = hash.digest("hex");
 
 		return {
 			read: (): number => {
-				const [recorded, used] = this.#read().trim().split(" ");
-				return recorded === change ? Number(used) || 0 : 0;
+				const [recordedHash, attemptCount] = this.#read().trim().split(" ");
+				return recordedHash === changeHash ? Number(attemptCount) || 0 : 0;
 			},
-			write: (used: number) => this.#write(`${change} ${used}\n`, "w"),
+			write: (attemptCount: number) => this.#write(`${changeHash} ${attemptCount}\n`, "w"),
 		};
 	}
 

@@ -31,7 +31,7 @@ export function readTextFileSync(path: string, options: ReadTextOptions = {}): s
 export async function readBytes(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Promise<Buffer> {
 	const file = await open(path, "r");
 	try {
-		return await readAllChunks(file, path, expectedBytes(await file.stat(), path, maxBytes), maxBytes);
+		return await readAllChunks(file, path, estimateSize(await file.stat(), path, maxBytes), maxBytes);
 	} finally {
 		await file.close();
 	}
@@ -40,7 +40,7 @@ export async function readBytes(path: string, { maxBytes = maxBytesDefault }: Re
 async function readAllChunks(file: FileHandle, path: string, expected: number, maxBytes: number): Promise<Buffer> {
 	const contents = new FileBuffer(path, expected, maxBytes);
 	for (;;) {
-		const { bytesRead } = await file.read(contents.free());
+		const { bytesRead } = await file.read(contents.freeSpace());
 		if (!contents.add(bytesRead)) return contents.bytes();
 	}
 }
@@ -49,8 +49,8 @@ async function readAllChunks(file: FileHandle, path: string, expected: number, m
 export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Buffer {
 	const file = openSync(path, "r");
 	try {
-		const contents = new FileBuffer(path, expectedBytes(fstatSync(file), path, maxBytes), maxBytes);
-		while (contents.add(readSync(file, contents.free())));
+		const contents = new FileBuffer(path, estimateSize(fstatSync(file), path, maxBytes), maxBytes);
+		while (contents.add(readSync(file, contents.freeSpace())));
 		return contents.bytes();
 	} finally {
 		closeSync(file);
@@ -61,15 +61,15 @@ export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: Read
  * Returns the size to allocate for a file, or throws if the file is too large or is a directory. The size is only a
  * first guess, because pipes, devices and files in /proc do not report theirs.
  */
-function expectedBytes(stats: Stats, path: string, maxBytes: number): number {
+function estimateSize(stats: Stats, path: string, maxBytes: number): number {
 	if (stats.isDirectory()) throw new DiscoError("EISDIR", `${path} is a directory, not a file`);
 	if (!stats.isFile()) return firstChunkBytes;
-	if (stats.size > maxBytes) throw tooLarge(path, `is ${stats.size} bytes`, maxBytes);
+	if (stats.size > maxBytes) throw tooLargeError(path, `is ${stats.size} bytes`, maxBytes);
 	return stats.size;
 }
 
-function tooLarge(path: string, found: string, maxBytes: number): DiscoError {
-	return new DiscoError("FILE_TOO_LARGE", `${path} ${found}; the limit is ${maxBytes}`);
+function tooLargeError(path: string, sizeDescription: string, maxBytes: number): DiscoError {
+	return new DiscoError("FILE_TOO_LARGE", `${path} ${sizeDescription}; the limit is ${maxBytes}`);
 }
 
 /** A growing buffer that collects the bytes of a file and enforces the size limit. */
@@ -87,7 +87,7 @@ class FileBuffer {
 	}
 
 	/** Returns the unused part of the buffer for the next read, growing the buffer if it is full. */
-	free(): Buffer {
+	freeSpace(): Buffer {
 		if (this.#length === this.#buffer.length) {
 			const larger = Buffer.allocUnsafe(Math.max(firstChunkBytes, 2 * this.#length));
 			this.#buffer.copy(larger, 0, 0, this.#length);
@@ -100,7 +100,7 @@ class FileBuffer {
 	add(bytesRead: number): boolean {
 		this.#length += bytesRead;
 		if (this.#length > this.#maxBytes)
-			throw tooLarge(this.#path, `is larger than ${this.#maxBytes} bytes`, this.#maxBytes);
+			throw tooLargeError(this.#path, `is larger than ${this.#maxBytes} bytes`, this.#maxBytes);
 		return bytesRead > 0;
 	}
 

@@ -16,8 +16,8 @@ export function recordSources(isEnabled: boolean): void {
  * Runs a request's handler. If source addresses are being tracked, `requestSource` returns the result of `getAddress`
  * in all code that the handler runs, including asynchronous code.
  */
-export function withSource<Result>(address: () => string, handler: () => Result): Result {
-	return isRecording ? sources.run(address().replace(/^::ffff:/, ""), handler) : handler();
+export function withSource<Result>(getAddress: () => string, handler: () => Result): Result {
+	return isRecording ? sources.run(getAddress().replace(/^::ffff:/, ""), handler) : handler();
 }
 
 /** Returns the source address of the current request, or an empty string if it is unknown. */

@@ -38,7 +38,7 @@ const discordBytesMax = 1_950;
 /** Room reserved for the final "and N more" line. */
 const lastLineBytes = 70;
 /** Discord's message flag that turns off link previews. */
-const suppressEmbeds = 4;
+const suppressEmbedsFlag = 4;
 
 /**
  * Formats a message for one kind of receiver. The text is escaped, so that names and causes in it cannot mention users
@@ -66,7 +66,7 @@ export function formatPayload(kind: Receiver["kind"], message: Message): Payload
 		}
 		case "discord": {
 			const text = formatBody([title], message, discordBytesMax, (line) => line.replaceAll("`", "'"));
-			return json({ content: `\`\`\`\n${text}\n\`\`\``, allowed_mentions: { parse: [] }, flags: suppressEmbeds });
+			return json({ content: `\`\`\`\n${text}\n\`\`\``, allowed_mentions: { parse: [] }, flags: suppressEmbedsFlag });
 		}
 		case "json":
 			return json({ Title: title, Text: formatBody([], message, textBytesMax), ...message });

@@ -1,6 +1,6 @@
 import type { NotifyResult } from "../api/index.ts";
 import { errorCode } from "../errors.ts";
-import { exchange, parseRetryAfter, type Reply } from "../fetch/exchange.ts";
+import { exchange, parseRetryAfter, type ExchangeResponse } from "../fetch/exchange.ts";
 import type { SendOptions } from "../fetch/send-request.ts";
 import { formatPayload, type Message } from "./message.ts";
 import type { Receiver } from "./receivers.ts";
@@ -31,7 +31,7 @@ export async function sendMessage(
 
 	try {
 		const options = { ...deps, ...formatPayload(kind, message), method: "POST", timeoutMs, bytesMax: 4_096 };
-		return classifyReply(await exchange(target, options));
+		return classifyResponse(await exchange(target, options));
 	} catch (error) {
 		if (error instanceof URIError)
 			return { reason: "the URL's password contains an invalid escape; encode % as %25", waitMs: undefined };
@@ -46,7 +46,7 @@ export async function sendMessage(
 /**
  * Returns undefined if the response means success. Otherwise it describes the failure, and whether a retry can help.
  */
-function classifyReply(reply: Reply): SendFailure | undefined {
+function classifyResponse(reply: ExchangeResponse): SendFailure | undefined {
 	const { status, text } = reply;
 	if (status >= 200 && status < 300) return undefined;
 

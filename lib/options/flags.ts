@@ -99,7 +99,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 				help = true;
 				continue;
 			}
-			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${suggestion(spelling, names)}`);
+			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${formatSuggestion(spelling, names)}`);
 		}
 
 		// The value comes after `=` or, if the option requires a value, from the next word.
@@ -140,15 +140,15 @@ function parseValue(spec: FlagSpec, name: string, text: string): unknown {
 	switch (spec.kind) {
 		case "bool": {
 			const value = parseBool(text);
-			if (value === undefined) throw invalid(name, text, "true or false");
+			if (value === undefined) throw invalidValueError(name, text, "true or false");
 			return value;
 		}
 		case "int":
-			if (!/^[+-]?\d+$/.test(text)) throw invalid(name, text, "a whole number");
+			if (!/^[+-]?\d+$/.test(text)) throw invalidValueError(name, text, "a whole number");
 			return Number(text);
 		case "duration": {
 			const value = tryParseDurationMs(text);
-			if (value === undefined) throw invalid(name, text, "a duration such as 10s or 1m30s");
+			if (value === undefined) throw invalidValueError(name, text, "a duration such as 10s or 1m30s");
 			return value;
 		}
 		case "string":
@@ -157,14 +157,14 @@ function parseValue(spec: FlagSpec, name: string, text: string): unknown {
 	}
 }
 
-function invalid(name: string, text: string, expected: string): DiscoError {
+function invalidValueError(name: string, text: string, expected: string): DiscoError {
 	return new DiscoError("FLAG_VALUE_INVALID", `option -${name}: "${text}" is not ${expected}`);
 }
 
 /**
  * Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one, and otherwise an empty string.
  */
-function suggestion(unknown: string, names: ReadonlyMap<string, string>): string {
+function formatSuggestion(unknown: string, names: ReadonlyMap<string, string>): string {
 	const best = nearest(unknown, names.keys());
 	return best === undefined ? "" : ` (did you mean -${best}?)`;
 }

@@ -8,23 +8,23 @@ const goTransportOption =
  * Returns a warning for each option on the command line that is deprecated, has no effect, or is overridden by a later
  * occurrence. The warnings omit the values, which can be secret.
  */
-export function ignoredOptions(
-	given: readonly { readonly name: string; readonly text: string; readonly alias?: string }[],
+export function ignoredOptionWarnings(
+	options: readonly { readonly name: string; readonly text: string; readonly alias?: string }[],
 	specs: FlagSpecs,
 ): readonly string[] {
-	const lastTexts = new Map(given.map(({ name, text }) => [name, text]));
+	const lastValues = new Map(options.map(({ name, text }) => [name, text]));
 
-	const warnings = given.flatMap(({ name, text, alias }) => {
+	const warnings = options.flatMap(({ name, text, alias }) => {
 		if (alias === "consul") return `option -${alias} is deprecated; use -${name}`;
 
 		const spec = specs[name];
-		if (goTransportOption.test(name) || spec?.usage === noEffect)
+		if (goTransportOption.test(name) || spec?.usage === noEffectUsage)
 			return `option -${name} has no effect: it tunes Go's HTTP client`;
 
 		// Warn about repetition only for options that specify an action, because the user probably expects all of those
 		// actions to happen. Other options are often repeated on purpose, to override the defaults of a script.
 		const isAction = name === "exec" || name === "file" || name === "on-change";
-		return isAction && lastTexts.get(name) !== text
+		return isAction && lastValues.get(name) !== text
 			? `option -${name} was given more than once; only the last value is used`
 			: [];
 	});
@@ -33,4 +33,4 @@ export function ignoredOptions(
 }
 
 /** The help text of an option that is accepted but ignored. */
-export const noEffect = "Accepted for compatibility; has no effect";
+export const noEffectUsage = "Accepted for compatibility; has no effect";

@@ -25,12 +25,12 @@ export interface AttemptSettings {
 	readonly record?: AttemptRecord | undefined;
 }
 
-const pauses = { firstMs: 1_000, maxMs: 60_000 };
+const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** How long a failed command is retried, counted from its first failure. */
 const retryPeriodMs = 600_000;
 
 /** Returns the outcome of a command that threw this error while the tool kept running. */
-export function outcomeOfError(error: unknown): "failed" | "unknown" {
+export function classifyCommandError(error: unknown): "failed" | "unknown" {
 	const code = errorCode(error);
 	return code === "COMMAND_TIMEOUT" || code === "COMMAND_INTERRUPTED" ? "unknown" : "failed";
 }
@@ -41,27 +41,27 @@ export function outcomeOfError(error: unknown): "failed" | "unknown" {
  */
 export class CommandAttempts {
 	readonly #settings: AttemptSettings;
-	readonly #backoff = new Backoff(pauses);
-	#firstFailureMs: number | undefined;
+	readonly #backoff = new Backoff(retryDelay);
+	#firstFailureAtMs: number | undefined;
 	/**
 	 * The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. If
 	 * retries are disabled, every attempt counts.
 	 */
-	#used: number;
+	#attemptsUsed: number;
 
 	constructor(settings: AttemptSettings) {
 		this.#settings = settings;
-		this.#used = settings.record?.read() ?? 0;
+		this.#attemptsUsed = settings.record?.read() ?? 0;
 	}
 
 	/** Whether the command must not run again for this change, not even after a restart of the tool. */
 	get isExhausted(): boolean {
-		return this.#used >= (this.#settings.retries ? 2 : 1);
+		return this.#attemptsUsed >= (this.#settings.retries ? 2 : 1);
 	}
 
 	/** Records an attempt as unknown before it starts, because the tool may be killed before the attempt finishes. */
 	async begin(): Promise<void> {
-		await this.#settings.record?.write(this.#used + 1);
+		await this.#settings.record?.write(this.#attemptsUsed + 1);
 	}
 
 	/**
@@ -71,13 +71,13 @@ export class CommandAttempts {
 		const { clock, retries, record } = this.#settings;
 
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
-		const countsTowardLimit = outcome === "unknown" || this.#used > 0 || !retries;
-		if (countsTowardLimit) this.#used++;
+		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0 || !retries;
+		if (countsTowardLimit) this.#attemptsUsed++;
 		else await record?.write(0);
 
-		this.#firstFailureMs ??= clock.monotonicMs();
-		const isOverdue = clock.monotonicMs() - this.#firstFailureMs >= retryPeriodMs;
-		return this.isExhausted || isOverdue ? undefined : this.#backoff.nextMs();
+		this.#firstFailureAtMs ??= clock.monotonicMs();
+		const isRetryPeriodOver = clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
+		return this.isExhausted || isRetryPeriodOver ? undefined : this.#backoff.nextMs();
 	}
 }
 
@@ -85,6 +85,6 @@ export class CommandAttempts {
  * Explains why a command whose attempts are used up is not run again after a restart of the tool. `recordPath` is the
  * file that stores the `AttemptRecord`.
  */
-export function exhaustedText(mark: string): string {
-	return `its attempts for this change are used up, and it may not have succeeded; run it yourself and delete ${mark}, or wait for the next change`;
+export function explainExhaustedAttempts(recordPath: string): string {
+	return `its attempts for this change are used up, and it may not have succeeded; run it yourself and delete ${recordPath}, or wait for the next change`;
 }

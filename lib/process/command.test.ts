@@ -11,5 +11,5 @@ it.each([
 	["A=$(decrypt secret) psql", "sh ..."],
 	["(echo secret | app)", "sh ..."],
 ])("shows %s as %s", (text, shown) => {
-	expect(toInvocation({ text }).shown).toBe(shown);
+	expect(toInvocation({ text }).displayText).toBe(shown);
 });

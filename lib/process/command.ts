@@ -13,13 +13,13 @@ export interface Invocation {
 	/** The first program that the command starts, or empty if the command line does not begin with a plain word. */
 	readonly program: string;
 	/** The command as it appears in messages, without its arguments and variables, which can be secret. */
-	readonly shown: string;
+	readonly displayText: string;
 }
 
 /**
  * Captures the program name in a command line, skipping any leading `exec` and assignments such as `PASSWORD='a b'`.
  */
-const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*([\w./+-]+)(?=[\s;&|]|$)/;
+const firstProgramPattern = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*([\w./+-]+)(?=[\s;&|]|$)/;
 
 /**
  * Determines how to start a command. A string with spaces is run by a shell; a single word or a list is executed
@@ -28,12 +28,12 @@ const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*(
 export function toInvocation(command: Command): Invocation {
 	if ("argv" in command) {
 		const [file = "", ...args] = command.argv;
-		return { file, args, shell: false, program: file, shown: args.length === 0 ? file : `${file} ...` };
+		return { file, args, shell: false, program: file, displayText: args.length === 0 ? file : `${file} ...` };
 	}
 
 	const text = command.text.trim();
-	if (!/\s/.test(text)) return { file: text, args: [], shell: false, program: text, shown: text };
+	if (!/\s/.test(text)) return { file: text, args: [], shell: false, program: text, displayText: text };
 
-	const program = firstProgram.exec(text)?.[1] ?? "";
-	return { file: "sh", args: ["-c", command.text], shell: true, program, shown: `${program || "sh"} ...` };
+	const program = firstProgramPattern.exec(text)?.[1] ?? "";
+	return { file: "sh", args: ["-c", command.text], shell: true, program, displayText: `${program || "sh"} ...` };
 }

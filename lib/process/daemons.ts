@@ -1,7 +1,7 @@
 import { type Clock, pause } from "../env/index.ts";
 import { signalProcess } from "./group.ts";
 import { isProcessOne } from "./process-one.ts";
-import { catches, hasProcessTable, listProcesses, readProcess } from "./process-table.ts";
+import { catchesSignal, hasProcessTable, listProcesses, readProcess } from "./process-table.ts";
 
 const pollMs = 50;
 
@@ -15,7 +15,7 @@ export async function stopDaemons(signal: NodeJS.Signals, timeoutMs: number, clo
 	// A daemon's parent has exited, so process 1 has adopted it. Only daemons that have a handler for the signal can shut
 	// down gracefully, so the others are not worth waiting for.
 	const adopted = listProcesses().filter(({ pid, parent }) => parent === 1 && pid !== process.pid);
-	const daemons = adopted.filter((daemon) => catches(daemon, signal));
+	const daemons = adopted.filter((daemon) => catchesSignal(daemon, signal));
 	for (const { pid } of daemons) signalProcess(pid, signal);
 
 	const deadlineMs = clock.monotonicMs() + timeoutMs;

@@ -32,7 +32,7 @@ export const edgeQuietVariable = "DISCO_EDGE_QUIET";
 export const edgeContainersVariable = "DISCO_EDGE_CONTAINERS";
 
 /** The file in the data directory where an agent saves its check statuses for the agent that replaces it. */
-export const handedChecksFile = "handed-checks.json";
+export const checkHandoverFile = "handed-checks.json";
 
 export interface HaproxyCommand {
 	readonly argv: readonly string[];
@@ -64,7 +64,7 @@ export function sendToParent(message: FromBalancer): void {
 }
 
 /** Resolves with the parent's next message of the given kind, or with undefined if the signal is aborted. */
-export function messageFromParent<Kind extends ToBalancer["kind"]>(
+export function waitForParentMessage<Kind extends ToBalancer["kind"]>(
 	kind: Kind,
 	signal: AbortSignal,
 ): Promise<Extract<ToBalancer, { kind: Kind }> | undefined> {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { GlobDialect } from "../text/glob.ts";
-import { childEnvironment, type EnvironmentFilter, everyVariable } from "./environment.ts";
+import { childEnvironment, type EnvironmentFilter, passAllVariables } from "./environment.ts";
 
 const variables = Object.entries({ PATH: "/bin", HOME: "/h", k: "kv", SECRET_X: "s", "db/host": "h" });
 const added = [["A", "x"]] as const;
@@ -25,11 +25,11 @@ test.each<[string, GlobDialect, Partial<EnvironmentFilter>, Record<string, strin
 		{ k: "$HOME=x", N: "", A: "y" },
 	],
 ])("%s", (_, globs, filter, expected) => {
-	const all = childEnvironment({ variables, added, filter: { ...everyVariable, ...filter }, globs });
+	const all = childEnvironment({ variables, added, filter: { ...passAllVariables, ...filter }, globs });
 	expect(Object.fromEntries(all)).toEqual(expected);
 });
 
 test("the last of several variables with the same name counts", () => {
 	const twice = [...variables, ["k", "own"] as const];
-	expect(childEnvironment({ variables: twice, filter: everyVariable, globs: "go" }).get("k")).toBe("own");
+	expect(childEnvironment({ variables: twice, filter: passAllVariables, globs: "go" }).get("k")).toBe("own");
 });

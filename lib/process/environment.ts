@@ -16,7 +16,7 @@ export interface EnvironmentFilter {
 }
 
 /** A filter that passes all variables. */
-export const everyVariable: EnvironmentFilter = { pristine: false, custom: [], allow: [], deny: [] };
+export const passAllVariables: EnvironmentFilter = { pristine: false, custom: [], allow: [], deny: [] };
 
 type Entries<Value> = Iterable<readonly [name: string, value: Value]>;
 
@@ -32,10 +32,10 @@ export function childEnvironment<Value>(options: {
 	readonly globs: GlobDialect;
 }): Map<string, Value | string> {
 	const { variables, added = [], filter, globs } = options;
-	const keep = nameFilter(filter, globs);
+	const isPassed = createNameFilter(filter, globs);
 
 	const result = new Map<string, Value | string>();
-	for (const [name, value] of variables) if (keep(name)) result.set(name, value);
+	for (const [name, value] of variables) if (isPassed(name)) result.set(name, value);
 	for (const [name, value] of added) result.set(name, value);
 
 	for (const custom of filter.custom) {
@@ -46,7 +46,7 @@ export function childEnvironment<Value>(options: {
 	return result;
 }
 
-function nameFilter(filter: EnvironmentFilter, globs: GlobDialect): (name: string) => boolean {
+function createNameFilter(filter: EnvironmentFilter, globs: GlobDialect): (name: string) => boolean {
 	if (filter.pristine) return () => false;
 	const allow = filter.allow.map((glob) => globExpression(glob, globs));
 	const deny = filter.deny.map((glob) => globExpression(glob, globs));

@@ -1,4 +1,4 @@
-import { processFile } from "./process-table.ts";
+import { readProcFile } from "./process-table.ts";
 
 /**
  * Linux limits the size of each argument and each `NAME=VALUE` variable to 32 memory pages, including the final NUL.
@@ -23,7 +23,7 @@ export function totalBytesMax(): number {
 	if (process.platform === "darwin") return macosTotalBytesMax;
 	if (process.platform !== "linux") return Number.POSITIVE_INFINITY;
 
-	const stackBytes = /^Max stack size\s+(\d+)/m.exec(processFile("self", "limits"))?.[1];
+	const stackBytes = /^Max stack size\s+(\d+)/m.exec(readProcFile("self", "limits"))?.[1];
 	if (stackBytes === undefined) return linuxTotalBytesMax;
 	return Math.max(stringBytesMax, Math.min(linuxTotalBytesMax, Number(stackBytes) / 4));
 }

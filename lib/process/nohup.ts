@@ -1,7 +1,7 @@
 import { basename } from "node:path";
-import { hasProcessTable, ignores, processFile, processLink, readProcess } from "./process-table.ts";
+import { hasProcessTable, ignoresSignal, readProcFile, readProcLink, readProcess } from "./process-table.ts";
 
-let isDetected: boolean | undefined;
+let cachedResult: boolean | undefined;
 
 /**
  * Returns whether this process was started with `nohup`, in which case it and its children must outlive the terminal.
@@ -9,8 +9,8 @@ let isDetected: boolean | undefined;
  * traces of `nohup`.
  */
 export function isUnderNohup(): boolean {
-	isDetected ??= wasStartedByNohup() || (hasProcessTable() && (parentIgnoresHangup() || hasUnreadableInput()));
-	return isDetected;
+	cachedResult ??= wasStartedByNohup() || (hasProcessTable() && (parentIgnoresHangup() || hasUnreadableInput()));
+	return cachedResult;
 }
 
 /** Checks the variable `_`, in which bash and zsh store the path of the program that they start. */
@@ -21,7 +21,7 @@ function wasStartedByNohup(): boolean {
 /** Detects that we were started by a script that runs under `nohup`. The script's shell still ignores SIGHUP. */
 function parentIgnoresHangup(): boolean {
 	const parent = readProcess(process.ppid);
-	return parent !== undefined && ignores(parent, "SIGHUP");
+	return parent !== undefined && ignoresSignal(parent, "SIGHUP");
 }
 
 /**
@@ -29,9 +29,9 @@ function parentIgnoresHangup(): boolean {
  * that.
  */
 function hasUnreadableInput(): boolean {
-	const flags = /^flags:\s*(\d+)$/m.exec(processFile("self", "fdinfo/0"))?.[1] ?? "0";
+	const flags = /^flags:\s*(\d+)$/m.exec(readProcFile("self", "fdinfo/0"))?.[1] ?? "0";
 	// The flags are octal. Their lowest two bits are the access mode, in which 1 is `O_WRONLY`.
 	const isWriteOnly = (Number.parseInt(flags, 8) & 0b11) === 1;
 
-	return isWriteOnly && processLink(process.pid, "fd/0") === "/dev/null";
+	return isWriteOnly && readProcLink(process.pid, "fd/0") === "/dev/null";
 }

@@ -9,7 +9,7 @@ export interface Pipe {
 	/** The child's descriptor. The caller closes it once the child has started. */
 	readonly childEnd: number;
 	/** The end of the pipe that this process reads from or writes to. */
-	readonly ownEnd: Socket;
+	readonly parentEnd: Socket;
 }
 
 /**
@@ -17,7 +17,7 @@ export interface Pipe {
  * script.
  */
 const pipesPerShell = 32;
-const shellMsMax = 5_000;
+const shellTimeoutMs = 5_000;
 /** How long to wait after the shell has failed before trying again. */
 const failurePauseMs = 60_000;
 
@@ -31,8 +31,8 @@ exec 3<&0 4>&1
 : ${"| hold ".repeat(pipesPerShell)}`;
 
 /** The read descriptors of the pipes that have not been used yet. */
-const unused: number[] = [];
-let creating: Promise<void> | undefined;
+const spareReadEnds: number[] = [];
+let pendingBatch: Promise<void> | undefined;
 let failedAtMs = Number.NEGATIVE_INFINITY;
 
 /**
@@ -49,18 +49,18 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 	// one that a socket has already closed and whose number now belongs to another file.
 	if (process.platform !== "linux" || !isMainThread) return undefined;
 
-	while (unused.length === 0 && performance.now() - failedAtMs > failurePauseMs) {
-		creating ??= createPipes()
+	while (spareReadEnds.length === 0 && performance.now() - failedAtMs > failurePauseMs) {
+		pendingBatch ??= createPipes()
 			.catch(() => {
 				failedAtMs = performance.now();
 			})
 			.finally(() => {
-				creating = undefined;
+				pendingBatch = undefined;
 			});
-		await creating;
+		await pendingBatch;
 	}
 
-	const readEnd = unused.pop();
+	const readEnd = spareReadEnds.pop();
 	if (readEnd === undefined) return undefined;
 
 	// Opening a pipe's read end through `/proc` in write mode yields its write end.
@@ -74,8 +74,8 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 	}
 
 	const isInput = use === "input";
-	const ownEnd = new Socket({ fd: isInput ? writeEnd : readEnd, readable: !isInput, writable: isInput });
-	return { childEnd: isInput ? readEnd : writeEnd, ownEnd };
+	const parentEnd = new Socket({ fd: isInput ? writeEnd : readEnd, readable: !isInput, writable: isInput });
+	return { childEnd: isInput ? readEnd : writeEnd, parentEnd };
 }
 
 /** Creates a batch of pipes, and adds their read ends to `spareReadEnds`. */
@@ -83,7 +83,7 @@ async function createPipes(): Promise<void> {
 	const shell = spawn("/bin/sh", ["-c", script], { env: {}, stdio: ["pipe", "pipe", "ignore"], detached: true });
 	const closed = new Promise((resolve) => shell.on("close", resolve).on("error", resolve));
 	shell.stdin.on("error", () => {});
-	const timer = setTimeout(() => shell.stdin.destroy(), shellMsMax);
+	const timer = setTimeout(() => shell.stdin.destroy(), shellTimeoutMs);
 
 	const opened: number[] = [];
 	try {
@@ -105,5 +105,5 @@ async function createPipes(): Promise<void> {
 		await closed;
 	}
 
-	unused.push(...opened);
+	spareReadEnds.push(...opened);
 }

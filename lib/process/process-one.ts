@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
-import { processFile } from "./process-table.ts";
+import { readProcFile } from "./process-table.ts";
 
 /**
  * The environment variable that tells this program that its parent, process 1, is the shell that `becomeReaper`
  * started. That shell is the reaper: it collects exited orphan processes, which Node cannot do.
  */
-export const reaperMark = "DISCO_ENV_REAPER";
+export const reaperVariable = "DISCO_ENV_REAPER";
 
 /** The warning to log if the program is still process 1 after `becomeReaper`. */
 export const zombieWarning =
@@ -20,7 +20,7 @@ export const zombieWarning =
  * In a terminal, the program receives Ctrl-C directly, so the script forwards SIGINT there only if `forwardsInterrupt`
  * is set.
  */
-export function reaperScript(repeatsInterrupt: boolean): string {
+export function reaperScript(forwardsInterrupt: boolean): string {
 	return `
 exec 3<&0
 "$@" <&3 3<&- &
@@ -28,7 +28,7 @@ program=$!
 exec 3<&-
 pass() { came=1; kill -s "$1" "$program" 2>/dev/null; }
 for signal in TERM INT QUIT HUP USR1 USR2 WINCH CONT ALRM IO PWR; do trap "pass $signal" $signal; done
-if [ -t 0 ]; then trap came=1 WINCH ${repeatsInterrupt ? "" : "INT"}; fi
+if [ -t 0 ]; then trap came=1 WINCH ${forwardsInterrupt ? "" : "INT"}; fi
 code=0
 while came=; wait "$program"; now=$?; [ "$now" = 127 ] && [ "$code" != 0 ] || code=$now; [ -n "$came" ]; do :; done
 exit "$code"
@@ -45,11 +45,11 @@ let isBelowReaper = false;
  * If this is process 1 of a container, replaces it with a shell that runs this program again and reaps exited
  * processes. Returns only if this is not process 1, or if it cannot be replaced (an older Node, or no shell).
  */
-export function becomeReaper(name: string, { repeatsInterrupt }: { readonly repeatsInterrupt: boolean }): void {
+export function becomeReaper(name: string, { forwardsInterrupt }: { readonly forwardsInterrupt: boolean }): void {
 	// The variable is set if this is the second start of the program, as a child of the reaper shell.
-	if (process.env[reaperMark] !== undefined) {
+	if (process.env[reaperVariable] !== undefined) {
 		isBelowReaper = process.ppid === 1;
-		delete process.env[reaperMark];
+		delete process.env[reaperVariable];
 		if (isBelowReaper) restoreVariables();
 		return;
 	}
@@ -57,8 +57,8 @@ export function becomeReaper(name: string, { repeatsInterrupt }: { readonly repe
 	const { execve } = process as { readonly execve?: Execve };
 	if (process.pid !== 1 || execve === undefined || !existsSync(shell)) return;
 
-	const words = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-	execve(shell, ["sh", "-c", reaperScript(repeatsInterrupt), name, ...words], { ...process.env, [reaperMark]: "1" });
+	const commandLine = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+	execve(shell, ["sh", "-c", reaperScript(forwardsInterrupt), name, ...commandLine], { ...process.env, [reaperVariable]: "1" });
 }
 
 /**
@@ -76,7 +76,7 @@ export function isMainProcess(): boolean {
 	if (isProcessOne()) return true;
 
 	// A container init receives the command as its arguments, after `--`.
-	return process.ppid === 1 && processFile(1, "cmdline").split("\0")[1] === "--";
+	return process.ppid === 1 && readProcFile(1, "cmdline").split("\0")[1] === "--";
 }
 
 /**
@@ -92,11 +92,11 @@ export function imageStopSignals(): readonly NodeJS.Signals[] {
  * identifiers. They are still in the shell's own `/proc/1/environ`.
  */
 function restoreVariables(): void {
-	const entries = Buffer.from(processFile(1, "environ"), "latin1").toString("utf8").split("\0");
+	const entries = Buffer.from(readProcFile(1, "environ"), "latin1").toString("utf8").split("\0");
 
 	for (const entry of entries) {
 		const equals = entry.indexOf("=");
 		const name = entry.slice(0, equals);
-		if (equals > 0 && name !== reaperMark) process.env[name] ??= entry.slice(equals + 1);
+		if (equals > 0 && name !== reaperVariable) process.env[name] ??= entry.slice(equals + 1);
 	}
 }

@@ -24,7 +24,7 @@ export interface ProcessInfo {
 
 /** Returns whether `/proc` exists and describes our own PID namespace. */
 export function hasProcessTable(): boolean {
-	return processFile("self", "stat").startsWith(`${process.pid} `);
+	return readProcFile("self", "stat").startsWith(`${process.pid} `);
 }
 
 /** Returns all live processes. Requires `hasProcessTable()` to be true. */
@@ -35,7 +35,7 @@ export function listProcesses(): readonly ProcessInfo[] {
 
 /** Reads a process's entry in `/proc`. Returns undefined if the process does not exist. */
 export function readProcess(pid: number): ProcessInfo | undefined {
-	const stat = processFile(pid, "stat");
+	const stat = readProcFile(pid, "stat");
 	if (stat === "") return undefined;
 
 	// Field 2 is the name in parentheses, which can contain any character, so split only the text after it. `field` takes
@@ -61,15 +61,15 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 }
 
 /** Returns whether the process has a handler for the signal. */
-export function catches({ caughtMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+export function catchesSignal({ caughtMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return (caughtMask & signalBit(signal)) !== 0;
 }
 
-export function ignores({ ignoredMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+export function ignoresSignal({ ignoredMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return (ignoredMask & signalBit(signal)) !== 0;
 }
 
-export function blocks({ blockedMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+export function blocksSignal({ blockedMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return (blockedMask & signalBit(signal)) !== 0;
 }
 
@@ -78,7 +78,7 @@ function signalBit(signal: NodeJS.Signals): number {
 }
 
 /** Returns the content of `/proc/PID/NAME`, or an empty string if the process has exited. */
-export function processFile(pid: number | "self", name: string): string {
+export function readProcFile(pid: number | "self", name: string): string {
 	try {
 		return readFileSync(`/proc/${pid}/${name}`, "latin1");
 	} catch {
@@ -87,7 +87,7 @@ export function processFile(pid: number | "self", name: string): string {
 }
 
 /** Returns the target of `/proc/PID/NAME`, or undefined if it does not exist or belongs to another user. */
-export function processLink(pid: number, name: string): string | undefined {
+export function readProcLink(pid: number, name: string): string | undefined {
 	try {
 		return readlinkSync(`/proc/${pid}/${name}`);
 	} catch {

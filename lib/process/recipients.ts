@@ -8,27 +8,27 @@
  * runners such as `make`.
  */
 import { basename } from "node:path";
-import { blocks, catches, ignores, type ProcessInfo, processFile } from "./process-table.ts";
+import { blocksSignal, catchesSignal, ignoresSignal, type ProcessInfo, readProcFile } from "./process-table.ts";
 
 type Tree = readonly ProcessInfo[];
 
-const shellName = /^(?:a|ba|da|k|mk|z)?sh$/;
+const shellPattern = /^(?:a|ba|da|k|mk|z)?sh$/;
 /** Programs that wait for their child after SIGINT, because they expect the terminal to signal it. */
-const runnerName = /^(?:make|go|time)$/;
+const runnerPattern = /^(?:make|go|time)$/;
 /** Programs that kill their child two seconds after they receive a termination signal. */
-const impatientName = /^(?:su|runuser)$/;
-const packageManagerName = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
+const killsChildPattern = /^(?:su|runuser)$/;
+const packageManagerPattern = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
 
 /** Classifies a process by its name. `program` is any process that is not one of the known kinds of wrappers. */
 function classifyProcess({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | "program" {
 	// Split at spaces as well as at NULs, because npm replaces its arguments with a title such as "npm start".
-	const words = processFile(pid, "cmdline").split(/[\0 ]/, 2);
+	const words = readProcFile(pid, "cmdline").split(/[\0 ]/, 2);
 	const [first = "", second = ""] = words.map((word) => basename(word));
 	const name = first === "node" || first === "busybox" ? second : first;
 
-	if (shellName.test(name)) return "shell";
-	if (runnerName.test(name) || impatientName.test(name)) return "runner";
-	return packageManagerName.test(name) ? "package manager" : "program";
+	if (shellPattern.test(name)) return "shell";
+	if (runnerPattern.test(name) || killsChildPattern.test(name)) return "runner";
+	return packageManagerPattern.test(name) ? "package manager" : "program";
 }
 
 /** Returns whether the process is one of the wrappers that we recognize by name. */
@@ -40,8 +40,8 @@ export function isWrapper(member: ProcessInfo): boolean {
  * Returns whether the process is a wrapper that would kill its child soon after a termination signal. It must not
  * receive such a signal, because its child could not finish shutting down.
  */
-export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
-	return impatientName.test(member.name) && childrenOf(member, tree).length > 0;
+export function killsChildEarly(member: ProcessInfo, tree: Tree): boolean {
+	return killsChildPattern.test(member.name) && childrenOf(member, tree).length > 0;
 }
 
 /**
@@ -50,18 +50,18 @@ export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
  */
 export function maySuspend(member: ProcessInfo, tree: Tree): boolean {
 	const parent = tree.find(({ pid }) => pid === member.parent);
-	return isWrapper(member) && (parent === undefined || (isWrapper(parent) && !impatientName.test(parent.name)));
+	return isWrapper(member) && (parent === undefined || (isWrapper(parent) && !killsChildPattern.test(parent.name)));
 }
 
 /** Returns whether a shell script appears to have a `trap` for the signal. */
 function hasTrap(shell: ProcessInfo, signal: NodeJS.Signals): boolean {
 	// If a script has a trap for EXIT, bash catches every fatal signal, runs that trap, and then dies. A handler for a
 	// signal as unusual as SIGXCPU reveals this case, in which the handlers say nothing about the script's other traps.
-	if (catches(shell, "SIGXCPU")) return false;
+	if (catchesSignal(shell, "SIGXCPU")) return false;
 
 	// Shells always catch SIGINT, so that handler does not prove a trap. Scripts that trap SIGINT also trap SIGTERM, so
 	// check that handler too.
-	return catches(shell, signal) && (signal !== "SIGINT" || catches(shell, "SIGTERM"));
+	return catchesSignal(shell, signal) && (signal !== "SIGINT" || catchesSignal(shell, "SIGTERM"));
 }
 
 function childrenOf({ pid }: ProcessInfo, tree: Tree): Tree {
@@ -70,7 +70,7 @@ function childrenOf({ pid }: ProcessInfo, tree: Tree): Tree {
 
 /** Returns whether the signal has no effect on the process at the moment. */
 function isImmune(member: ProcessInfo, signal: NodeJS.Signals): boolean {
-	return !catches(member, signal) && (blocks(member, signal) || ignores(member, signal));
+	return !catchesSignal(member, signal) && (blocksSignal(member, signal) || ignoresSignal(member, signal));
 }
 
 /**
@@ -78,7 +78,7 @@ function isImmune(member: ProcessInfo, signal: NodeJS.Signals): boolean {
  * blocks or ignores the signal may instead be a server in the middle of a reload, so its workers, which have the same
  * name, are excluded.
  */
-function wrappedBy(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
+function findWrappedPrograms(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const children = childrenOf(member, tree);
 	return isImmune(member, signal) ? children.filter(({ name }) => name !== member.name) : children;
 }
@@ -100,7 +100,7 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 	if (kind === "program") {
 		// A process that is immune to the signal may be a wrapper, so signal its children too. If the signal kills a
 		// wrapper instead, its children become orphans, and are signalled later.
-		const wrapped = isImmune(root, signal) ? wrappedBy(root, tree, signal) : [];
+		const wrapped = isImmune(root, signal) ? findWrappedPrograms(root, tree, signal) : [];
 		return [root, ...wrapped.flatMap((child) => stopRecipients(child, tree, signal))];
 	}
 
@@ -109,7 +109,7 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 		(child) => kind !== "package manager" || classifyProcess(child) === "shell",
 	);
 	const below = children.flatMap((child) => stopRecipients(child, tree, signal));
-	return isImpatient(root, tree) ? below : [root, ...below];
+	return killsChildEarly(root, tree) ? below : [root, ...below];
 }
 
 /**
@@ -124,15 +124,15 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 		if (handlesReload(member, signal)) return [member];
 
 		// Search below this process. Daemons have no parent in the tree, so they count as started by `child`.
-		const children = kind === "program" ? wrappedBy(member, tree, signal) : childrenOf(member, tree);
+		const children = kind === "program" ? findWrappedPrograms(member, tree, signal) : childrenOf(member, tree);
 		const started = [...children, ...(member === child ? daemons : [])];
 		const programs = started.flatMap(findPrograms);
-		const handlers = programs.filter((program) => catches(program, signal));
+		const handlers = programs.filter((program) => catchesSignal(program, signal));
 		if (handlers.length > 0) return handlers;
 
 		// No process below has a handler. A program may also wait for the signal without a handler, so signal this process
 		// if it could be such a program, or if there is no other candidate.
-		const mayHandle = kind === "program" || (kind === "shell" && catches(member, signal));
+		const mayHandle = kind === "program" || (kind === "shell" && catchesSignal(member, signal));
 		return mayHandle || programs.length === 0 ? [member] : programs;
 	}
 
@@ -145,5 +145,5 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
  */
 export function handlesReload(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 	const kind = classifyProcess(member);
-	return kind === "shell" ? hasTrap(member, signal) : kind === "program" && catches(member, signal);
+	return kind === "shell" ? hasTrap(member, signal) : kind === "program" && catchesSignal(member, signal);
 }

@@ -4,7 +4,7 @@ import { DiscoError } from "../errors.ts";
 import { type Command, toInvocation } from "./command.ts";
 import { signalGroup } from "./group.ts";
 import { openPipe, type Pipe } from "./pipes.ts";
-import { exitAdvice, startFailure } from "./start-failure.ts";
+import { exitAdvice, explainStartFailure } from "./start-failure.ts";
 
 /** Error messages include at most this many characters from the end of the captured output. */
 const quotedOutputLengthMax = 600;
@@ -26,16 +26,16 @@ export async function runCommand(
 	},
 ): Promise<void> {
 	const invocation = toInvocation(command);
-	const { file, args, shown } = invocation;
+	const { file, args, displayText } = invocation;
 	const { execa } = await import("execa");
 
 	// To capture the output, prefer a real pipe, and fall back to execa's own.
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
-	const target = pipe?.childEnd ?? "pipe";
+	const outputTarget = pipe?.childEnd ?? "pipe";
 	const child = execa(file, args, {
 		...(options.capture === true
 			? // The casts are needed because execa's types only allow descriptors up to 9.
-				{ stdin: "ignore", stdout: target as "pipe", stderr: target as "pipe", all: true, maxBuffer: capturedLengthMax }
+				{ stdin: "ignore", stdout: outputTarget as "pipe", stderr: outputTarget as "pipe", all: true, maxBuffer: capturedLengthMax }
 			: { stdio: "inherit" }),
 		env: options.environment,
 		extendEnv: false,
@@ -53,15 +53,15 @@ export async function runCommand(
 					if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 				}, options.timeoutMs)
 			: undefined;
-	const [result, piped] = await Promise.all([child, pipe && readToEnd(pipe)]);
+	const [result, pipedOutput] = await Promise.all([child, pipe && readToEnd(pipe)]);
 	clearTimeout(timer);
 
-	const output = options.capture === true ? formatOutputTail(piped ?? String(result.all ?? "")) : "";
+	const output = options.capture === true ? formatOutputTail(pipedOutput ?? String(result.all ?? "")) : "";
 	if (hasTimedOut) {
 		const limit = formatDuration(options.timeoutMs);
 		throw new DiscoError(
 			"COMMAND_TIMEOUT",
-			`command "${shown}" did not finish within its time limit of ${limit}${output}`,
+			`command "${displayText}" did not finish within its time limit of ${limit}${output}`,
 		);
 	}
 	if (!result.failed) return;
@@ -71,26 +71,26 @@ export async function runCommand(
 		const advice = exitAdvice(invocation, result.exitCode, path);
 		throw new DiscoError(
 			"COMMAND_FAILED",
-			`command "${shown}" exited with non-zero status ${result.exitCode}${output}${advice}`,
+			`command "${displayText}" exited with non-zero status ${result.exitCode}${output}${advice}`,
 		);
 	}
 	if (result.signal !== undefined) {
-		throw new DiscoError("COMMAND_INTERRUPTED", `command "${shown}" was killed by ${result.signal}${output}`);
+		throw new DiscoError("COMMAND_INTERRUPTED", `command "${displayText}" was killed by ${result.signal}${output}`);
 	}
 
-	const reason = startFailure(
+	const reason = explainStartFailure(
 		file,
 		{ code: result.code, message: result.originalMessage ?? "cannot be started" },
 		path,
 	);
-	throw new DiscoError("COMMAND_UNKNOWN", `command "${shown}": ${reason}`);
+	throw new DiscoError("COMMAND_UNKNOWN", `command "${displayText}": ${reason}`);
 }
 
 /** Reads a running command's pipe until it closes, and returns the last `capturedLengthMax` characters. */
-async function readToEnd({ childEnd, ownEnd }: Pipe): Promise<string> {
+async function readToEnd({ childEnd, parentEnd }: Pipe): Promise<string> {
 	closeSync(childEnd);
 	let text = "";
-	for await (const piece of ownEnd.setEncoding("utf8")) text = (text + piece).slice(-capturedLengthMax);
+	for await (const piece of parentEnd.setEncoding("utf8")) text = (text + piece).slice(-capturedLengthMax);
 	return text;
 }
 

@@ -12,17 +12,17 @@ const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
  * start. Returns an empty string otherwise. `path` is the value of `PATH`.
  */
 export function startAdvice(program: string, path: string | undefined): string {
-	const file = candidatesFor(program, path).find(isFile);
+	const file = candidatePaths(program, path).find(isFile);
 	if (file === undefined) {
 		return isFile(program) ? `; use ./${program}, because the current directory is not in PATH` : "";
 	}
-	if (!isAllowed(file, constants.X_OK)) return `; make it executable with chmod +x ${file}`;
+	if (!hasAccess(file, constants.X_OK)) return `; make it executable with chmod +x ${file}`;
 	return interpreterAdvice(file);
 }
 
 /** Returns advice if the file is a script whose `#!` line is unusable, and an empty string otherwise. */
 function interpreterAdvice(file: string): string {
-	const firstLine = isAllowed(file, constants.R_OK) ? readFirstLine(file) : "";
+	const firstLine = hasAccess(file, constants.R_OK) ? readFirstLine(file) : "";
 	const interpreter = /^#!\s*(\S+)/.exec(firstLine)?.[1];
 	if (interpreter === undefined) return "";
 
@@ -42,11 +42,11 @@ export function exitAdvice({ program }: Invocation, status: number | null, path:
  * Checks a program without starting it. Returns the reason why it clearly cannot start, or undefined if there is no
  * obvious problem.
  */
-export function startObstacle(program: string, path: string | undefined): string | undefined {
+export function findStartProblem(program: string, path: string | undefined): string | undefined {
 	if (process.platform === "win32") return undefined;
 
-	const files = candidatesFor(program, path).filter(isFile);
-	const executable = files.find((file) => isAllowed(file, constants.X_OK));
+	const files = candidatePaths(program, path).filter(isFile);
+	const executable = files.find((file) => hasAccess(file, constants.X_OK));
 	if (files.length === 0) return `no such program${startAdvice(program, path)}`;
 	if (executable === undefined) return `permission denied${startAdvice(program, path)}`;
 
@@ -58,15 +58,15 @@ export function startObstacle(program: string, path: string | undefined): string
  * Like `findStartProblem`, but for a command. The first word of a shell command line may be a builtin, for which no
  * file exists. So a word without a slash is checked only if it was a file at the previous start (`wasFile`).
  */
-export function commandObstacle(
+export function findCommandProblem(
 	{ program, shell }: Invocation,
 	path: string | undefined,
 	wasFile: boolean,
 ): string | undefined {
-	return !shell || program.includes("/") || wasFile ? startObstacle(program, path) : undefined;
+	return !shell || program.includes("/") || wasFile ? findStartProblem(program, path) : undefined;
 }
 
-function candidatesFor(program: string, path: string | undefined): readonly string[] {
+function candidatePaths(program: string, path: string | undefined): readonly string[] {
 	if (program.includes("/")) return [program];
 	return (path ?? defaultPath).split(delimiter).map((directory) => join(directory, program));
 }
@@ -75,7 +75,7 @@ function isFile(path: string): boolean {
 	return existsSync(path) && statSync(path).isFile();
 }
 
-function isAllowed(file: string, access: number): boolean {
+function hasAccess(file: string, access: number): boolean {
 	try {
 		accessSync(file, access);
 		return true;
@@ -95,7 +95,7 @@ function readFirstLine(file: string): string {
 }
 
 /** Explains a `spawn` error and suggests a remedy. */
-export function startFailure(
+export function explainStartFailure(
 	program: string,
 	error: { readonly code: string | undefined; readonly message: string },
 	path: string | undefined,

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { openPipe } from "./pipes.ts";
-import type { ChildEnd } from "./supervisor.ts";
+import type { ChildExitStatus } from "./supervisor.ts";
 
 /** A running user-supplied program that leads its own process group. */
 export interface Script {
@@ -14,9 +14,9 @@ export interface Script {
 	 */
 	readonly outputs: readonly Readable[];
 	/** Resolves when the process has exited. More output may still arrive. */
-	readonly ended: Promise<ChildEnd>;
+	readonly ended: Promise<ChildExitStatus>;
 	/** Resolves when the process has exited and all of its output has been read. */
-	readonly closed: Promise<ChildEnd>;
+	readonly closed: Promise<ChildExitStatus>;
 }
 
 /**
@@ -49,20 +49,20 @@ export async function startScript(
 		// crash this process.
 		await once(child.on("error", ignore), "spawn");
 	} catch (error) {
-		for (const { ownEnd } of pipes) ownEnd.destroy();
+		for (const { parentEnd } of pipes) parentEnd.destroy();
 		throw error;
 	} finally {
 		for (const { childEnd } of pipes) closeSync(childEnd);
 	}
 
-	const writer = inPipe?.ownEnd ?? child.stdin;
+	const writer = inPipe?.parentEnd ?? child.stdin;
 	// Ignore write errors, because a script may exit without reading its input.
 	writer?.on("error", ignore).write(input ?? "", () => writer.destroy());
 	child.once("exit", () => writer?.destroy());
 
 	const outputs =
-		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.ownEnd];
-	const ended = new Promise<ChildEnd>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));
+		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.parentEnd];
+	const ended = new Promise<ChildExitStatus>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));
 	const drained = outputs.map((stream) => new Promise((resolve) => stream.on("error", ignore).once("close", resolve)));
 	return { child, outputs, ended, closed: Promise.all(drained).then(() => ended) };
 }

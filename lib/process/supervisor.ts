@@ -6,10 +6,10 @@ import { isUnderNohup } from "./nohup.ts";
 import { isMainProcess } from "./process-one.ts";
 import { hasProcessTable, readProcess } from "./process-table.ts";
 import { wasSentByTerminal, watchTerminal } from "./terminal-signals.ts";
-import { childOrGroup, type ProcessSet, ProcessTree, treeMark } from "./tree.ts";
+import { childOrGroup, type ProcessSet, ProcessTree, treeMarker } from "./tree.ts";
 
 /** How a process terminated: with an exit code, or by a signal. */
-export interface ChildEnd {
+export interface ChildExitStatus {
 	readonly code: number | null;
 	readonly signal: NodeJS.Signals | null;
 }
@@ -58,9 +58,9 @@ const pollMsMax = 250;
  * How long a reload waits for the program to install a signal handler. After that, the signal is sent anyway, because
  * the program may wait for signals without a handler.
  */
-const handlerMsMax = 5_000;
+const handlerWaitMsMax = 5_000;
 /** Limits the wait after SIGKILL, which cannot kill another user's process or one that is blocked on a broken disk. */
-const killedMsMax = 5_000;
+const killWaitMsMax = 5_000;
 
 const terminationSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT"]);
 
@@ -71,20 +71,20 @@ const terminationSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIG
 export class SupervisedProgram {
 	readonly pid: number;
 	/** Resolves when the direct child has exited. Other processes of the program may still be running. */
-	readonly exited: Promise<ChildEnd>;
+	readonly exited: Promise<ChildExitStatus>;
 
 	readonly #spec: StopSpec;
 	readonly #clock: Clock;
 	readonly #processes: ProcessSet;
 	readonly #startedAtMs: number;
-	#end: ChildEnd | undefined;
+	#exitStatus: ChildExitStatus | undefined;
 	/** The last signal that asked the program to exit, and a promise for its delivery. */
 	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
 	#stopped: Promise<void> | undefined;
 	// Whether the program had a handler for the reload signal when we last checked.
 	#hadHandler = false;
 	/** Until this time, a signal that we have forwarded may still make the program exit. */
-	#undecidedUntilMs = Number.NEGATIVE_INFINITY;
+	#mayExitUntilMs = Number.NEGATIVE_INFINITY;
 
 	/** Starts the program. Rejects with Node's error if it cannot start. */
 	static async start(spec: ProgramSpec, clock: Clock): Promise<SupervisedProgram> {
@@ -112,8 +112,8 @@ export class SupervisedProgram {
 
 		this.exited = new Promise((resolve) => {
 			child.once("exit", (code, signal) => {
-				this.#end = { code, signal };
-				resolve(this.#end);
+				this.#exitStatus = { code, signal };
+				resolve(this.#exitStatus);
 			});
 		});
 
@@ -125,7 +125,7 @@ export class SupervisedProgram {
 	}
 
 	get hasExited(): boolean {
-		return this.#end !== undefined;
+		return this.#exitStatus !== undefined;
 	}
 
 	/** Whether the program was sent a signal that asks it to exit. */
@@ -136,7 +136,7 @@ export class SupervisedProgram {
 	/** Forwards a signal that this process has received. */
 	forward(signal: NodeJS.Signals): void {
 		if (mayMeanStop(signal, this.#spec.killSignal)) {
-			this.#undecidedUntilMs = this.#clock.monotonicMs() + this.#spec.killTimeoutMs;
+			this.#mayExitUntilMs = this.#clock.monotonicMs() + this.#spec.killTimeoutMs;
 		}
 
 		if (signal === "SIGKILL") this.kill();
@@ -148,12 +148,12 @@ export class SupervisedProgram {
 	 * Gives a forwarded signal time to stop the program, and returns whether the program is still running. The effect of
 	 * a signal depends on the program: SIGQUIT stops nginx, for example, but only makes Java dump its threads.
 	 */
-	async continues(): Promise<boolean> {
+	async survivesForwardedSignal(): Promise<boolean> {
 		const clock = this.#clock;
 
-		while (!this.hasExited && clock.monotonicMs() < this.#undecidedUntilMs) {
+		while (!this.hasExited && clock.monotonicMs() < this.#mayExitUntilMs) {
 			const waiting = new AbortController();
-			await Promise.race([this.exited, pause(this.#undecidedUntilMs - clock.monotonicMs(), clock, waiting.signal)]);
+			await Promise.race([this.exited, pause(this.#mayExitUntilMs - clock.monotonicMs(), clock, waiting.signal)]);
 			waiting.abort();
 		}
 
@@ -168,7 +168,7 @@ export class SupervisedProgram {
 		const clock = this.#clock;
 		// If the program has had a handler before, count the wait from now instead of from its start, because HAProxy has
 		// no handler while it is still busy with the previous reload.
-		const deadlineMs = (this.#hadHandler ? clock.monotonicMs() : this.#startedAtMs) + handlerMsMax;
+		const deadlineMs = (this.#hadHandler ? clock.monotonicMs() : this.#startedAtMs) + handlerWaitMsMax;
 
 		for (let pollMs = pollMsMin; !this.hasExited; pollMs = nextPollMs(pollMs)) {
 			this.#hadHandler = this.#processes.handles(signal);
@@ -194,7 +194,7 @@ export class SupervisedProgram {
 	 * assume that the child left them running on purpose.
 	 */
 	async cleanUp(): Promise<void> {
-		const hasCrashed = this.#end?.code !== 0 && this.#spec.scope === "tree";
+		const hasCrashed = this.#exitStatus?.code !== 0 && this.#spec.scope === "tree";
 		if (hasCrashed || this.wasAskedToExit || this.#stopped !== undefined) await this.stop();
 	}
 
@@ -230,7 +230,7 @@ export class SupervisedProgram {
 
 		// Kill whatever is left. The `child` scope imitates envconsul, which does not wait for the killed process to exit.
 		if (this.#spec.scope === "child") processes.kill();
-		else await this.#whileRunning(killedMsMax, () => processes.kill());
+		else await this.#whileRunning(killWaitMsMax, () => processes.kill());
 	}
 
 	/** Repeats a step until no process is left or the timeout expires. */
@@ -279,11 +279,11 @@ function spawnProgram(spec: ProgramSpec): ChildProcess {
 
 	// Pass the marker file at its fixed descriptor number, so that daemons can be recognized later. All descriptors
 	// between the standard streams and that number stay unused.
-	const mark = openSync(treeMark.path, "r");
-	const unused = Array.from({ length: treeMark.descriptor - 3 }, () => "ignore" as const);
+	const markerDescriptor = openSync(treeMarker.path, "r");
+	const unused = Array.from({ length: treeMarker.descriptor - 3 }, () => "ignore" as const);
 	try {
-		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit", ...unused, mark] });
+		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit", ...unused, markerDescriptor] });
 	} finally {
-		closeSync(mark);
+		closeSync(markerDescriptor);
 	}
 }

@@ -12,7 +12,7 @@ import { isUnderNohup } from "./nohup.ts";
  * `stopWitness` makes the current witness exit, and returns the number of the signal that it has received, or 0. It is
  * undefined while no witness is running.
  */
-let askWitness: (() => Promise<number | null>) | undefined;
+let stopWitness: (() => Promise<number | null>) | undefined;
 
 const traps = (["SIGINT", "SIGQUIT", "SIGHUP"] as const).map(
 	(signal) => `trap 'exit ${os.signals[signal]}' ${signal.slice("SIG".length)}`,
@@ -23,12 +23,12 @@ const witnessScript = `${traps.join("; ")}; read -r line; exit 0`;
  * A closing terminal causes several SIGHUPs, from the kernel and from the user's shell, and the later ones arrive
  * before a new witness is ready. So a SIGHUP within this time after a hangup counts as part of it.
  */
-const hangupMs = 1_000;
+const hangupWindowMs = 1_000;
 let lastHangup: { readonly atMs: number; readonly isFromTerminal: Promise<boolean> } | undefined;
 
 /** Starts watching for signals from the terminal, if this process has one. */
 export function watchTerminal(): void {
-	if (askWitness !== undefined || !(hasTerminal() || isUnderNohup())) return;
+	if (stopWitness !== undefined || !(hasTerminal() || isUnderNohup())) return;
 
 	const shell = spawn("/bin/sh", ["-c", witnessScript], { env: {}, stdio: ["pipe", "ignore", "ignore"] });
 	// If no shell is available, every signal is treated as sent to this process alone.
@@ -37,7 +37,7 @@ export function watchTerminal(): void {
 		shell.on("error", () => resolve(null));
 	});
 
-	askWitness = () => {
+	stopWitness = () => {
 		shell.ref();
 		shell.stdin.destroy();
 		return signalNumber;
@@ -49,11 +49,11 @@ export function watchTerminal(): void {
 
 /** Returns whether the terminal has sent this signal since the last call. */
 export async function wasSentByTerminal(signal: NodeJS.Signals): Promise<boolean> {
-	const signalNumber = askWitness?.();
+	const signalNumber = stopWitness?.();
 	if (signalNumber === undefined) return false;
 
 	// Each witness can report only once, so start a new one.
-	askWitness = undefined;
+	stopWitness = undefined;
 	watchTerminal();
 	return (await signalNumber) === os.signals[signal];
 }
@@ -78,7 +78,7 @@ export function onSignal(signal: NodeJS.Signals, listener: (signal: NodeJS.Signa
 /** Returns whether the SIGHUP that has just arrived came from a closing terminal. */
 async function isHangup(): Promise<boolean> {
 	const atMs = performance.now();
-	const recent = lastHangup !== undefined && atMs - lastHangup.atMs < hangupMs ? lastHangup : undefined;
+	const recent = lastHangup !== undefined && atMs - lastHangup.atMs < hangupWindowMs ? lastHangup : undefined;
 
 	const witnessed = wasSentByTerminal("SIGHUP");
 	const isFromTerminal = Promise.all([witnessed, recent?.isFromTerminal]).then((both) => both.includes(true));

@@ -1,9 +1,9 @@
 import { isGroupRunning, signalGroup, signalProcess } from "./group.ts";
-import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
+import { catchesSignal, ignoresSignal, listProcesses, type ProcessInfo, readProcLink, readProcess } from "./process-table.ts";
 import {
 	findRoots,
 	handlesReload,
-	isImpatient,
+	killsChildEarly,
 	isWrapper,
 	maySuspend,
 	reloadRecipients,
@@ -16,7 +16,7 @@ import {
  * environment variable would not work: it would change the program's environment, and nginx overwrites the copy of its
  * environment that `/proc` shows.
  */
-export const treeMark = { descriptor: 87, path: `/proc/${process.pid}/comm` } as const;
+export const treeMarker = { descriptor: 87, path: `/proc/${process.pid}/comm` } as const;
 
 /** The process that we have started. */
 export interface DirectChild {
@@ -50,18 +50,18 @@ export class ProcessTree implements ProcessSet {
 	readonly #child: DirectChild;
 	readonly #startTicks: number;
 	/** The members found by the last scan. They remain members even after their parent exits. */
-	#known: ReadonlySet<string>;
+	#knownIds: ReadonlySet<string>;
 	/** Members that have already been asked to exit. Many programs treat a second signal as "quit immediately". */
 	readonly #signalled = new Set<string>();
 
 	constructor(child: DirectChild, info: ProcessInfo) {
 		this.#child = child;
 		this.#startTicks = info.startTicks;
-		this.#known = new Set([info.id]);
+		this.#knownIds = new Set([info.id]);
 	}
 
 	/** Scans `/proc` for the current members, and remembers them for the next scan. */
-	#members(): readonly ProcessInfo[] {
+	#scanMembers(): readonly ProcessInfo[] {
 		const candidates = listProcesses().filter(({ startTicks }) => startTicks >= this.#startTicks);
 		const members = new Set(candidates.filter((candidate) => this.#isMember(candidate)));
 
@@ -70,23 +70,23 @@ export class ProcessTree implements ProcessSet {
 			for (const candidate of candidates) if (candidate.parent === pid) members.add(candidate);
 		}
 
-		this.#known = new Set([...members].map(({ id }) => id));
+		this.#knownIds = new Set([...members].map(({ id }) => id));
 		return [...members];
 	}
 
 	#isMember({ id, pid, group }: ProcessInfo): boolean {
-		if (this.#known.has(id) || (this.#child.leadsGroup && group === this.#child.pid)) return true;
-		return processLink(pid, `fd/${treeMark.descriptor}`) === treeMark.path;
+		if (this.#knownIds.has(id) || (this.#child.leadsGroup && group === this.#child.pid)) return true;
+		return readProcLink(pid, `fd/${treeMarker.descriptor}`) === treeMarker.path;
 	}
 
 	#reloadRecipients(signal: NodeJS.Signals): readonly ProcessInfo[] {
-		const members = this.#members();
+		const members = this.#scanMembers();
 		const child = members.find(({ pid }) => pid === this.#child.pid);
 		return child === undefined ? [] : reloadRecipients(child, members, signal);
 	}
 
 	isRunning(): boolean {
-		return !this.#child.hasExited() || this.#members().length > 0;
+		return !this.#child.hasExited() || this.#scanMembers().length > 0;
 	}
 
 	handles(signal: NodeJS.Signals): boolean {
@@ -95,18 +95,18 @@ export class ProcessTree implements ProcessSet {
 
 	notify(signal: NodeJS.Signals): void {
 		// SIGCONT goes to every process, because any of them may have been suspended.
-		const recipients = signal === "SIGCONT" ? this.#members() : this.#reloadRecipients(signal);
+		const recipients = signal === "SIGCONT" ? this.#scanMembers() : this.#reloadRecipients(signal);
 		for (const { pid } of recipients) signalProcess(pid, signal);
 	}
 
 	terminate(signal: NodeJS.Signals, isFromTerminal: boolean): void {
-		const members = this.#members();
+		const members = this.#scanMembers();
 		this.#signalled.clear();
 
 		// The terminal has already signalled the members in our process group.
 		if (isFromTerminal) {
 			const ownGroup = readProcess(process.pid)?.group;
-			const reached = members.filter((member) => member.group === ownGroup && !ignores(member, signal));
+			const reached = members.filter((member) => member.group === ownGroup && !ignoresSignal(member, signal));
 			for (const { id } of reached) this.#signalled.add(id);
 		}
 
@@ -116,7 +116,7 @@ export class ProcessTree implements ProcessSet {
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
 		try {
-			const current = wrappers.length === 0 ? members : this.#members();
+			const current = wrappers.length === 0 ? members : this.#scanMembers();
 			for (const member of this.#stopRecipients(current, signal)) this.#signalOnce(member, signal);
 			if (this.#child.leadsGroup) this.#signalGroupMembers(current, signal);
 		} finally {
@@ -140,36 +140,36 @@ export class ProcessTree implements ProcessSet {
 	 */
 	#signalGroupMembers(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
-		const patient = inGroup.filter((member) => !isImpatient(member, members));
-		for (const member of patient) if (isWrapper(member) || !isWorker(member)) this.#signalOnce(member, signal);
+		const eligible = inGroup.filter((member) => !killsChildEarly(member, members));
+		for (const member of eligible) if (isWrapper(member) || !isWorker(member)) this.#signalOnce(member, signal);
 	}
 
 	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void {
 		if (!isOverdue && !this.#child.hasExited()) return;
-		const members = this.#members();
+		const members = this.#scanMembers();
 
 		for (const orphan of findRoots(members)) {
 			if (orphan.pid === this.#child.pid || this.#signalled.has(orphan.id)) continue;
 			// A shell starts background jobs with SIGINT and SIGQUIT ignored, so send SIGTERM to an orphan that ignores the
 			// signal.
-			const effective = ignores(orphan, signal) ? "SIGTERM" : signal;
-			for (const member of stopRecipients(orphan, members, effective)) this.#signalOnce(member, effective);
+			const effectiveSignal = ignoresSignal(orphan, signal) ? "SIGTERM" : signal;
+			for (const member of stopRecipients(orphan, members, effectiveSignal)) this.#signalOnce(member, effectiveSignal);
 		}
 
 		if (!isOverdue) return;
 		for (const member of members)
-			if (!isWorker(member) && !isImpatient(member, members)) this.#signalOnce(member, signal);
+			if (!isWorker(member) && !killsChildEarly(member, members)) this.#signalOnce(member, signal);
 	}
 
 	#signalOnce(member: ProcessInfo, signal: NodeJS.Signals): void {
 		if (this.#signalled.has(member.id)) return;
 		// An ignored signal does not count, so that the process can still be signalled later.
-		if (!ignores(member, signal)) this.#signalled.add(member.id);
+		if (!ignoresSignal(member, signal)) this.#signalled.add(member.id);
 		signalProcess(member.pid, signal);
 	}
 
 	kill(): void {
-		for (const { pid } of this.#members()) signalProcess(pid, "SIGKILL");
+		for (const { pid } of this.#scanMembers()) signalProcess(pid, "SIGKILL");
 	}
 }
 
@@ -178,8 +178,8 @@ export class ProcessTree implements ProcessSet {
  * determined.
  */
 function isWorker({ pid, parent }: ProcessInfo): boolean {
-	const program = processLink(pid, "exe");
-	return program === undefined || program === processLink(parent, "exe");
+	const program = readProcLink(pid, "exe");
+	return program === undefined || program === readProcLink(parent, "exe");
 }
 
 /**
@@ -197,7 +197,7 @@ export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outliv
 		isRunning,
 		handles(signal) {
 			const child = readProcess(pid);
-			return child === undefined || catches(child, signal);
+			return child === undefined || catchesSignal(child, signal);
 		},
 		notify: send,
 		terminate(signal, isFromTerminal) {

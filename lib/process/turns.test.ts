@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
-import { createProcessTurns } from "./turns.ts";
+import { createProcessStartQueue } from "./turns.ts";
 
 it("lets only a few start at a time, in order, and the next one when one has ended", async () => {
-	const turns = createProcessTurns(2);
+	const turns = createProcessStartQueue(2);
 	const order: number[] = [];
 	const releases = new Map<number, () => void>();
 
 	const all = Array.from({ length: 4 }, async (_, at) => {
-		const release = await turns.next();
+		const release = await turns.acquire();
 		order.push(at);
 		releases.set(at, release);
 	});
@@ -25,14 +25,14 @@ it("lets only a few start at a time, in order, and the next one when one has end
 });
 
 it("lets the event loop run between two starts", async () => {
-	const turns = createProcessTurns(100);
+	const turns = createProcessStartQueue(100);
 	let rounds = 0;
 	const count = () => {
 		rounds++;
 		counting = setImmediate(count);
 	};
 	let counting = setImmediate(count);
-	const seen = await Promise.all(Array.from({ length: 20 }, () => turns.next().then(() => rounds)));
+	const seen = await Promise.all(Array.from({ length: 20 }, () => turns.acquire().then(() => rounds)));
 	clearImmediate(counting);
 	expect(new Set(seen).size).toBeGreaterThanOrEqual(19);
 });

@@ -3,32 +3,32 @@
  * milliseconds, and hundreds of new processes leave no CPU time for the program that started them. So any code that may
  * start many processes first acquires a slot here.
  */
-export interface ProcessTurns {
+export interface ProcessStartQueue {
 	/**
 	 * Resolves when a slot is free and a process may be started. Call the returned function to release the slot once the
 	 * process has exited; additional calls have no effect.
 	 */
-	next(): Promise<() => void>;
+	acquire(): Promise<() => void>;
 }
 
 /**
  * A slot is released after this time even if its process is still running, so that slow processes do not delay the
  * others.
  */
-const heldMsMax = 100;
+const slotMsMax = 100;
 
-export function createProcessTurns(concurrencyMax: number): ProcessTurns {
+export function createProcessStartQueue(concurrencyMax: number): ProcessStartQueue {
 	const waiting: (() => void)[] = [];
-	let started = 0;
+	let slotsInUse = 0;
 	let isPaused = false;
 
 	/** Starts at most one process per event loop iteration, so that requests are handled in between. */
 	function startNext(): void {
-		if (isPaused || started >= concurrencyMax) return;
+		if (isPaused || slotsInUse >= concurrencyMax) return;
 		const start = waiting.shift();
 		if (start === undefined) return;
 
-		started++;
+		slotsInUse++;
 		isPaused = true;
 		setImmediate(() => {
 			isPaused = false;
@@ -38,7 +38,7 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 	}
 
 	return {
-		next: () =>
+		acquire: () =>
 			new Promise((resolve) => {
 				waiting.push(() => {
 					let isHeld = true;
@@ -46,11 +46,11 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 						if (!isHeld) return;
 						isHeld = false;
 						clearTimeout(timer);
-						started--;
+						slotsInUse--;
 						startNext();
 					};
 
-					const timer = setTimeout(release, heldMsMax);
+					const timer = setTimeout(release, slotMsMax);
 					resolve(release);
 				});
 				startNext();
@@ -59,4 +59,4 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 }
 
 /** The queue for all processes that the agent starts for checks and watches. */
-export const processTurns = createProcessTurns(4);
+export const processStartQueue = createProcessStartQueue(4);

@@ -24,38 +24,38 @@ export interface RouteAddress {
 	readonly wholePath?: string;
 }
 
-const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/;
-const segment = /^[\w.~@:+=-]+$/;
+const hostLabelPattern = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/;
+const pathSegmentPattern = /^[\w.~@:+=-]+$/;
 
 /** Parses one address from a `ROUTE` label. Error: `ROUTE_INVALID`. */
 export function parseRouteAddress(text: string): RouteAddress {
-	const [, given = "https", rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is.exec(text.trim()) ?? [];
-	const scheme = given.toLowerCase();
+	const [, schemeText = "https", rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is.exec(text.trim()) ?? [];
+	const scheme = schemeText.toLowerCase();
 
 	if (scheme === "tcp") {
 		const [, name, digits = 0] = /^([^*:]+\.internal)?:(\d{1,5})$/i.exec(rest) ?? [];
 		const port = Number(digits);
-		if (port < 1 || port > 65_535) throw invalid(text, "expected tcp://:PORT or tcp://NAME.internal:PORT");
+		if (port < 1 || port > 65_535) throw invalidAddressError(text, "expected tcp://:PORT or tcp://NAME.internal:PORT");
 		return { scheme, host: name === undefined ? "" : parseRouteHost(name, text), path: "", port };
 	}
 
 	if (scheme !== "https" && scheme !== "http" && scheme !== "tls") {
-		throw invalid(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
+		throw invalidAddressError(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
 	}
 
-	const [authority = "", ...segments] = rest.split("/");
+	const [hostAndPort = "", ...segments] = rest.split("/");
 	// The scheme's default port may be spelled out. `parseRouteHost` rejects any other port.
-	const host = authority.replace(scheme === "http" ? /:80$/ : /:443$/, "");
-	const names = segments.filter((name) => name !== "");
-	if (scheme === "tls" && names.length > 0) throw invalid(text, "a tls:// address cannot have a path");
-	if (names.some((name) => !segment.test(name) || name === "." || name === "..")) {
-		throw invalid(
+	const host = hostAndPort.replace(scheme === "http" ? /:80$/ : /:443$/, "");
+	const pathSegments = segments.filter((name) => name !== "");
+	if (scheme === "tls" && pathSegments.length > 0) throw invalidAddressError(text, "a tls:// address cannot have a path");
+	if (pathSegments.some((name) => !pathSegmentPattern.test(name) || name === "." || name === "..")) {
+		throw invalidAddressError(
 			text,
 			"a path may contain only letters, digits and - _ . ~ @ : + =, and already matches everything below it",
 		);
 	}
 
-	const path = names.map((name) => `/${name.toLowerCase()}`).join("");
+	const path = pathSegments.map((name) => `/${name.toLowerCase()}`).join("");
 	return { scheme, host: parseRouteHost(host, text), path, port: 0 };
 }
 
@@ -63,16 +63,16 @@ export function parseRouteAddress(text: string): RouteAddress {
  * Parses a host name, which may start with a wildcard that matches one label. `fullAddress` is the text that errors
  * quote. Error: `ROUTE_INVALID`.
  */
-export function parseRouteHost(host: string, whole = host): string {
-	if (/:\d+$/.test(host)) throw invalid(whole, "omit the port; the container port belongs in the label name");
+export function parseRouteHost(host: string, fullAddress = host): string {
+	if (/:\d+$/.test(host)) throw invalidAddressError(fullAddress, "omit the port; the container port belongs in the label name");
 
 	const isWildcard = host.startsWith("*.");
 	const name = (isWildcard ? host.slice(2) : host).replace(/\.$/, "");
 	// Convert only international names, because `domainToASCII` would also decode escapes and drop line breaks.
 	const isInternational = /^[\p{L}\p{M}\p{N}._-]+$/u.test(name) && /\P{ASCII}/u.test(name);
 	const ascii = isInternational ? domainToASCII(name) : name.toLowerCase();
-	if (ascii.length > 251 || !ascii.split(".").every((part) => label.test(part))) {
-		throw invalid(whole, "its host name is not valid");
+	if (ascii.length > 251 || !ascii.split(".").every((part) => hostLabelPattern.test(part))) {
+		throw invalidAddressError(fullAddress, "its host name is not valid");
 	}
 
 	return isWildcard ? `*.${ascii}` : ascii;
@@ -90,6 +90,6 @@ export function wildcardForHost(host: string): string | undefined {
 	return dot < 0 || host.startsWith("*") ? undefined : `*${host.slice(dot)}`;
 }
 
-function invalid(text: string, reason: string): DiscoError {
+function invalidAddressError(text: string, reason: string): DiscoError {
 	return new DiscoError("ROUTE_INVALID", `${quoteShort(text)} is not an address: ${reason}`);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bannedNetwork, formatBans, parseBans } from "./bans.ts";
+import { parseBannedNetwork, formatBans, parseBans } from "./bans.ts";
 
 it.each([
 	["198.51.100.7/32", "198.51.100.7"],
@@ -7,12 +7,12 @@ it.each([
 	["10.1.2.3/8", "10.0.0.0/8"],
 	["::ffff:198.51.100.7", "198.51.100.7"],
 	["2001:0DB8::1/64", "2001:db8::/64"],
-])("bans %s as %s", (given, wanted) => expect(bannedNetwork(given)).toBe(wanted));
+])("bans %s as %s", (given, wanted) => expect(parseBannedNetwork(given)).toBe(wanted));
 
 it.each(["", "example.com", "10.0.0.0/7", "::/0", "::/64", "10.0.0.1/33", "10.0.0.1;help", "fe80::1%eth0"])(
 	"refuses %j",
 	(given) => {
-		expect(() => bannedNetwork(given)).toThrow(/not an IP address|wider than|all IPv4/);
+		expect(() => parseBannedNetwork(given)).toThrow(/not an IP address|wider than|all IPv4/);
 	},
 );
 

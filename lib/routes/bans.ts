@@ -49,7 +49,7 @@ export function networksOverlap(a: Network, b: Network): boolean {
  * Returns the canonical form under which a network is banned. Throws `NETWORK_INVALID` if the network is invalid or too
  * wide.
  */
-export function bannedNetwork(text: string): string {
+export function parseBannedNetwork(text: string): string {
 	const network = parseCidr(text);
 	if (network.bits < bitsMin)
 		throw new DiscoError(
@@ -78,7 +78,7 @@ export function parseBans(text: string): { readonly bans: Bans; readonly invalid
 		const endMs = end === "never" ? Number.POSITIVE_INFINITY : Date.parse(end);
 		try {
 			if (Number.isNaN(endMs)) invalid.push(line);
-			else bans.set(bannedNetwork(network), endMs);
+			else bans.set(parseBannedNetwork(network), endMs);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			invalid.push(line);

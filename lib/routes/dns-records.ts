@@ -37,13 +37,13 @@ export interface RecordLedger {
 /** Parses the ledger. Missing or corrupt fields become empty, so that no record counts as ours. */
 export function parseLedger(text: string): RecordLedger {
 	const fields = parseObject(text);
-	const texts = (name: string) => asList(fields[name]).flatMap((each) => asString(each) ?? []);
+	const stringList = (name: string) => asList(fields[name]).flatMap((each) => asString(each) ?? []);
 	return {
 		Owner: asString(fields["Owner"]) ?? "",
-		Addresses: texts("Addresses"),
-		Written: texts("Written"),
-		Known: texts("Known"),
-		Names: texts("Names"),
-		Foreign: texts("Foreign"),
+		Addresses: stringList("Addresses"),
+		Written: stringList("Written"),
+		Known: stringList("Known"),
+		Names: stringList("Names"),
+		Foreign: stringList("Foreign"),
 	};
 }

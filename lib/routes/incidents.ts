@@ -44,7 +44,7 @@ export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"
 /**
  * Returns whether a cause can only be detected from requests. A newly started balancer is not yet aware of such causes.
  */
-export function isFoundByTraffic(cause: RouteCause | undefined): boolean {
+export function isDetectedFromTraffic(cause: RouteCause | undefined): boolean {
 	return isFailingTraffic(cause) || cause === "ejected" || cause === "login-service";
 }
 
@@ -67,7 +67,7 @@ export function incidentKey({ Address, Project }: Pick<RouteReport, "Address" | 
 }
 
 /** Returns the route that an incident key refers to, or undefined for any other key. */
-export function routeOfIncidentKey(key: string): Pick<RouteReport, "Address" | "Project"> | undefined {
+export function parseIncidentKey(key: string): Pick<RouteReport, "Address" | "Project"> | undefined {
 	if (!key.startsWith(incidentPrefix)) return undefined;
 
 	const parts = key.slice(incidentPrefix.length).split("/");

@@ -1,10 +1,10 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
-import { isFailingTraffic, isFoundByTraffic } from "./incidents.ts";
+import { isFailingTraffic, isDetectedFromTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
 /** The states of a route, from worst to best. */
-const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
+const statesWorstFirst: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
 /** A balancer may take up to this long to notice a successful request. */
 const detectionDelayMs = 10_000;
@@ -12,7 +12,7 @@ const detectionDelayMs = 10_000;
 /** Sorts failing routes first, and then by address. */
 export function compareRoutes(a: RouteReport, b: RouteReport): number {
 	return (
-		states.indexOf(a.State) - states.indexOf(b.State) || (a.Address < b.Address ? -1 : Number(a.Address > b.Address))
+		statesWorstFirst.indexOf(a.State) - statesWorstFirst.indexOf(b.State) || (a.Address < b.Address ? -1 : Number(a.Address > b.Address))
 	);
 }
 
@@ -50,12 +50,12 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 
 	// The merged state began when the first balancer saw it.
 	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
-	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, worst, Since));
+	const isPartlyDown = worst.State === "down" && all.some((report) => hasServedDuringOutage(report, worst, Since));
 
 	// Unless all balancers report a problem, add the hosts that do. Balancers with the same cause may report it with
 	// different figures, so their texts differ although none of them is the only one affected.
 	const haveSameCause = all.every(
-		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isFoundByTraffic(Cause),
+		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isDetectedFromTraffic(Cause),
 	);
 	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
 		const reporters = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
@@ -63,7 +63,7 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
 
 		// A problem that is detected from requests may also exist on the other balancers, if they have had no visitors.
-		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
+		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isDetectedFromTraffic(reports.get(tool)?.Cause));
 		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${joinHosts(reporters)})`;
 	});
 
@@ -80,16 +80,16 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 		.flatMap((report) => report.ServedAt ?? [])
 		.sort()
 		.at(-1);
-	const disagrees = worst.State === "ok" && problems.length > 0;
+	const isOkWithProblems = worst.State === "ok" && problems.length > 0;
 
 	return {
 		...worst,
 		...(Since && { Since }),
 		...(ServedAt && { ServedAt }),
 		...(warnings.length > 0 && { Warnings: warnings }),
-		State: isPartlyDown || disagrees ? "degraded" : worst.State,
+		State: isPartlyDown || isOkWithProblems ? "degraded" : worst.State,
 		Problems: problems,
-		Traffic: sum(all.map(({ Traffic }) => Traffic)),
+		Traffic: sumTraffic(all.map(({ Traffic }) => Traffic)),
 		Instances: mergeInstances(reports),
 		Balancers: [...reports].map(([{ Host }, { State, Traffic }]) => ({ Host, State, Traffic })),
 	};
@@ -99,18 +99,18 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
  * Returns whether the balancer that reported `other` has served visitors while the route was down on the balancer that
  * reported `failing`. An idle balancer does not count, because it might fail too if it had requests.
  */
-function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""): boolean {
+function hasServedDuringOutage(other: RouteReport, failing: RouteReport, downSince = ""): boolean {
 	const { State, Traffic, Instances, ServedAt = "" } = other;
 	if (State === "down") return false;
 
 	const hasServed = Date.parse(ServedAt) > Date.parse(downSince) + detectionDelayMs;
-	const isBusy = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
-	if (!isFailingTraffic(failing.Cause)) return hasServed || isBusy;
+	const mostRequestsSucceed = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
+	if (!isFailingTraffic(failing.Cause)) return hasServed || mostRequestsSucceed;
 
 	// The outage is caused by failing instances, and those fail through every balancer. So this balancer can only be
 	// serving if it has a local instance, which the failing balancer does not use or cannot reach.
-	const hasOwnInstance = Instances.some(({ Way }) => Way === "local");
-	return hasOwnInstance && (hasServed || (isBusy && Traffic.ClientErrors === undefined));
+	const hasLocalInstance = Instances.some(({ Way }) => Way === "local");
+	return hasLocalInstance && (hasServed || (mostRequestsSucceed && Traffic.ClientErrors === undefined));
 }
 
 /**
@@ -134,7 +134,7 @@ function mergeInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly R
 			instances.set(key, {
 				...preferred,
 				Address: earlier === undefined || Way === "local" ? instance.Address : earlier.Address,
-				Traffic: earlier === undefined ? instance.Traffic : sum([earlier.Traffic, instance.Traffic]),
+				Traffic: earlier === undefined ? instance.Traffic : sumTraffic([earlier.Traffic, instance.Traffic]),
 				...(Ways.length > 0 && { Ways }),
 			});
 		}
@@ -158,7 +158,7 @@ export function describeRequestPaths({ Ways = [] }: RouteInstanceReport): readon
 	});
 }
 
-function sum(all: readonly RouteTraffic[]): RouteTraffic {
+function sumTraffic(all: readonly RouteTraffic[]): RouteTraffic {
 	// Adds up one field, rounded to one decimal.
 	const total = (field: keyof RouteTraffic) =>
 		Math.round(10 * all.reduce((subtotal, traffic) => subtotal + (traffic[field] ?? 0), 0)) / 10;

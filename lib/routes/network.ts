@@ -8,9 +8,9 @@ export function parseNetwork(text: string): string | undefined {
 	const address = parseIpAddress(host);
 	if (address === undefined) return undefined;
 
-	const plain = formatIpAddress(address);
-	if (bits === undefined) return plain;
-	return Number(bits) > (plain.includes(":") ? 128 : 32) ? undefined : `${plain}/${Number(bits)}`;
+	const canonical = formatIpAddress(address);
+	if (bits === undefined) return canonical;
+	return Number(bits) > (canonical.includes(":") ? 128 : 32) ? undefined : `${canonical}/${Number(bits)}`;
 }
 
 /** Named lists of networks. Cloudflare's list comes from https://www.cloudflare.com/ips/. */

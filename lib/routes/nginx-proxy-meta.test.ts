@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { nginxProxyMarks, nginxProxyMeta } from "./nginx-proxy-meta.ts";
+import { parseNginxProxyMeta, encodeNginxProxyMeta } from "./nginx-proxy-meta.ts";
 
 test.each([true, false])("marks pass through Meta (%s)", (isSet) => {
 	const marks = { pathHash: "0a1b", ignoresCertificates: isSet, ignoresClientCas: !isSet, hasDefaultHsts: isSet };
-	expect(nginxProxyMarks(nginxProxyMeta(marks))).toEqual(marks);
-	expect(nginxProxyMarks({ translated_from: "French" })).toBeUndefined();
+	expect(parseNginxProxyMeta(encodeNginxProxyMeta(marks))).toEqual(marks);
+	expect(parseNginxProxyMeta({ translated_from: "French" })).toBeUndefined();
 });

@@ -14,17 +14,17 @@ export interface NginxProxyMarks {
 	readonly hasDefaultHsts: boolean;
 }
 
-const key = "translated_from";
+const metaKey = "translated_from";
 
-export function nginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, string>> {
+export function encodeNginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, string>> {
 	const words = [...(marks.ignoresCertificates ? ["nohttps"] : []), ...(marks.ignoresClientCas ? ["noverify"] : [])];
 	if (marks.hasDefaultHsts) words.push("hsts");
-	return { [key]: ["nginx-proxy", marks.pathHash, ...words].join(" ") };
+	return { [metaKey]: ["nginx-proxy", marks.pathHash, ...words].join(" ") };
 }
 
 /** Parses the marks. Returns undefined if the routes in this Meta do not come from nginx-proxy. */
-export function nginxProxyMarks(meta: Readonly<Record<string, string>>): NginxProxyMarks | undefined {
-	const [first, pathHash = "", ...words] = meta[key]?.split(" ") ?? [];
+export function parseNginxProxyMeta(meta: Readonly<Record<string, string>>): NginxProxyMarks | undefined {
+	const [first, pathHash = "", ...words] = meta[metaKey]?.split(" ") ?? [];
 	if (first !== "nginx-proxy") return undefined;
 	return {
 		pathHash,

@@ -7,27 +7,27 @@
 export const privateDomains: readonly string[] = ["internal", "localhost"];
 
 /** The options that never reject a request. Any other option counts as a protection, even a misspelled or newer one. */
-const harmlessOption =
+const harmlessOptionPattern =
 	/^(?:balance|compress|cors|eject|failover|header_.+|hold|prefer|probe|protocol|redirect|redirect_from|request_header_.+|reuse_connections|rewrite|secure_headers|sticky|strip|timeout|traefik|weight)$/;
 
 /**
  * Matches a Meta key of a route, such as `route_2_allow`, and captures the option name. It also matches near misses
  * such as `route2_allow`, but neither `router` nor `route53_zone`.
  */
-const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
+const routeKeyPattern = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
 
 /**
  * Matches the Meta keys that hold a route's address: `route`, `route_2` and so on. Other tools use keys such as
  * `route_prefix` and `routes`, so most options count only if the instance also has an address key.
  */
-const addressKey = /^route(?:_\d+)?$/;
+const addressKeyPattern = /^route(?:_\d+)?$/;
 /** These options request protection even if their route is missing or misspelled. */
-const explicitProtection = /^(?:allow|auth|forward_auth|callers|problem)$/;
+const explicitProtectionPattern = /^(?:allow|auth|forward_auth|callers|problem)$/;
 
-const privateHost = new RegExp(`\\.(?:${privateDomains.join("|")})\\.?(?:[:/,\\s]|$)`, "i");
+const privateHostPattern = new RegExp(`\\.(?:${privateDomains.join("|")})\\.?(?:[:/,\\s]|$)`, "i");
 
 export function isHarmlessOption(name: string): boolean {
-	return harmlessOption.test(
+	return harmlessOptionPattern.test(
 		name
 			.toLowerCase()
 			.replaceAll("-", "_")
@@ -49,21 +49,21 @@ export function routeProtection(meta: Readonly<Record<string, string>>, tags: re
 	const entries = Object.entries(meta).map(
 		([name, value]) => [name.toLowerCase().replaceAll("-", "_"), value] as const,
 	);
-	const addresses = entries.filter(([key, value]) => addressKey.test(key) && value !== "");
+	const addresses = entries.filter(([key, value]) => addressKeyPattern.test(key) && value !== "");
 	const isRouted = addresses.length > 0;
 
-	if (addresses.some(([, value]) => privateHost.test(value))) return { kind: "protected", cause: "a private name" };
+	if (addresses.some(([, value]) => privateHostPattern.test(value))) return { kind: "protected", cause: "a private name" };
 
 	for (const [key] of entries) {
-		const option = routeKey.exec(key)?.[1];
+		const option = routeKeyPattern.exec(key)?.[1];
 		if (option === undefined) continue;
 
-		const protects = isRouted ? !isHarmlessOption(option) : explicitProtection.test(option);
+		const protects = isRouted ? !isHarmlessOption(option) : explicitProtectionPattern.test(option);
 		if (protects) return { kind: "protected", cause: key.toUpperCase() };
 	}
 
-	const isRestricted = tags.some((tag) => /^\s*urlprefix-.*\s(?:allow|deny|auth)=/.test(tag));
-	if (isRestricted) return { kind: "protected", cause: "a tag for fabio" };
+	const hasFabioRestriction = tags.some((tag) => /^\s*urlprefix-.*\s(?:allow|deny|auth)=/.test(tag));
+	if (hasFabioRestriction) return { kind: "protected", cause: "a tag for fabio" };
 
 	return { kind: isRouted ? "routed" : "none" };
 }

@@ -13,7 +13,7 @@ export interface Comparison {
 	 * A router that, in Traefik, applies a protection to all of the route's requests that the route itself lacks. The
 	 * route must then be disabled.
 	 */
-	readonly closedBy: Router | undefined;
+	readonly disabledBy: Router | undefined;
 	/**
 	 * A router with a higher priority that has a route too and that, in Traefik, receives all of this route's requests.
 	 */
@@ -36,8 +36,8 @@ export function routePath({ path }: RouterMatch): string {
  * Returns whether a match is ``Path(`/`)``, which matches only the root. Its route coexists with the route for the
  * whole host.
  */
-export function isStartPage({ path, isWhole }: RouterMatch): boolean {
-	return path === "" && isWhole === true;
+export function isStartPage({ path, isExactPath }: RouterMatch): boolean {
+	return path === "" && isExactPath === true;
 }
 
 /** Returns whether a router lacks a protection that another one has. */
@@ -46,75 +46,75 @@ export function lacksProtection(router: Router, other: Router): boolean {
 }
 
 /** Returns the problem message for a route that is disabled because of another router. */
-export function disabledByRouterText(router: Router, closedBy: Router): string {
-	return `Traefik router ${router.name}: router ${closedBy.name} may reject or redirect its requests, and does not have a lower priority`;
+export function disabledByRouterText(router: Router, disabledBy: Router): string {
+	return `Traefik router ${router.name}: router ${disabledBy.name} may reject or redirect its requests, and does not have a lower priority`;
 }
 
 /**
  * Compares the route for `ownMatch`, which is one of the matches of `router`, with `all` routers, which may include
  * `router`.
  */
-export function compareRouters(router: Router, own: RouterMatch, all: Iterable<Router>): Comparison {
-	const path = routePath(own);
-	let closedBy: Router | undefined;
+export function compareRouters(router: Router, ownMatch: RouterMatch, all: Iterable<Router>): Comparison {
+	const path = routePath(ownMatch);
+	let disabledBy: Router | undefined;
 	let replacedBy: Router | undefined;
-	let isGuarded = false;
+	let overlapsProtectedRouter = false;
 	const except = new Set<string>();
-	const served = new Set([own.path]);
+	const servedPrefixes = new Set([ownMatch.path]);
 
 	for (const other of all) {
-		if (other.scheme !== router.scheme && !other.isOnBoth) continue;
+		if (other.scheme !== router.scheme && !other.mayUseBothSchemes) continue;
 
 		const addsProtection = lacksProtection(router, other);
 		// Only then do we know for certain which requests the other router received.
-		const isCertain = other.isExact && other.scheme === router.scheme;
+		const isCertain = other.isFullyTranslated && other.scheme === router.scheme;
 		for (const match of other.matches) {
 			// Skip matches that have no requests in common with the route.
 			const prefix = match.path.toLowerCase();
-			const covers = own.path.toLowerCase().startsWith(prefix);
-			if (!(covers || prefix.startsWith(path)) || !hostsOverlap(own.host, match.host)) continue;
+			const coversRoute = ownMatch.path.toLowerCase().startsWith(prefix);
+			if (!(coversRoute || prefix.startsWith(path)) || !hostsOverlap(ownMatch.host, match.host)) continue;
 			// An exact path that lies outside of the route matches none of its requests.
-			if (match.isWhole && !`${prefix}/`.startsWith(`${path}/`)) continue;
+			if (match.isExactPath && !`${prefix}/`.startsWith(`${path}/`)) continue;
 
-			if (isCertain && (match.host === own.host || match.host === wildcardForHost(own.host))) {
+			if (isCertain && (match.host === ownMatch.host || match.host === wildcardForHost(ownMatch.host))) {
 				// Traefik served this prefix without additional protection, so the route may serve its spelling too.
-				if (!addsProtection && `${path}/`.startsWith(prefix)) served.add(match.path);
+				if (!addsProtection && `${path}/`.startsWith(prefix)) servedPrefixes.add(match.path);
 
 				const hasEnclosingRoute = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
-				const wonInTraefik = own.path.startsWith(match.path) && other.priority > router.priority;
+				const wonInTraefik = ownMatch.path.startsWith(match.path) && other.priority > router.priority;
 				if (hasEnclosingRoute && wonInTraefik) replacedBy ??= other;
 			}
 
-			isGuarded ||= addsProtection;
+			overlapsProtectedRouter ||= addsProtection;
 			// The rest concerns routers that add protection and may have won in Traefik. That includes routers with equal
 			// priority, because their order is undefined.
 			if (!addsProtection || other.priority < router.priority) continue;
 
-			if (winsLookup(match, own)) {
+			if (balancerPrefers(match, ownMatch)) {
 				// The balancer sends the protected requests to the other router's route, but only whole segments match. For the
 				// prefix /admin, that route receives /admin/x, but not /admin.php, which this route must then reject.
 				const endsAtSegment = prefix === "" || prefix.endsWith("/") || `${path}/`.startsWith(`${prefix}/`);
-				const otherRouteGetsAll = match.isWhole && other.scheme === router.scheme;
+				const otherRouteGetsAll = match.isExactPath && other.scheme === router.scheme;
 				if (!endsAtSegment && !otherRouteGetsAll) except.add(prefix);
-			} else if (covers) closedBy ??= other;
+			} else if (coversRoute) disabledBy ??= other;
 			else if (prefix.startsWith(`${path}/`)) except.add(prefix);
 		}
 	}
 
 	// If a protected router overlaps, any other spelling of the path may have gone to that router, so only the route's
 	// own spelling is safe. The empty prefix matches every path, so it means no restriction.
-	const only = isGuarded ? [own.path] : [...served].sort();
-	return { closedBy, replacedBy, except: [...except].sort(), only: only.includes("") ? undefined : only };
+	const only = overlapsProtectedRouter ? [ownMatch.path] : [...servedPrefixes].sort();
+	return { disabledBy, replacedBy, except: [...except].sort(), only: only.includes("") ? undefined : only };
 }
 
 /**
  * Returns whether a balancer prefers the route for `match` over the route for `ownMatch` when a request matches both.
  * On the same host, the more specific path wins. Otherwise a plain host wins over a wildcard.
  */
-function winsLookup(match: RouterMatch, own: RouterMatch): boolean {
+function balancerPrefers(match: RouterMatch, ownMatch: RouterMatch): boolean {
 	if (!match.isClaimed) return false;
-	if (match.host === own.host && isStartPage(match)) return !own.isWhole;
-	return match.host === own.host ? routePath(match).startsWith(`${routePath(own)}/`) : own.host.startsWith("*");
+	if (match.host === ownMatch.host && isStartPage(match)) return !ownMatch.isExactPath;
+	return match.host === ownMatch.host ? routePath(match).startsWith(`${routePath(ownMatch)}/`) : ownMatch.host.startsWith("*");
 }
 
 /** Returns whether a request can match both a route's host and the host of a match (see `RouterMatch.host`). */

@@ -1,5 +1,5 @@
 /** Matches the names of the environment variables that hold the balancer's secrets, for each DNS provider. */
-const secrets: Readonly<Record<string, RegExp>> = {
+const secretNamePatterns: Readonly<Record<string, RegExp>> = {
 	cloudflare: /^(?:CF|CLOUDFLARE)_(?:DNS_API_TOKEN|ZONE_API_TOKEN|API_KEY)$/,
 	rfc2136: /^(?:RFC2136|DNSUPDATE)_TSIG_SECRET$/,
 	route53: /^AWS_(?:ACCESS_KEY(?:_ID)?|SECRET_(?:ACCESS_)?KEY|SESSION_TOKEN|CONTAINER_AUTHORIZATION_TOKEN)$/,
@@ -18,7 +18,7 @@ export function withoutProviderSecrets(
 	const isSecret = (name: string) =>
 		name === "DISCO_ACME_EAB_HMAC" ||
 		name === "DISCO_NOTIFY" ||
-		Object.entries(secrets).some(([provider, pattern]) => providers.includes(provider) && pattern.test(name));
+		Object.entries(secretNamePatterns).some(([provider, pattern]) => providers.includes(provider) && pattern.test(name));
 
 	return Object.fromEntries(
 		Object.entries(variables).flatMap(([name, value]) =>
@@ -39,5 +39,5 @@ export function withoutBalancerSecrets(provider: string | undefined, variables: 
  * Returns the variables for a system utility such as `flock` or `logger`, which needs none of the balancer's secrets.
  */
 export function utilityVariables(): Record<string, string> {
-	return withoutProviderSecrets(Object.keys(secrets), process.env);
+	return withoutProviderSecrets(Object.keys(secretNamePatterns), process.env);
 }

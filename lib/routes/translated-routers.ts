@@ -27,7 +27,7 @@ export interface RouterMatch {
 	/** Whether the container claims this host and path, that is, whether a route was created for this match. */
 	readonly isClaimed: boolean;
 	/** Set if the match comes from Traefik's `Path` rather than `PathPrefix`, so that longer paths do not match. */
-	readonly isWhole?: true;
+	readonly isExactPath?: true;
 }
 
 /** A Traefik router, reduced to what is needed to compare it with others. */
@@ -37,12 +37,12 @@ export interface Router {
 	/** The scheme of its routes. */
 	readonly scheme: "http" | "https";
 	/** Whether Traefik may have used the router for both HTTP and HTTPS, rather than only for `scheme`. */
-	readonly isOnBoth: boolean;
+	readonly mayUseBothSchemes: boolean;
 	/**
 	 * Whether we serve the whole router, and `matches`, read as path prefixes, select the same requests as its rule. If
 	 * this is false, `matches` may select more requests than the rule did.
 	 */
-	readonly isExact: boolean;
+	readonly isFullyTranslated: boolean;
 	/** A hash of each setting that may reject a request, such as a login or an allow list. */
 	readonly protections: readonly string[];
 	readonly matches: readonly RouterMatch[];
@@ -51,13 +51,13 @@ export interface Router {
 /**
  * The Meta key that marks a container without the label `traefik.enable`. Traefik may have ignored such a container.
  */
-export const notEnabledMeta = "translated_not_enabled";
+export const notEnabledMetaKey = "translated_not_enabled";
 
 /**
  * Returns the Meta key that lists a route's option sets in the order in which Traefik ran the corresponding
  * middlewares.
  */
-export const orderMeta = (route: string) => `translated_order_${route}`;
+export const orderMetaKey = (route: string) => `translated_order_${route}`;
 
 /**
  * Placeholders in that list. They show where the forward auth and the path rewrite from the route's labels run,
@@ -76,7 +76,7 @@ const chunkKey = (at: number) => `translated_routers_${at + 1}`;
  * the second match of the first router. This is a separate key, because older balancers reject any addition to the
  * format of the routers.
  */
-const wholePathsMeta = "translated_whole_paths";
+const exactPathsMetaKey = "translated_whole_paths";
 
 /** Returns whether an instance's routes were translated from Traefik routers. */
 export const isTranslated = (meta: Readonly<Record<string, string>>) => chunkKey(0) in meta;
@@ -98,24 +98,24 @@ export function redirectedHttpWarning(router: string): string {
 }
 
 /** Encodes routers as Meta entries. Their names, hosts and paths must be plain ASCII. */
-export function routersMeta(routers: readonly Router[]): readonly (readonly [key: string, value: string])[] {
-	const encodedRouters = routers.map(({ name, priority, scheme, isOnBoth, isExact, protections, matches }) => {
-		const schemes = `${scheme}${isOnBoth ? "+" : ""}`;
-		const accuracy = isExact ? "exact" : "wider";
+export function encodeRoutersMeta(routers: readonly Router[]): readonly (readonly [key: string, value: string])[] {
+	const encodedRouters = routers.map(({ name, priority, scheme, mayUseBothSchemes, isFullyTranslated, protections, matches }) => {
+		const schemes = `${scheme}${mayUseBothSchemes ? "+" : ""}`;
+		const accuracy = isFullyTranslated ? "exact" : "wider";
 		return `${[name, priority, schemes, accuracy, protections.join(), matches.map(encodeMatch).join()].join("|")};`;
 	});
 	const chunks = encodedRouters.join("").match(/.{1,512}/g) ?? [];
 	const meta = chunks.map((chunk, at) => [chunkKey(at), chunk] as const);
 
 	const exactPaths = routers.flatMap(({ matches }, routerIndex) =>
-		matches.flatMap(({ isWhole }, matchIndex) => (isWhole ? `${routerIndex}.${matchIndex},` : [])),
+		matches.flatMap(({ isExactPath }, matchIndex) => (isExactPath ? `${routerIndex}.${matchIndex},` : [])),
 	);
 	if (exactPaths.length === 0) return meta;
 
 	// This list must fit into one Meta value. A balancer reads a match whose entry was cut off as a path prefix, and
 	// sends longer paths to its route. That is safe, because the route also has `ROUTE_EXACT`, which rejects those
 	// requests.
-	return [...meta, [wholePathsMeta, exactPaths.join("").slice(0, 512)]];
+	return [...meta, [exactPathsMetaKey, exactPaths.join("").slice(0, 512)]];
 }
 
 function encodeMatch({ host, regexp, path, isClaimed }: RouterMatch): string {
@@ -138,7 +138,7 @@ export function parseRoutersMeta(meta: Readonly<Record<string, string>>): readon
 	if (encodedRouters.pop() !== "") return undefined;
 
 	// Every entry ends with a comma, so the last element is either empty or an entry that was cut off.
-	const exactPaths = new Set(meta[wholePathsMeta]?.split(",").slice(0, -1));
+	const exactPaths = new Set(meta[exactPathsMetaKey]?.split(",").slice(0, -1));
 	const routers = encodedRouters.map((encoded, routerIndex) =>
 		parseRouter(encoded, (matchIndex) => exactPaths.has(`${routerIndex}.${matchIndex}`)),
 	);
@@ -155,7 +155,7 @@ function parseRouter(text: string, hasExactPath: (matchIndex: number) => boolean
 		if (host === undefined) return undefined;
 
 		const regexp = encodedRegexp === undefined ? {} : { regexp: Buffer.from(encodedRegexp, "base64url").toString() };
-		const exactPath = hasExactPath(matchIndex) && { isWhole: true as const };
+		const exactPath = hasExactPath(matchIndex) && { isExactPath: true as const };
 		return { host, ...regexp, ...exactPath, path, isClaimed: unclaimedMark === "" };
 	});
 	if (!matches.every((match) => match !== undefined)) return undefined;
@@ -164,8 +164,8 @@ function parseRouter(text: string, hasExactPath: (matchIndex: number) => boolean
 		name,
 		priority: Number(priority),
 		scheme: scheme === "http" ? "http" : "https",
-		isOnBoth: bothSchemesMark === "+",
-		isExact: accuracy === "exact",
+		mayUseBothSchemes: bothSchemesMark === "+",
+		isFullyTranslated: accuracy === "exact",
 		protections: protections.match(/\w+/g) ?? [],
 		matches,
 	};

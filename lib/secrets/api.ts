@@ -67,7 +67,7 @@ export type Api = (path: string, call: Call) => Promise<VaultResponse | undefine
 
 export const requestMsMax = 60_000;
 
-export function vaultApi(
+export function createVaultApi(
 	connection: Connection,
 	settings: { readonly namespace: string; readonly userAgent: string },
 ): Api {

@@ -31,7 +31,7 @@ export const transportBlock = object({
 });
 
 /** The fields that the `vault` and `nomad` blocks have in common. */
-const server = {
+const serverFields = {
 	address: text,
 	enabled: bool,
 	namespace: text,
@@ -41,13 +41,13 @@ const server = {
 	transport: transportBlock,
 };
 
-const threshold = field.parsed((given) => {
-	const share = Number(given);
-	return share > 0 && share <= 1 ? share : undefined;
+const threshold = field.parsed((input) => {
+	const fraction = Number(input);
+	return fraction > 0 && fraction <= 1 ? fraction : undefined;
 }, "a number above 0 and up to 1, such as 0.9");
 
 const vault = {
-	...server,
+	...serverFields,
 	vault_agent_token_file: text,
 	renew_token: bool,
 	unwrap_token: bool,
@@ -62,12 +62,12 @@ const vault = {
 	/** Old versions of consul-template had this key, and copied files still contain it. It has no effect. */
 	grace: durationMs,
 };
-const nomad = { ...server, auth_username: text, auth_password: text };
+const nomad = { ...serverFields, auth_username: text, auth_password: text };
 
 export const vaultBlock = object(vault);
 export const nomadBlock = object(nomad);
 /** A layer holds the settings from one configuration file or from the command line, before they are merged. */
-export type ServerLayer = Decoded<typeof server>;
+export type ServerLayer = Decoded<typeof serverFields>;
 export type VaultLayer = Decoded<typeof vault>;
 export type NomadLayer = Decoded<typeof nomad>;
 
@@ -75,7 +75,7 @@ export type NomadLayer = Decoded<typeof nomad>;
  * Decodes blocks that specify their type either as a label (`method "jwt" { }`) or with a `type` key, as Vault Agent
  * does.
  */
-function typed<T extends { readonly type?: string }>(block: Field<T>): Field<readonly T[]> {
+function typedBlocks<T extends { readonly type?: string }>(block: Field<T>): Field<readonly T[]> {
 	return {
 		decode: (entries, path) =>
 			entries
@@ -122,8 +122,8 @@ const requiredKeys = new Map<string, readonly (keyof NonNullable<AuthMethod["con
 ]);
 
 const autoAuth = object({
-	method: typed(object(method)),
-	sink: typed(object({ type: text, config: object({ path: text, mode: int }) })),
+	method: typedBlocks(object(method)),
+	sink: typedBlocks(object({ type: text, config: object({ path: text, mode: int }) })),
 });
 
 /** Vault Agent's `auto_auth` block: how to log in, and which files the token is written to. */

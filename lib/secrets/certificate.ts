@@ -22,12 +22,12 @@ function parsePemBlocks(text: string): { readonly certificates: X509Certificate[
 		},
 	);
 
-	const pems = (typeSuffix: string) => [
+	const pemsOfType = (typeSuffix: string) => [
 		...new Set(blocks.filter(({ type }) => type.endsWith(typeSuffix)).map(({ pem }) => pem)),
 	];
 	return {
-		certificates: pems("CERTIFICATE").flatMap((pem) => ifValid(() => new X509Certificate(pem)) ?? []),
-		keys: pems("PRIVATE KEY"),
+		certificates: pemsOfType("CERTIFICATE").flatMap((pem) => ignoringErrors(() => new X509Certificate(pem)) ?? []),
+		keys: pemsOfType("PRIVATE KEY"),
 	};
 }
 
@@ -35,7 +35,7 @@ function parsePemBlocks(text: string): { readonly certificates: X509Certificate[
  * Calls `read`, and returns undefined if it throws. An unreadable file or PEM block is not an error, because a new
  * certificate will then replace it.
  */
-function ifValid<T>(read: () => T): T | undefined {
+function ignoringErrors<T>(read: () => T): T | undefined {
 	try {
 		return read();
 	} catch {
@@ -53,7 +53,7 @@ function toCertificate(leaf: X509Certificate, key: string | undefined, chain: re
 }
 
 /** Extracts the certificate from Vault's response. Error: `VAULT_ANSWER_INVALID`. */
-export function issuedCertificate(data: Data, path: string): Certificate {
+export function parseIssuedCertificate(data: Data, path: string): Certificate {
 	const members = ["certificate", "private_key", "issuing_ca", "ca_chain"].flatMap((name) => data[name]);
 	const { certificates, keys } = parsePemBlocks(members.filter((member) => typeof member === "string").join("\n"));
 	const [leaf, ...chain] = certificates;
@@ -65,9 +65,9 @@ export function issuedCertificate(data: Data, path: string): Certificate {
  * Returns the certificates from an earlier run that can be reused. They must be in the request's files, match the
  * requested names, and come with every part (key and CA) that the templates need.
  */
-export function storedCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
+export function findStoredCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
-	const texts = new Map([...paths].map((path) => [path, ifValid(() => readTextFileSync(path))]));
+	const texts = new Map([...paths].map((path) => [path, ignoringErrors(() => readTextFileSync(path))]));
 	const { certificates } = parsePemBlocks(files.map(({ path }) => texts.get(path)).join("\n"));
 	const { keys, certificates: all } = parsePemBlocks([...texts.values()].join("\n"));
 	const caCerts = all.filter(({ ca }) => ca);
@@ -78,8 +78,8 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 	const needsKey = data["csr"] === undefined && (files.some((file) => file.needsKey) || isFileMissing);
 
 	return certificates.flatMap((leaf) => {
-		if (leaf.ca || !hasNames(leaf, data)) return [];
-		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));
+		if (leaf.ca || !hasRequestedNames(leaf, data)) return [];
+		const key = keys.find((pem) => ignoringErrors(() => leaf.checkPrivateKey(createPrivateKey(pem))));
 
 		// Build the chain by adding the issuers of each certificate. The loop also visits the certificates that it adds.
 		const chain = [leaf];
@@ -102,7 +102,7 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
  * Returns whether a certificate has exactly the requested names. With a CSR, it must have the CSR's key, and may have
  * additional names.
  */
-function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>): boolean {
+function hasRequestedNames(leaf: X509Certificate, data: Readonly<Record<string, string>>): boolean {
 	const { csr, common_name: commonName = "" } = data;
 	if (csr !== undefined) {
 		const request = Buffer.from(csr.replace(/-----[A-Z ]+-----/g, ""), "base64");
@@ -112,18 +112,18 @@ function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>)
 	const subject = normalizeName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
 	if (commonName !== "" && normalizeName(commonName) !== subject) return false;
 
-	const wanted = ["alt_names", "ip_sans", "uri_sans"]
+	const requestedNames = ["alt_names", "ip_sans", "uri_sans"]
 		.flatMap((name) => data[name]?.split(",") ?? [])
 		.map(normalizeName);
-	const found = (leaf.subjectAltName ?? "")
+	const actualNames = (leaf.subjectAltName ?? "")
 		.split(", ")
 		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])
 		.map(normalizeName);
 
 	// Every requested name must be in the certificate and, without a CSR, vice versa. The common name always counts as
 	// both.
-	if (!wanted.every((name) => name === "" || name === subject || found.includes(name))) return false;
-	return csr !== undefined || found.every((name) => name === subject || wanted.includes(name));
+	if (!requestedNames.every((name) => name === "" || name === subject || actualNames.includes(name))) return false;
+	return csr !== undefined || actualNames.every((name) => name === subject || requestedNames.includes(name));
 }
 
 function normalizeName(name: string): string {

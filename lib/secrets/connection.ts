@@ -1,6 +1,6 @@
 import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
-import { type HttpProxy, type ProxyTarget, proxyFor, tunnel } from "../fetch/http-proxy.ts";
+import { type HttpProxy, type ProxyTarget, selectProxy, openTunnel } from "../fetch/http-proxy.ts";
 import type { ClientFiles } from "../tls/client-files.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -48,7 +48,7 @@ export interface Connection {
 const responseBytesMax = 32 * 1024 * 1024;
 
 /** Describes how to send requests to one server: directly, through a proxy, or through a Unix socket. */
-interface Route {
+interface Transport {
 	/** `http.request` or `https.request`. */
 	readonly start: typeof http.request;
 	readonly options: http.RequestOptions & { readonly agent: http.Agent };
@@ -62,23 +62,23 @@ interface Route {
  * the active one.
  */
 export function openConnection(settings: ConnectionSettings): Connection {
-	const routes = new Map<string, Promise<Route>>();
+	const transports = new Map<string, Promise<Transport>>();
 
 	const sendTo = async (address: string, request: Request): Promise<Response> => {
-		const opening = routes.get(address) ?? openRoute(address, settings);
-		routes.set(address, opening);
-		const route = await opening.catch((error: unknown) => {
-			routes.delete(address);
+		const pendingTransport = transports.get(address) ?? openTransport(address, settings);
+		transports.set(address, pendingTransport);
+		const transport = await pendingTransport.catch((error: unknown) => {
+			transports.delete(address);
 			throw error;
 		});
 
-		return exchange(route, request, settings).catch((error: unknown) => {
-			const isTls = /^ERR_(?:TLS|SSL)|CERT|^UNABLE_TO|^EPROTO$/.test(errorCode(error) ?? "");
+		return exchange(transport, request, settings).catch((error: unknown) => {
+			const isTlsError = /^ERR_(?:TLS|SSL)|CERT|^UNABLE_TO|^EPROTO$/.test(errorCode(error) ?? "");
 			// Discard the transport, so that the next attempt reads the certificates again. They may have been replaced.
-			if (isTls) routes.delete(address);
+			if (isTlsError) transports.delete(address);
 
-			const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error).split("\n")[0];
-			const advice = isTls ? "; check the scheme, the CA file and the server name" : "";
+			const reason = connectionErrorTexts[errorCode(error) ?? ""] ?? errorMessage(error).split("\n")[0];
+			const advice = isTlsError ? "; check the scheme, the CA file and the server name" : "";
 			const message = `cannot reach ${settings.name} at ${address}: ${reason}${advice}`;
 			throw new DiscoError("SERVER_UNREACHABLE", message, { retryable: true });
 		});
@@ -87,23 +87,23 @@ export function openConnection(settings: ConnectionSettings): Connection {
 	return {
 		async send(request) {
 			const response = await sendTo(settings.address, request);
-			const active = activeServer(settings.address, request, response);
+			const active = findActiveServer(settings.address, request, response);
 			return active === undefined ? response : sendTo(active, request);
 		},
 		close() {
-			for (const opening of routes.values()) opening.then(closeIdle, () => undefined);
-			routes.clear();
+			for (const pendingTransport of transports.values()) pendingTransport.then(closeIdle, () => undefined);
+			transports.clear();
 		},
 	};
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const connectionErrorTexts: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connection refused; is it running?",
 	ENOTFOUND: "no such host; check the address",
 	ECONNRESET: "the connection was closed before the response was complete",
 };
 
-function closeIdle({ options }: Route): void {
+function closeIdle({ options }: Transport): void {
 	for (const socket of Object.values(options.agent.freeSockets).flat()) socket?.destroy();
 }
 
@@ -111,7 +111,7 @@ function closeIdle({ options }: Route): void {
  * Returns the address of the active server if a standby has redirected to it. The request carries the token, so a
  * redirect from HTTPS to HTTP is never followed.
  */
-function activeServer(address: string, { target }: Request, { status, headers }: Response): string | undefined {
+function findActiveServer(address: string, { target }: Request, { status, headers }: Response): string | undefined {
 	const location = headers.location ?? "";
 	if (![301, 302, 307, 308].includes(status) || !URL.canParse(location)) return undefined;
 
@@ -125,12 +125,12 @@ function activeServer(address: string, { target }: Request, { status, headers }:
 	return at < 0 ? undefined : origin + pathname.slice(0, at);
 }
 
-async function openRoute(address: string, settings: ConnectionSettings): Promise<Route> {
+async function openTransport(address: string, settings: ConnectionSettings): Promise<Transport> {
 	const { idleMs, connectionsMax, connectMs } = settings;
 	const pool = { keepAlive: idleMs > 0, timeout: idleMs, maxSockets: connectionsMax };
-	const plain = { start: http.request, prefix: "", headers: {} };
+	const defaults = { start: http.request, prefix: "", headers: {} };
 	if (address.startsWith("unix://")) {
-		return { ...plain, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
+		return { ...defaults, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
 	}
 
 	const url = URL.canParse(address) ? new URL(address) : undefined;
@@ -144,16 +144,16 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 	const port = Number(url.port || (protocol === "https" ? 443 : 80));
 	const target: ProxyTarget = { protocol, host, port };
 	const prefix = url.pathname.replace(/\/+$/, "");
-	const proxy = proxyFor(target, settings.variables);
+	const proxy = selectProxy(target, settings.variables);
 
 	if (protocol === "https") {
 		const [https, { tlsOptions }] = await Promise.all([import("node:https"), import("../tls/client-files.ts")]);
 		const agent = new https.Agent({ ...pool, ...tlsOptions(settings.tls) });
-		if (proxy !== undefined) connectThrough(agent, proxy, target, connectMs);
-		return { ...plain, start: https.request, prefix, options: { agent, host, port } };
+		if (proxy !== undefined) connectThroughProxy(agent, proxy, target, connectMs);
+		return { ...defaults, start: https.request, prefix, options: { agent, host, port } };
 	}
 
-	if (proxy === undefined) return { ...plain, prefix, options: { agent: new http.Agent(pool), host, port } };
+	if (proxy === undefined) return { ...defaults, prefix, options: { agent: new http.Agent(pool), host, port } };
 
 	// Plain HTTP needs no tunnel. The request goes to the proxy, with the full URL as its target.
 	const { Agent, request } = proxy.protocol === "https" ? await import("node:https") : http;
@@ -166,23 +166,23 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 }
 
 /** Makes an HTTPS agent open a tunnel through the proxy for each connection, and start TLS inside that tunnel. */
-function connectThrough(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, connectMs: number): void {
+function connectThroughProxy(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, connectMs: number): void {
 	type Connect = (options: object, done?: (error: unknown, socket?: unknown) => void) => unknown;
 	const connecting = agent as unknown as { createConnection: Connect };
 	const startTls = connecting.createConnection.bind(agent);
 	connecting.createConnection = (options, done) => {
-		void tunnel(proxy, target, connectMs).then((socket) => done?.(null, startTls({ ...options, socket })), done);
+		void openTunnel(proxy, target, connectMs).then((socket) => done?.(null, startTls({ ...options, socket })), done);
 	};
 }
 
 /** Sends one request, and reads the complete response. */
-async function exchange(route: Route, request: Request, settings: ConnectionSettings): Promise<Response> {
+async function exchange(transport: Transport, request: Request, settings: ConnectionSettings): Promise<Response> {
 	const { method, target, body, timeoutMs, signal } = request;
-	const outgoing = route.start({
-		...route.options,
+	const outgoing = transport.start({
+		...transport.options,
 		method,
-		path: route.prefix + target,
-		headers: { ...route.headers, ...request.headers },
+		path: transport.prefix + target,
+		headers: { ...transport.headers, ...request.headers },
 		...(signal === undefined ? {} : { signal }),
 	});
 
@@ -213,7 +213,7 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 	} catch (error) {
 		// The server may close a keep-alive connection just as we reuse it. Only a GET is safe to retry in that case.
 		const isStale = timeoutError === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
-		if (isStale && method === "GET") return exchange(route, request, settings);
+		if (isStale && method === "GET") return exchange(transport, request, settings);
 		throw timeoutError ?? error;
 	} finally {
 		for (const timer of timers) clearTimeout(timer);

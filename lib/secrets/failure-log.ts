@@ -9,9 +9,9 @@ import { VaultError } from "./api.ts";
 export class FailureLog {
 	readonly #log: Logger;
 	/** The causes of each subject's current failures. */
-	readonly #failing = new Map<string, Set<string>>();
+	readonly #causesBySubject = new Map<string, Set<string>>();
 	/** The number of failing subjects for each cause. */
-	readonly #counts = new Map<string, number>();
+	readonly #subjectCounts = new Map<string, number>();
 
 	constructor(log: Logger) {
 		this.#log = log;
@@ -21,16 +21,16 @@ export class FailureLog {
 	failed(subject: string, error: unknown, consequence: string): void {
 		// A retryable error, such as a sealed Vault, usually affects all subjects, so its cause omits the request path.
 		// Status 500 is the exception: it counts once per subject, whatever its text.
-		const isGeneral = error instanceof VaultError && error.retryable;
-		const cause = isGeneral ? `${error.status} ${error.status === 500 ? subject : error.reason}` : errorMessage(error);
+		const isRetryable = error instanceof VaultError && error.retryable;
+		const cause = isRetryable ? `${error.status} ${error.status === 500 ? subject : error.reason}` : errorMessage(error);
 
-		const causes = this.#failing.get(subject) ?? new Set();
-		const count = this.#counts.get(cause) ?? 0;
-		if (!causes.has(cause)) this.#counts.set(cause, count + 1);
-		this.#failing.set(subject, causes.add(cause));
+		const causes = this.#causesBySubject.get(subject) ?? new Set();
+		const count = this.#subjectCounts.get(cause) ?? 0;
+		if (!causes.has(cause)) this.#subjectCounts.set(cause, count + 1);
+		this.#causesBySubject.set(subject, causes.add(cause));
 
-		const isRefusal = errorCode(error) === "VAULT_LOGIN_REFUSED" || (error instanceof VaultError && !isGeneral);
-		const firstLevel = isRefusal ? "error" : "warn";
+		const isRejection = errorCode(error) === "VAULT_LOGIN_REFUSED" || (error instanceof VaultError && !isRetryable);
+		const firstLevel = isRejection ? "error" : "warn";
 		this.#log[count > 0 ? "debug" : firstLevel](`${subject}: ${errorMessage(error)}; ${consequence}`);
 	}
 
@@ -40,13 +40,13 @@ export class FailureLog {
 
 	/** Forgets a subject's failures. Returns true if one of their causes no longer affects any subject. */
 	forget(subject: string): boolean {
-		const before = this.#counts.size;
-		for (const cause of this.#failing.get(subject) ?? []) {
-			const count = (this.#counts.get(cause) ?? 0) - 1;
-			if (count > 0) this.#counts.set(cause, count);
-			else this.#counts.delete(cause);
+		const before = this.#subjectCounts.size;
+		for (const cause of this.#causesBySubject.get(subject) ?? []) {
+			const count = (this.#subjectCounts.get(cause) ?? 0) - 1;
+			if (count > 0) this.#subjectCounts.set(cause, count);
+			else this.#subjectCounts.delete(cause);
 		}
-		this.#failing.delete(subject);
-		return this.#counts.size < before;
+		this.#causesBySubject.delete(subject);
+		return this.#subjectCounts.size < before;
 	}
 }

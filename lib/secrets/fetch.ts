@@ -37,17 +37,17 @@ export interface FetchDependencies {
 export async function fetchSecret(request: SecretRequest, token: string, deps: FetchDependencies): Promise<Fetched> {
 	const { api, mounts, clock, settings } = deps;
 	const { kind, data } = request;
-	const mount = kind === "certificate" ? undefined : await mounts.of(request.path, token);
+	const mount = kind === "certificate" ? undefined : await mounts.find(request.path, token);
 	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
 
-	const askedAtMs = clock.monotonicMs();
+	const requestedAtMs = clock.monotonicMs();
 	// Wraps a value that does not expire, and is read again after the default lease duration.
-	const polled = (value: unknown): Fetched => ({
+	const staticResult = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
 		lease: createLease(
 			{ seconds: settings.defaultLeaseMs / 1000, renewable: false },
-			askedAtMs,
+			requestedAtMs,
 			jitteredThreshold(deps),
 		),
 	});
@@ -65,28 +65,28 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 		// The cached mount may be out of date, which would have made the path wrong.
 		if (hasStatus(error, 403, 404) && !isExpected) mounts.invalidate(mount);
 
-		if (data !== undefined) throw withoutArguments(error, request);
+		if (data !== undefined) throw redactArguments(error, request);
 		if (!isAbsent) throw error;
 	}
 
-	if (kind === "list") return polled(listedNames(response));
+	if (kind === "list") return staticResult(listedNames(response));
 	if (response === undefined && kind === "read") {
-		if (request.optional === true) return polled(null);
+		if (request.optional === true) return staticResult(null);
 		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
 	}
 
-	const shared = { created: createdBy(response), warnings: response?.warnings };
+	const commonFields = { created: findCreatedGrant(response), warnings: response?.warnings };
 	if (kind === "certificate") {
-		const { issuedCertificate } = await import("./certificate.ts");
+		const { parseIssuedCertificate } = await import("./certificate.ts");
 		const isNew = true;
-		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, isNew), ...shared };
+		return { ...certificateResult(parseIssuedCertificate(response?.data ?? {}, path), deps, isNew), ...commonFields };
 	}
 
 	const value = response === undefined ? null : toSecret(response);
 	// A write to a KV engine gets no lease, so that it is never repeated. Only compatibility mode repeats it, as
 	// consul-template does.
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
-	return { ...polled(value), ...shared, ...determineLifetime(response ?? {}, mount, askedAtMs, deps) };
+	return { ...staticResult(value), ...commonFields, ...determineLifetime(response ?? {}, mount, requestedAtMs, deps) };
 }
 
 /**
@@ -94,26 +94,26 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
  * the same time.
  */
 function jitteredThreshold({ settings: { threshold }, random }: FetchDependencies): number {
-	const share = threshold + (random.next() - 0.5) / 10;
-	return share > 0 && share < 1 ? share : threshold;
+	const fraction = threshold + (random.next() - 0.5) / 10;
+	return fraction > 0 && fraction < 1 ? fraction : threshold;
 }
 
 /** Determines how long a response stays valid. Returns undefined if the response does not specify that. */
 function determineLifetime(
 	response: VaultResponse,
 	mount: Mount | undefined,
-	askedAtMs: number,
+	requestedAtMs: number,
 	deps: FetchDependencies,
 ): Pick<Fetched, "kind" | "lease"> | undefined {
 	const { settings, clock } = deps;
 	const { lease_duration: seconds = 0, renewable = false } = response.auth ?? response;
-	const withLifetime = (kind: Fetched["kind"], lifetime: number, share = jitteredThreshold(deps)) =>
-		lifetime > 0 ? { kind, lease: createLease({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
+	const withLifetime = (kind: Fetched["kind"], lifetime: number, fraction = jitteredThreshold(deps)) =>
+		lifetime > 0 ? { kind, lease: createLease({ seconds: lifetime, renewable: false }, requestedAtMs, fraction) } : undefined;
 
-	if (createdBy(response) !== undefined) {
+	if (findCreatedGrant(response) !== undefined) {
 		// A token without a duration never expires.
 		if (seconds <= 0) return response.auth ? { kind: "lease", lease: undefined } : undefined;
-		return { kind: "lease", lease: createLease({ seconds, renewable }, askedAtMs, jitteredThreshold(deps)) };
+		return { kind: "lease", lease: createLease({ seconds, renewable }, requestedAtMs, jitteredThreshold(deps)) };
 	}
 
 	// The field names in a KV secret are chosen by the user, so they have no special meaning here.
@@ -141,7 +141,7 @@ function determineLifetime(
  * period. Vault backdates certificates, so a short-lived one can be past that point as soon as it is issued. A new one
  * (`isNew`) is therefore kept for at least half of its remaining lifetime.
  */
-export function fetchedCertificate(
+export function certificateResult(
 	{ value, fromMs, untilMs }: Certificate,
 	deps: FetchDependencies,
 	isNew: boolean,
@@ -150,18 +150,18 @@ export function fetchedCertificate(
 	const leftMs = Math.max(untilMs - clock.nowMs(), 1);
 	// Express the time of replacement as a fraction of the remaining lifetime. It is zero or negative if that time has
 	// passed.
-	const share = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
+	const fraction = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
 	const grant = { seconds: leftMs / 1000, renewable: false };
 
 	return {
 		value,
 		kind: "certificate",
-		lease: createLease(grant, clock.monotonicMs(), isNew ? Math.max(share, 0.5) : share),
+		lease: createLease(grant, clock.monotonicMs(), isNew ? Math.max(fraction, 0.5) : fraction),
 	};
 }
 
 /** Returns the token or lease that Vault created for this response, if any. */
-function createdBy(response: VaultResponse | undefined): Fetched["created"] {
+function findCreatedGrant(response: VaultResponse | undefined): Fetched["created"] {
 	if (response?.auth?.client_token) return { token: response.auth.client_token };
 	return response?.lease_id ? { leaseId: response.lease_id } : undefined;
 }
@@ -172,7 +172,7 @@ function listedNames(response: VaultResponse | undefined): readonly string[] {
 }
 
 /** Redacts the arguments of a write from Vault's error, except for those that appear in a certificate anyway. */
-function withoutArguments(error: unknown, { data = {}, path }: SecretRequest): unknown {
+function redactArguments(error: unknown, { data = {}, path }: SecretRequest): unknown {
 	if (!(error instanceof VaultError)) return error;
 	const redactor = new Redactor();
 	const hidden = Object.entries(data).filter(

@@ -48,7 +48,7 @@ export const vaultFlags = {
 } as const satisfies FlagSpecs;
 
 /** The configuration keys that cannot be derived from the option's name. */
-const otherKeys: Readonly<Record<string, string>> = { addr: "address", agent_token_file: "vault_agent_token_file" };
+const irregularKeys: Readonly<Record<string, string>> = { addr: "address", agent_token_file: "vault_agent_token_file" };
 
 /** Converts the options into the equivalent `vault` block: `-vault-ssl-ca-cert` becomes `ssl { ca_cert }`. */
 export function vaultFlagsToLayer(values: ParsedFlags<typeof vaultFlags>["values"]): VaultLayer | undefined {
@@ -60,7 +60,7 @@ export function vaultFlagsToLayer(values: ParsedFlags<typeof vaultFlags>["values
 		// Some options belong in a nested block. One that is named like the block itself, such as `-vault-ssl`, sets its
 		// `enabled` key.
 		const [, block, key = "enabled"] = /^(retry|ssl|transport)(?:_(.+))?$/.exec(name) ?? [];
-		if (block === undefined) layer[otherKeys[name] ?? name] = value;
+		if (block === undefined) layer[irregularKeys[name] ?? name] = value;
 		else layer[block] = { ...(layer[block] as object | undefined), [key]: value };
 	}
 

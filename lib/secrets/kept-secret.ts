@@ -16,14 +16,14 @@ export interface SecretListener {
 	 */
 	onValue(value: unknown, previousEndMs: number | undefined): void;
 	/** Called after a failure that will be retried. The failure has already been logged. */
-	onTrouble(error: DiscoError): void;
+	onTransientError(error: DiscoError): void;
 	/** Called when we give up on the secret. */
 	onFailure(error: DiscoError): void;
 }
 
 export interface SecretDependencies extends FetchDependencies {
 	readonly token: TokenKeeper;
-	readonly causes: FailureLog;
+	readonly failureLog: FailureLog;
 	readonly log: Logger;
 }
 
@@ -42,13 +42,13 @@ const fetchGapMs = 500;
  * Manages one secret: fetches it, renews its lease, and replaces it before it expires. Without listeners, it is renewed
  * but not replaced.
  */
-export class KeptSecret {
+export class ManagedSecret {
 	readonly request: SecretRequest;
 	readonly listeners = new Set<SecretListener>();
 	readonly #deps: SecretDependencies;
 	readonly #onFetched: (fetched: Fetched) => void;
 	/** The listeners that have already received a value. */
-	readonly #served = new WeakSet<SecretListener>();
+	readonly #notified = new WeakSet<SecretListener>();
 	#fetched: Fetched | undefined;
 	#fetchedAtMs = Number.NEGATIVE_INFINITY;
 	#lease: LeaseKeeper | undefined;
@@ -57,7 +57,7 @@ export class KeptSecret {
 	 * replaced that one.
 	 */
 	#tokenEndMs: number | undefined;
-	#isDue = true;
+	#needsFetch = true;
 	#loading: Promise<void> | undefined;
 	// The number of consecutive failed fetches.
 	#failures = 0;
@@ -82,19 +82,19 @@ export class KeptSecret {
 
 	listen(listener: SecretListener): void {
 		this.listeners.add(listener);
-		if (this.#isDue) this.#load();
-		else this.#serve(listener, undefined);
+		if (this.#needsFetch) this.#fetchIfNeeded();
+		else this.#deliverValue(listener, undefined);
 	}
 
-	#serve(listener: SecretListener, previousEndMs: number | undefined): void {
-		this.#served.add(listener);
+	#deliverValue(listener: SecretListener, previousEndMs: number | undefined): void {
+		this.#notified.add(listener);
 		listener.onValue(this.#fetched?.value, previousEndMs);
 	}
 
 	/** Makes the next listener wait for a fresh value, provided that reading again has no side effects. */
-	outdate(): void {
+	markStale(): void {
 		const { kind } = this.request;
-		if (this.#fetched?.kind === "static" && (kind === "read" || kind === "list")) this.#isDue = true;
+		if (this.#fetched?.kind === "static" && (kind === "read" || kind === "list")) this.#needsFetch = true;
 	}
 
 	/**
@@ -104,9 +104,9 @@ export class KeptSecret {
 	tokenChanged(previousEndMs: number | undefined): void {
 		if (this.#fetched?.created !== undefined && !this.#deps.settings.once) {
 			this.#tokenEndMs ??= previousEndMs;
-			this.#isDue = true;
+			this.#needsFetch = true;
 		}
-		if (this.#isDue) this.#load();
+		if (this.#needsFetch) this.#fetchIfNeeded();
 	}
 
 	/** Stops all timers, and resolves when no request is in progress. */
@@ -114,13 +114,13 @@ export class KeptSecret {
 		this.#isClosed = true;
 		this.#timer?.cancel();
 		this.#lease?.stop();
-		this.#deps.causes.forget(this.request.id);
+		this.#deps.failureLog.forget(this.request.id);
 		await this.#loading;
 	}
 
 	/** Stores a fetched result, schedules its renewal and notifies the listeners. */
 	accept(fetched: Fetched): void {
-		const { clock, settings, causes, log } = this.#deps;
+		const { clock, settings, failureLog, log } = this.#deps;
 		const { id } = this.request;
 		const expiryTimesMs = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
 		const isFirst = this.#fetched === undefined;
@@ -130,40 +130,40 @@ export class KeptSecret {
 		this.#tokenEndMs = undefined;
 		this.#fetched = fetched;
 		this.#fetchedAtMs = clock.monotonicMs();
-		this.#isDue = false;
+		this.#needsFetch = false;
 		this.#failures = 0;
 
 		this.#onFetched(fetched);
 		if (this.#isClosed) return;
 
-		causes.succeeded(id);
+		failureLog.succeeded(id);
 		for (const warning of fetched.warnings ?? [])
 			log[isFirst ? "warn" : "debug"](`${id}: warning from Vault: ${warning}`);
-		if (fetched.lease !== undefined && settings.lasts) this.#maintainLease(fetched, fetched.lease);
+		if (fetched.lease !== undefined && settings.keepsRunning) this.#maintainLease(fetched, fetched.lease);
 		for (const listener of this.listeners)
-			this.#serve(listener, expiryTimesMs.length > 0 ? Math.min(...expiryTimesMs) : undefined);
+			this.#deliverValue(listener, expiryTimesMs.length > 0 ? Math.min(...expiryTimesMs) : undefined);
 	}
 
 	#maintainLease({ created, kind }: Fetched, lease: Lease): void {
-		const { clock, settings, causes, log } = this.#deps;
+		const { clock, settings, failureLog, log } = this.#deps;
 		const { id } = this.request;
 
 		this.#lease = new LeaseKeeper(lease, {
 			clock,
 			canReplace: !settings.once,
-			renew: ({ fullMs }, timeoutMs) => this.#renew(created, Math.round(fullMs / 1000), timeoutMs),
+			renew: ({ longestGrantMs }, timeoutMs) => this.#renew(created, Math.round(longestGrantMs / 1000), timeoutMs),
 			onRenewal(error) {
-				if (error === undefined) causes.succeeded(id);
-				else causes.failed(id, error, "the lease was not renewed");
+				if (error === undefined) failureLog.succeeded(id);
+				else failureLog.failed(id, error, "the lease was not renewed");
 			},
-			onEnding: () => {
+			onExpiring: () => {
 				// With -once, the secret is never replaced. A static secret does not actually expire, so it needs no warning.
 				if (settings.once) {
 					if (kind !== "static") log.warn(`${id}: the secret expires soon and will not be replaced, because of -once`);
 					return;
 				}
-				this.#isDue = true;
-				this.#scheduleLoad(this.#fetchedAtMs + fetchGapMs - clock.monotonicMs());
+				this.#needsFetch = true;
+				this.#scheduleFetch(this.#fetchedAtMs + fetchGapMs - clock.monotonicMs());
 			},
 		});
 	}
@@ -182,13 +182,13 @@ export class KeptSecret {
 		return { seconds: response?.lease_duration ?? 0, renewable: response?.renewable ?? false };
 	}
 
-	#scheduleLoad(delayMs: number): void {
+	#scheduleFetch(delayMs: number): void {
 		this.#timer?.cancel();
-		this.#timer = this.#deps.clock.after(Math.max(0, delayMs), () => this.#load());
+		this.#timer = this.#deps.clock.after(Math.max(0, delayMs), () => this.#fetchIfNeeded());
 	}
 
-	#load(): void {
-		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#isDue) return;
+	#fetchIfNeeded(): void {
+		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#needsFetch) return;
 		this.#timer?.cancel();
 		// Start the fetch in a microtask, so that `#pendingFetch` is set first. Acquiring the first token calls
 		// `tokenChanged` synchronously, which would otherwise start a second fetch.
@@ -208,9 +208,9 @@ export class KeptSecret {
 			if (this.#isClosed) return;
 
 			// If the token has been replaced in the meantime, retry immediately with the new one.
-			if (token !== undefined) keeper.refused(token, error);
-			const hasNewToken = token !== undefined && keeper.known !== undefined && keeper.known !== token;
-			if (hasNewToken) this.#load();
+			if (token !== undefined) keeper.handleRequestError(token, error);
+			const hasNewToken = token !== undefined && keeper.acquired !== undefined && keeper.acquired !== token;
+			if (hasNewToken) this.#fetchIfNeeded();
 			else
 				this.#handleFailure(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
 			return;
@@ -219,11 +219,11 @@ export class KeptSecret {
 		this.#loading = undefined;
 		this.accept(fetched);
 		// If the token was replaced during the request, a lease that was just created belongs to the previous token.
-		if (keeper.known !== token) this.tokenChanged(undefined);
+		if (keeper.acquired !== token) this.tokenChanged(undefined);
 	}
 
 	#handleFailure(error: DiscoError): void {
-		const { settings, causes, random, clock } = this.#deps;
+		const { settings, failureLog, random, clock } = this.#deps;
 		const { id } = this.request;
 		const { retriesMax, firstMs, maxMs } = settings.retry;
 		const retries = this.#failures++;
@@ -240,16 +240,16 @@ export class KeptSecret {
 			return;
 		}
 
-		causes.failed(id, error, "retrying");
+		failureLog.failed(id, error, "retrying");
 		// While the current value is still valid, retry after at most half of its remaining lifetime.
 		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
 		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
-		this.#scheduleLoad(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
+		this.#scheduleFetch(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
 
 		for (const listener of this.listeners) {
 			// A listener that was added by a reload has no value yet, so give it the last one that we have.
-			if (this.#fetched !== undefined && !this.#served.has(listener)) this.#serve(listener, undefined);
-			listener.onTrouble(error);
+			if (this.#fetched !== undefined && !this.#notified.has(listener)) this.#deliverValue(listener, undefined);
+			listener.onTransientError(error);
 		}
 	}
 

@@ -11,10 +11,10 @@ export interface Lease {
 	readonly grantedAtMs: number;
 	readonly endMs: number;
 	/** The duration of the longest grant so far. Grants become shorter as the lease approaches its maximum lifetime. */
-	readonly fullMs: number;
+	readonly longestGrantMs: number;
 	readonly renewable: boolean;
 	/** For a lease that cannot be renewed: the fraction of its lifetime after which the secret is replaced. */
-	readonly share: number;
+	readonly replaceAfterFraction: number;
 	/** The number of consecutive failed renewals, and the time of the last one. */
 	readonly failed?: { readonly count: number; readonly atMs: number } | undefined;
 }
@@ -36,10 +36,10 @@ const retryDelay = { firstMs: 250, maxMs: 60_000 };
  * failed renewals are retried until it expires.
  */
 export function nextStep(lease: Lease, canReplace: boolean): Step {
-	const { grantedAtMs, endMs, fullMs, failed } = lease;
-	if (!lease.renewable) return { action: "replace", atMs: grantedAtMs + (endMs - grantedAtMs) * lease.share };
+	const { grantedAtMs, endMs, longestGrantMs, failed } = lease;
+	if (!lease.renewable) return { action: "replace", atMs: grantedAtMs + (endMs - grantedAtMs) * lease.replaceAfterFraction };
 
-	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - fullMs / 5;
+	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - longestGrantMs / 5;
 	let renewAtMs = grantedAtMs + ((endMs - grantedAtMs) * 2) / 3;
 	if (failed !== undefined) {
 		// Shorten the backoff as the replacement approaches, so that there is time for more attempts.
@@ -56,8 +56,8 @@ export interface Grant {
 	readonly renewable: boolean;
 }
 
-export function createLease({ seconds, renewable }: Grant, grantedAtMs: number, share: number): Lease {
-	return { grantedAtMs, endMs: grantedAtMs + seconds * 1000, fullMs: seconds * 1000, renewable, share };
+export function createLease({ seconds, renewable }: Grant, grantedAtMs: number, replaceAfterFraction: number): Lease {
+	return { grantedAtMs, endMs: grantedAtMs + seconds * 1000, longestGrantMs: seconds * 1000, renewable, replaceAfterFraction };
 }
 
 export interface KeeperOptions {
@@ -67,7 +67,7 @@ export interface KeeperOptions {
 	/** Called after each renewal, with the error if it failed. */
 	readonly onRenewal: (error?: unknown) => void;
 	/** Called once, when the lease must be replaced. */
-	readonly onEnding: () => void;
+	readonly onExpiring: () => void;
 }
 
 /** Keeps renewing one lease until it must be replaced. */
@@ -93,29 +93,29 @@ export class LeaseKeeper {
 	}
 
 	#scheduleNextStep(): void {
-		const { clock, canReplace, onEnding } = this.#options;
+		const { clock, canReplace, onExpiring } = this.#options;
 		const { action, atMs } = nextStep(this.#lease, canReplace);
-		const act = action === "renew" ? () => void this.#renew() : onEnding;
+		const act = action === "renew" ? () => void this.#renew() : onExpiring;
 		this.#timer = clock.after(Math.max(0, atMs - clock.monotonicMs()), act);
 	}
 
 	async #renew(): Promise<void> {
 		const { clock, renew, onRenewal } = this.#options;
 		const lease = this.#lease;
-		const askedAtMs = clock.monotonicMs();
+		const requestedAtMs = clock.monotonicMs();
 
 		let failure: unknown;
 		try {
 			// Limit the timeout so that there is still time to replace the lease if Vault hangs.
-			const timeoutMs = Math.min(requestMsMax, Math.max(1_000, (lease.endMs - askedAtMs) / 3));
+			const timeoutMs = Math.min(requestMsMax, Math.max(1_000, (lease.endMs - requestedAtMs) / 3));
 			const grant = await renew(lease, timeoutMs);
-			const next = createLease(grant, askedAtMs, lease.share);
-			this.#lease = { ...next, fullMs: Math.max(lease.fullMs, next.fullMs) };
+			const next = createLease(grant, requestedAtMs, lease.replaceAfterFraction);
+			this.#lease = { ...next, longestGrantMs: Math.max(lease.longestGrantMs, next.longestGrantMs) };
 		} catch (error) {
 			failure = error;
 			const failed = { count: (lease.failed?.count ?? 0) + 1, atMs: clock.monotonicMs() };
 			// If the lease no longer exists, mark it as expired, so that the next step replaces it immediately.
-			this.#lease = isGone(error) ? { ...lease, endMs: askedAtMs, renewable: false } : { ...lease, failed };
+			this.#lease = isGoneError(error) ? { ...lease, endMs: requestedAtMs, renewable: false } : { ...lease, failed };
 		}
 
 		if (this.#isStopped) return;
@@ -125,7 +125,7 @@ export class LeaseKeeper {
 }
 
 /** Returns whether Vault reports that a lease or token no longer exists. */
-export function isGone(error: unknown): boolean {
+export function isGoneError(error: unknown): boolean {
 	return (
 		hasStatus(error, 400, 403, 404) &&
 		/lease (?:not found|expired)|invalid (?:lease|token)|token not found/i.test(error.reason)

@@ -72,23 +72,23 @@ export class Login {
 		const { type = "", mount_path, namespace, config = {} } = this.#method;
 		// The mount path may be written with or without `auth/` and surrounding slashes.
 		const path = `auth/${(mount_path || type).replace(/^\/?auth\/|^\/|\/$/g, "")}/login`;
-		const { data, used } = await this.#credentials(api);
+		const { data, fileToRemove } = await this.#credentials(api);
 
-		const refused = (reason: string) => {
+		const loginError = (reason: string) => {
 			const role = config.role === undefined ? "" : ` with role "${config.role}"`;
 			return new DiscoError("VAULT_LOGIN_REFUSED", `failed to log in to Vault at ${path}${role}: ${reason}`);
 		};
 		const response = await api(path, { token: "", data, namespace }).catch((error: unknown) => {
-			throw hasStatus(error, 400, 403, 404) ? refused(error.reason) : error;
+			throw hasStatus(error, 400, 403, 404) ? loginError(error.reason) : error;
 		});
-		if (!response?.auth?.client_token) throw refused("the response contains no token");
+		if (!response?.auth?.client_token) throw loginError("the response contains no token");
 
-		if (used !== undefined && this.#removesFiles) removeIfAllowed(used);
+		if (fileToRemove !== undefined && this.#removesFiles) removeIfAllowed(fileToRemove);
 		return response.auth;
 	}
 
 	/** Returns the body of the login request, and the file that Vault Agent would remove afterwards. */
-	async #credentials(api: Api): Promise<{ readonly data: Data; readonly used?: string | undefined }> {
+	async #credentials(api: Api): Promise<{ readonly data: Data; readonly fileToRemove?: string | undefined }> {
 		const { type, config = {} } = this.#method;
 		const { role, path = "", secret_id_file_path: secretPath } = config;
 		if (type === "cert") return { data: { name: config.name } };
@@ -97,7 +97,7 @@ export class Login {
 		}
 		if (type === "jwt") {
 			const jwt = await this.#readOrReuse(path, async (text) => text);
-			return { data: { role, jwt }, used: config.remove_jwt_after_reading === false ? undefined : path };
+			return { data: { role, jwt }, fileToRemove: config.remove_jwt_after_reading === false ? undefined : path };
 		}
 
 		// The remaining method is AppRole.
@@ -106,8 +106,8 @@ export class Login {
 		const secret_id = await this.#readOrReuse(secretPath, (text) =>
 			resolveSecretId(api, text, config.secret_id_response_wrapping_path),
 		);
-		const used = config.remove_secret_id_file_after_reading === false ? undefined : secretPath;
-		return { data: { role_id, secret_id }, used };
+		const fileToRemove = config.remove_secret_id_file_after_reading === false ? undefined : secretPath;
+		return { data: { role_id, secret_id }, fileToRemove };
 	}
 
 	/**

@@ -11,7 +11,7 @@ export interface Mount {
 /** Looks up which engine serves a path, querying Vault once per mount. Only successful lookups are cached. */
 export class Mounts {
 	readonly #api: Api;
-	readonly #known = new Set<Mount>(["sys/", "auth/", "identity/"].map((path) => ({ path, kv: 0 })));
+	readonly #knownMounts = new Set<Mount>(["sys/", "auth/", "identity/"].map((path) => ({ path, kv: 0 })));
 	/** The lookups in progress, by the first segment of their path. */
 	readonly #pendingLookups = new Map<string, Promise<Mount | undefined>>();
 
@@ -23,25 +23,25 @@ export class Mounts {
 	 * Returns the mount that contains a path, or undefined if Vault does not report one. In that case the path must be
 	 * used as written.
 	 */
-	async of(path: string, token: string): Promise<Mount | undefined> {
-		const [first = ""] = path.split("/");
+	async find(path: string, token: string): Promise<Mount | undefined> {
+		const [firstSegment = ""] = path.split("/");
 		// A lookup in progress for the same first segment probably finds our mount too, so wait for it and check again. If
 		// it finds nothing, query Vault for our own path.
 		for (;;) {
-			for (const mount of this.#known) if (`${path}/`.startsWith(mount.path)) return mount;
-			const other = this.#pendingLookups.get(first);
-			if (other === undefined) break;
-			if ((await other) === undefined) return this.#queryVault(path, token);
+			for (const mount of this.#knownMounts) if (`${path}/`.startsWith(mount.path)) return mount;
+			const pendingLookup = this.#pendingLookups.get(firstSegment);
+			if (pendingLookup === undefined) break;
+			if ((await pendingLookup) === undefined) return this.#queryVault(path, token);
 		}
 
-		const lookup = this.#queryVault(path, token).finally(() => this.#pendingLookups.delete(first));
-		this.#pendingLookups.set(first, lookup);
+		const lookup = this.#queryVault(path, token).finally(() => this.#pendingLookups.delete(firstSegment));
+		this.#pendingLookups.set(firstSegment, lookup);
 		return lookup;
 	}
 
 	/** Forgets a KV engine after a failed request, because it may have been upgraded or replaced. */
 	invalidate(mount: Mount | undefined): void {
-		if (mount !== undefined && mount.kv !== 0) this.#known.delete(mount);
+		if (mount !== undefined && mount.kv !== 0) this.#knownMounts.delete(mount);
 	}
 
 	async #queryVault(path: string, token: string): Promise<Mount | undefined> {
@@ -56,7 +56,7 @@ export class Mounts {
 		const isKv = type === "kv" || type === "generic";
 		const kvVersion = (options as { readonly version?: unknown } | null | undefined)?.version === "2" ? 2 : 1;
 		const mount: Mount = { path: prefix, kv: isKv ? kvVersion : 0 };
-		this.#known.add(mount);
+		this.#knownMounts.add(mount);
 		return mount;
 	}
 }
@@ -80,6 +80,6 @@ function findMountPrefix(path: string, mount: string): string | undefined {
 export function enginePath(path: string, mount: Mount | undefined, part: "data" | "metadata"): string {
 	if (mount?.kv !== 2) return path;
 	const rest = path.slice(mount.path.length);
-	const isComplete = part === "data" ? /^(?:data|metadata|subkeys)\// : /^metadata(?:\/|$)/;
-	return isComplete.test(rest) ? path : `${mount.path}${part}/${rest}`.replace(/\/$/, "");
+	const completePathPattern = part === "data" ? /^(?:data|metadata|subkeys)\// : /^metadata(?:\/|$)/;
+	return completePathPattern.test(rest) ? path : `${mount.path}${part}/${rest}`.replace(/\/$/, "");
 }

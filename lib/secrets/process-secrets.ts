@@ -23,7 +23,7 @@ export class ProcessSecrets {
 	readonly #options: Options;
 	#config: VaultConfig;
 	/** The Vault client for `#config`, created on first use. */
-	#opening: Promise<Vault> | undefined;
+	#activeVault: Promise<Vault> | undefined;
 	/**
 	 * One Vault client for each server and token configured so far. The last one is active. The earlier ones are kept so
 	 * that their leases can be revoked at exit.
@@ -41,20 +41,20 @@ export class ProcessSecrets {
 	 */
 	configure(config: VaultConfig): void {
 		this.#config = config;
-		this.#opening = undefined;
+		this.#activeVault = undefined;
 	}
 
 	/**
 	 * Starts renewing the token if the configuration itself specifies a Vault or a login. Environment variables alone do
 	 * not start anything.
 	 */
-	keepToken(): void {
-		const { vault, autoAuth, lasts, dry } = this.#config;
+	startTokenRenewal(): void {
+		const { vault, autoAuth, keepsRunning, dry } = this.#config;
 		const isConfigured = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
-		if (!isConfigured || !lasts || dry || vault.enabled === false) return;
+		if (!isConfigured || !keepsRunning || dry || vault.enabled === false) return;
 
 		this.#open()
-			.then((opened) => opened.keepToken())
+			.then((opened) => opened.startTokenRenewal())
 			.catch((error: unknown) => this.log.warn(`vault.token: ${errorMessage(error)}`));
 	}
 
@@ -84,7 +84,7 @@ export class ProcessSecrets {
 
 	/** Returns the Vault client for the current configuration, reusing the previous one if possible. */
 	#open(): Promise<Vault> {
-		this.#opening ??= import("./index.ts").then(({ Vault, vaultSettings }) => {
+		this.#activeVault ??= import("./index.ts").then(({ Vault, vaultSettings }) => {
 			const settings = vaultSettings(this.#config, this.#options.variables);
 			const last = this.#vaults.at(-1);
 			if (last?.reconfigure(settings) === true) return last;
@@ -94,6 +94,6 @@ export class ProcessSecrets {
 			this.#vaults.push(vault);
 			return vault;
 		});
-		return this.#opening;
+		return this.#activeVault;
 	}
 }

@@ -9,7 +9,7 @@ export const redacted = "[redacted]";
  */
 const lengthMin = 4;
 /** Secrets shorter than this are redacted only where they form a whole word, and not inside a longer word. */
-const partLengthMin = 8;
+const substringLengthMin = 8;
 
 /** Tracks the secrets of a process and removes them from messages. */
 export class Redactor {
@@ -40,16 +40,16 @@ export class Redactor {
 	}
 
 	redact(message: string): string {
-		this.#texts ??= [...new Set(collectTexts([...this.#values.values()]).flatMap(quotedForms))]
+		this.#texts ??= [...new Set(collectTexts([...this.#values.values()]).flatMap(possibleForms))]
 			.filter((text) => text.length >= lengthMin)
 			.sort((a, b) => b.length - a.length);
 
 		let result = message;
 		for (const text of this.#texts) {
 			if (!result.includes(text)) continue;
-			result = result.replaceAll(text, (_, at: number, whole: string) => {
-				const isInWord = /[a-z\d]/i.test((whole[at - 1] ?? "") + (whole[at + text.length] ?? ""));
-				return isInWord && text.length < partLengthMin ? text : redacted;
+			result = result.replaceAll(text, (_, at: number, fullText: string) => {
+				const isInWord = /[a-z\d]/i.test((fullText[at - 1] ?? "") + (fullText[at + text.length] ?? ""));
+				return isInWord && text.length < substringLengthMin ? text : redacted;
 			});
 		}
 		return result;
@@ -59,7 +59,7 @@ export class Redactor {
 	guard(log: Logger): Logger {
 		const wrap = (level: LogLevel) => (message: string, fields?: Fields) => {
 			// Skip the work if lines at this level are discarded anyway.
-			if (log.isRead?.(level) === false) return;
+			if (log.isLevelEnabled?.(level) === false) return;
 			const entries = Object.entries(fields ?? {});
 			const safe = entries.map(([name, value]) => [name, typeof value === "string" ? this.redact(value) : value]);
 			log[level](this.redact(message), Object.fromEntries(safe));
@@ -86,7 +86,7 @@ function collectTexts(value: unknown): readonly string[] {
 }
 
 /** Returns the forms in which a secret can appear in a message: verbatim, line by line, escaped and encoded. */
-function quotedForms(text: string): readonly string[] {
+function possibleForms(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
 	const encoded = text.length < lengthMin ? [] : [Buffer.from(text).toString("base64")];
 	const inUrl = /^[\w.-]*$/.test(text) ? text : new URLSearchParams({ "": text }).toString().slice(1);
@@ -96,7 +96,7 @@ function quotedForms(text: string): readonly string[] {
 		JSON.stringify(text).slice(1, -1),
 		inUrl,
 		...encoded,
-		...lines.filter((line) => line.length >= partLengthMin),
+		...lines.filter((line) => line.length >= substringLengthMin),
 	];
 }
 
@@ -104,13 +104,13 @@ function quotedForms(text: string): readonly string[] {
  * Returns a copy of a value in which the strings and numbers under `members` (dotted paths) are redacted. Numbers
  * become 0. `path` is the position of `value` in the outermost value.
  */
-export function withoutMembers(value: unknown, members: readonly string[], path = ""): unknown {
+export function redactMembers(value: unknown, members: readonly string[], path = ""): unknown {
 	const isSecret = members.some((member) => `${path}.`.startsWith(`.${member}.`));
 	if (typeof value === "string") return isSecret ? redacted : value;
 	if (typeof value === "number" || value instanceof ExactNumber) return isSecret ? 0 : value;
 
-	if (Array.isArray(value)) return value.map((item) => withoutMembers(item, members, path));
+	if (Array.isArray(value)) return value.map((item) => redactMembers(item, members, path));
 	if (typeof value !== "object" || value === null) return value;
-	const entries = Object.entries(value).map(([name, item]) => [name, withoutMembers(item, members, `${path}.${name}`)]);
+	const entries = Object.entries(value).map(([name, item]) => [name, redactMembers(item, members, `${path}.${name}`)]);
 	return Object.fromEntries(entries);
 }

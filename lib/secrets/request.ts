@@ -50,7 +50,7 @@ export const secretMembers = ["Data", "Auth.ClientToken", "WrapInfo.Token"] as c
  * Returns a path without leading, trailing or repeated slashes. `kind` names the request in the error. Error:
  * `DEPENDENCY_FORMAT`.
  */
-export function secretPath(text: string, kind: string): string {
+export function parseSecretPath(text: string, kind: string): string {
 	const parts = text
 		.trim()
 		.split("/")
@@ -62,12 +62,12 @@ export function secretPath(text: string, kind: string): string {
 }
 
 /** Parses `PATH[?QUERY]`, which may contain percent-encoded characters. Error: `DEPENDENCY_FORMAT`. */
-export function readRequest(text: string, optional: boolean): SecretRequest {
-	const [, written = "", query = ""] = /^([^?]*)\??(.*)$/s.exec(text.trim()) ?? [];
-	const decoded = written.replace(/(?:%[\da-f]{2})+/gi, (run) =>
+export function parseReadRequest(text: string, optional: boolean): SecretRequest {
+	const [, rawPath = "", query = ""] = /^([^?]*)\??(.*)$/s.exec(text.trim()) ?? [];
+	const decoded = rawPath.replace(/(?:%[\da-f]{2})+/gi, (run) =>
 		Buffer.from(run.replaceAll("%", ""), "hex").toString(),
 	);
-	const path = secretPath(decoded, "vault.read");
+	const path = parseSecretPath(decoded, "vault.read");
 
 	const encoded = query && new URLSearchParams(query).toString();
 	// The ID shows a query that only selects a version as `.v3`, and any other query as it is.

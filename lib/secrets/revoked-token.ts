@@ -1,5 +1,5 @@
 import { type Api, hasStatus, VaultError } from "./api.ts";
-import { isGone } from "./lease.ts";
+import { isGoneError } from "./lease.ts";
 
 /**
  * A token counts as revoked if Vault denies it both of these paths. The default policy allows the first one, and every
@@ -26,7 +26,7 @@ export function withRevokedTokenDetection(api: Api): Api {
 	return (path, call) =>
 		api(path, call).catch(async (error: unknown) => {
 			const { token, timeoutMs, data } = call;
-			if (token === "" || !isDenied(error) || isGone(error)) throw error;
+			if (token === "" || !isDenied(error) || isGoneError(error)) throw error;
 
 			const check = checks.get(token) ?? isRevoked(token, timeoutMs).finally(() => checks.delete(token));
 			checks.set(token, check);

@@ -3,10 +3,10 @@ import { withoutPause } from "../async/steps.ts";
 import { decodeObject, readConfig } from "../hcl/index.ts";
 import { parseFlags } from "../options/flags.ts";
 import { autoAuthBlock } from "./blocks.ts";
-import { exactJson, parseExactJson } from "./exact-json.ts";
+import { stringifyExactJson, parseExactJson } from "./exact-json.ts";
 import { vaultFlags, vaultFlagsToLayer } from "./flags.ts";
 import { enginePath, Mounts } from "./mounts.ts";
-import { Redactor, withoutMembers } from "./redactor.ts";
+import { Redactor, redactMembers } from "./redactor.ts";
 import { SimulatedVault } from "./testing/simulated-vault.ts";
 
 const autoAuth = (text: string) =>
@@ -51,12 +51,12 @@ it.each([
 	["kv/", "kv/subkeys/db", "kv/subkeys/db"],
 ])("with the mount %s, reads %s at %s", async (mount, path, expected) => {
 	const mounts = new Mounts(async () => ({ data: { path: mount, type: "kv", options: { version: "2" } } }));
-	expect(enginePath(path, await mounts.of(path, ""), "data")).toBe(expected);
+	expect(enginePath(path, await mounts.find(path, ""), "data")).toBe(expected);
 });
 
 it("keeps the text of numbers", () => {
 	const text = '{"a":[123456789012345678,1.50,1e3,7],"b":"1.50 \\" 2.0"}';
-	expect(exactJson(parseExactJson(text))).toBe(text);
+	expect(stringifyExactJson(parseExactJson(text))).toBe(text);
 });
 
 it("hides secrets at every depth and in their usual encodings", () => {
@@ -66,7 +66,7 @@ it("hides secrets at every depth and in their usual encodings", () => {
 	expect(redactor.redact(`pass"word pass\\"word ${btoa('pass"word')} 4711 147110 visible`)).toBe(
 		"[redacted] [redacted] [redacted] [redacted] 147110 visible",
 	);
-	expect(withoutMembers(secret, ["Data"])).toEqual({
+	expect(redactMembers(secret, ["Data"])).toEqual({
 		Data: { deep: [{ word: "[redacted]", pin: 0 }] },
 		Public: "visible",
 	});

@@ -11,7 +11,7 @@ export interface VaultConfig {
 	/** Secrets are read once and never replaced. */
 	readonly once: boolean;
 	/** The program keeps running after it has fetched the secrets, so tokens and leases must be renewed. */
-	readonly lasts: boolean;
+	readonly keepsRunning: boolean;
 	/** The program only shows what it would do (a dry run), so it revokes its leases and does not change any files. */
 	readonly dry: boolean;
 	/** The program behaves like consul-template or envconsul where it would otherwise differ. */
@@ -85,7 +85,7 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 	};
 }
 
-type Variable = (name: string) => string | undefined;
+type VariableLookup = (name: string) => string | undefined;
 
 /**
  * Returns the settings for connecting to a server. `variable` looks up the server's environment variables by their name
@@ -94,7 +94,7 @@ type Variable = (name: string) => string | undefined;
 export function connectionSettings(
 	name: string,
 	{ address = "", ssl = {}, transport = {} }: ServerLayer,
-	variable: Variable,
+	variable: VariableLookup,
 	variables: Variables,
 ): ConnectionSettings {
 	// Any `ssl` setting turns on TLS, unless `enabled` is false.
@@ -130,7 +130,7 @@ export function connectionSettings(
 function tokenSource(
 	vault: VaultLayer,
 	autoAuth: AutoAuth | undefined,
-	variable: Variable,
+	variable: VariableLookup,
 	home: string | undefined,
 ): TokenSource {
 	if (vault.vault_agent_token_file) return { kind: "file", path: vault.vault_agent_token_file };
@@ -141,7 +141,7 @@ function tokenSource(
 		return { kind: "file", path: method.config?.token_file_path ?? "" };
 	}
 
-	const text = variable("TOKEN") ?? (home ? homeToken(home) : "");
+	const text = variable("TOKEN") ?? (home ? readHomeToken(home) : "");
 	const role = vault.k8s_auth_role_name || variable("K8S_AUTH_ROLE_NAME");
 	if (text !== "" || role === undefined) return { kind: "text", text };
 
@@ -154,7 +154,7 @@ function tokenSource(
 	};
 }
 
-function homeToken(home: string): string {
+function readHomeToken(home: string): string {
 	try {
 		return readCredential(join(home, ".vault-token"));
 	} catch {

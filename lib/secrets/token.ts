@@ -5,16 +5,16 @@ import { DiscoError, errorCode } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus } from "./api.ts";
 import type { FailureLog } from "./failure-log.ts";
-import { createLease, type Grant, isGone, LeaseKeeper } from "./lease.ts";
+import { createLease, type Grant, isGoneError, LeaseKeeper } from "./lease.ts";
 import { type Auth, Login, parseVaultToken, readCredential, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";
 
 /** The name of the token in log lines. */
-const subject = "vault.token";
+const logSubject = "vault.token";
 /** How often to check the token file. */
 const filePollMs = 1_000;
 /** The delay before a token's lifetime is looked up, if that is not urgent. */
-const examineAfterMs = 1_000;
+const lookupDelayMs = 1_000;
 const retryDelay = { firstMs: 250, maxMs: 15_000 };
 
 export interface TokenOptions {
@@ -24,7 +24,7 @@ export interface TokenOptions {
 	readonly loginApi: Api;
 	readonly clock: Clock;
 	readonly log: Logger;
-	readonly causes: FailureLog;
+	readonly failureLog: FailureLog;
 	/** Called with each new token, and with the expiry time of the previous one if that is known. */
 	readonly onChange: (token: string, previousEndMs: number | undefined) => void;
 }
@@ -44,9 +44,9 @@ export class TokenKeeper {
 
 	constructor(options: TokenOptions) {
 		this.#options = options;
-		const { source, dry, lasts } = options.settings;
+		const { source, dry, keepsRunning } = options.settings;
 		if (source.kind === "login") this.#login = new Login(source.method, source.jwt, !dry);
-		if (source.kind === "file" && lasts) this.#pollFile();
+		if (source.kind === "file" && keepsRunning) this.#pollFile();
 	}
 
 	/** The monotonic time at which the token expires, or undefined if it never does or that is unknown. */
@@ -55,12 +55,12 @@ export class TokenKeeper {
 	}
 
 	/** The token, if this program created it by logging in. */
-	get own(): string | undefined {
+	get loginToken(): string | undefined {
 		return this.#login === undefined ? undefined : this.#token;
 	}
 
 	/** The current token, if one has been acquired. */
-	get known(): string | undefined {
+	get acquired(): string | undefined {
 		return this.#token;
 	}
 
@@ -73,10 +73,10 @@ export class TokenKeeper {
 	 * Handles a request with this token that has failed. After a 403, a token file is read again. A token from a login is
 	 * dropped if Vault no longer recognizes it, so that the next request logs in again.
 	 */
-	refused(token: string, error: unknown): void {
+	handleRequestError(token: string, error: unknown): void {
 		if (token !== this.#token || !hasStatus(error, 403)) return;
 		if (this.#options.settings.source.kind === "file") this.#readFileAgain();
-		else if (this.#login !== undefined && isGone(error)) this.#token = undefined;
+		else if (this.#login !== undefined && isGoneError(error)) this.#token = undefined;
 	}
 
 	close(): void {
@@ -94,27 +94,27 @@ export class TokenKeeper {
 	}
 
 	#readFileAgain(): void {
-		const { causes } = this.#options;
+		const { failureLog } = this.#options;
 		this.#acquire().then(
-			() => causes.forget("vault.token-file"),
-			(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in the file"),
+			() => failureLog.forget("vault.token-file"),
+			(error: unknown) => failureLog.failed("vault.token-file", error, "waiting for a new token in the file"),
 		);
 	}
 
 	#acquire(): Promise<string> {
-		this.#acquiring ??= this.#fromSource().finally(() => {
+		this.#acquiring ??= this.#acquireFromSource().finally(() => {
 			this.#acquiring = undefined;
 		});
 		return this.#acquiring;
 	}
 
-	async #fromSource(): Promise<string> {
+	async #acquireFromSource(): Promise<string> {
 		const { settings, api, loginApi, clock } = this.#options;
 		const { source } = settings;
-		const askedAtMs = clock.monotonicMs();
+		const requestedAtMs = clock.monotonicMs();
 		if (source.kind === "login") {
 			const auth = await (this.#login as Login).logIn(loginApi);
-			return this.#use(auth.client_token, { auth, askedAtMs });
+			return this.#activate(auth.client_token, { auth, requestedAtMs });
 		}
 
 		const text = source.kind === "file" ? readCredential(source.path) : source.text;
@@ -125,12 +125,12 @@ export class TokenKeeper {
 		}
 
 		try {
-			const given = parseVaultToken(text);
-			const token = settings.unwraps && given !== "" ? (await unwrap(api, given))?.auth?.client_token : given;
+			const parsed = parseVaultToken(text);
+			const token = settings.unwraps && parsed !== "" ? (await unwrap(api, parsed))?.auth?.client_token : parsed;
 			if (token === undefined)
 				throw new DiscoError("VAULT_TOKEN_INVALID", "unwrapping the Vault token did not return a token");
 			this.#lastRead = { text };
-			return token === this.#token ? token : this.#use(token);
+			return token === this.#token ? token : this.#activate(token);
 		} catch (error) {
 			if (errorCode(error) === "VAULT_TOKEN_INVALID") this.#lastRead = { text, error };
 			throw error;
@@ -138,7 +138,7 @@ export class TokenKeeper {
 	}
 
 	/** Makes this the current token, starts tracking its lifetime, and reports the change. */
-	#use(token: string, login?: { readonly auth: Auth; readonly askedAtMs: number }): string {
+	#activate(token: string, login?: { readonly auth: Auth; readonly requestedAtMs: number }): string {
 		const { settings, onChange } = this.#options;
 		const previousEndMs = this.endMs;
 		this.#lease?.stop();
@@ -146,18 +146,18 @@ export class TokenKeeper {
 		this.#retry?.cancel();
 		this.#token = token;
 
-		if (settings.lasts && token !== "" && !this.#isClosed) {
+		if (settings.keepsRunning && token !== "" && !this.#isClosed) {
 			const { renewsToken, compat, source } = settings;
 			if (login !== undefined) {
 				const { lease_duration: seconds, renewable } = login.auth;
-				this.#maintainLease(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
+				this.#maintainLease(token, { seconds, renewable: renewable && renewsToken }, login.requestedAtMs);
 			} else if (renewsToken || (source.kind === "text" && !compat)) {
 				// A token that we do not renew is tracked too, so that we can warn before it expires.
-				const examine = () => this.#runWithRetries(() => this.#examine(token));
+				const startTracking = () => this.#runWithRetries(() => this.#trackLifetime(token));
 				// Delay the request unless renewal is certainly needed. A command that exits immediately then never makes it,
 				// and the secrets are fetched first.
-				if (renewsToken && !settings.once) examine();
-				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
+				if (renewsToken && !settings.once) startTracking();
+				else this.#retry = this.#options.clock.after(lookupDelayMs, startTracking);
 			}
 		}
 
@@ -167,28 +167,28 @@ export class TokenKeeper {
 
 	/** Retries a task until it succeeds or the token is replaced. */
 	#runWithRetries(task: () => Promise<unknown>, backoff = new Backoff(retryDelay)): void {
-		const { clock, causes } = this.#options;
+		const { clock, failureLog } = this.#options;
 		const token = this.#token;
 		task().then(
-			() => causes.succeeded(subject),
+			() => failureLog.succeeded(logSubject),
 			(error: unknown) => {
 				if (this.#isClosed || this.#token !== token) return;
-				causes.failed(subject, error, "retrying");
+				failureLog.failed(logSubject, error, "retrying");
 				this.#retry = clock.after(backoff.nextMs(), () => this.#runWithRetries(task, backoff));
 			},
 		);
 	}
 
 	/** Determines the lifetime of a token that did not come from our own login, and starts tracking its lease. */
-	async #examine(token: string): Promise<void> {
+	async #trackLifetime(token: string): Promise<void> {
 		const { clock, settings, log } = this.#options;
-		const askedAtMs = clock.monotonicMs();
+		const requestedAtMs = clock.monotonicMs();
 		try {
 			const grant = await this.#renew(token);
-			if (token === this.#token && !this.#isClosed) this.#maintainLease(token, grant, askedAtMs);
+			if (token === this.#token && !this.#isClosed) this.#maintainLease(token, grant, requestedAtMs);
 		} catch (error) {
 			if (!hasStatus(error, 400, 403, 404)) throw error;
-			log[settings.renewsToken ? "warn" : "debug"](`${subject}: ${error.message}; the token will not be renewed`);
+			log[settings.renewsToken ? "warn" : "debug"](`${logSubject}: ${error.message}; the token will not be renewed`);
 		}
 	}
 
@@ -210,19 +210,19 @@ export class TokenKeeper {
 		return { seconds: Number(ttl), renewable: renewable === true };
 	}
 
-	#maintainLease(token: string, grant: Grant, askedAtMs: number): void {
-		const { clock, causes, log, settings } = this.#options;
+	#maintainLease(token: string, grant: Grant, requestedAtMs: number): void {
+		const { clock, failureLog, log, settings } = this.#options;
 		// A token without a duration never expires.
 		if (!(grant.seconds > 0)) return;
 
 		const replaceAfterFraction = 0.8;
-		this.#lease = new LeaseKeeper(createLease(grant, askedAtMs, replaceAfterFraction), {
+		this.#lease = new LeaseKeeper(createLease(grant, requestedAtMs, replaceAfterFraction), {
 			clock,
 			canReplace: this.#login !== undefined,
 			renew: (_lease, timeoutMs) => this.#renew(token, timeoutMs),
 			onRenewal: (error) =>
-				error === undefined ? causes.succeeded(subject) : causes.failed(subject, error, "retrying"),
-			onEnding: () => {
+				error === undefined ? failureLog.succeeded(logSubject) : failureLog.failed(logSubject, error, "retrying"),
+			onExpiring: () => {
 				if (this.#login !== undefined) {
 					this.#runWithRetries(() => this.#acquire());
 					return;
@@ -234,7 +234,7 @@ export class TokenKeeper {
 					settings.source.kind === "file"
 						? "write a new token to the token file"
 						: "restart with a new token, or use auto_auth";
-				log.warn(`${subject}: the Vault token ${expiry}, and it cannot be extended; ${advice}`);
+				log.warn(`${logSubject}: the Vault token ${expiry}, and it cannot be extended; ${advice}`);
 			},
 		});
 	}

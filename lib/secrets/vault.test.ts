@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import { testCa } from "../x509/testing/test-ca.ts";
-import { readRequest, type SecretRequest } from "./request.ts";
+import { parseReadRequest, type SecretRequest } from "./request.ts";
 import { hourMs, SimulatedVault } from "./testing/simulated-vault.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-secrets-"));
@@ -14,7 +14,7 @@ function file(name: string, text: string): string {
 }
 
 const minuteMs = 60_000;
-const read = (path: string) => readRequest(path, false);
+const read = (path: string) => parseReadRequest(path, false);
 const leased = read("db/creds/app");
 const warnings = () => server.lines.filter((line) => /^\[(?:WARN|ERROR)/.test(line));
 let server: SimulatedVault;
@@ -121,8 +121,8 @@ describe("a Vault that fails", () => {
 	it("makes only 404 an absent optional secret", async () => {
 		const vault = server.open({ vault: { token: "root", retry: { enabled: false } } });
 		server.override = (path) => (path === "old/closed" ? [403, { errors: ["permission denied"] }] : undefined);
-		expect((await server.follow(vault, readRequest("old/none", true))).values).toEqual([null]);
-		const closed = await server.follow(vault, readRequest("old/closed", true));
+		expect((await server.follow(vault, parseReadRequest("old/none", true))).values).toEqual([null]);
+		const closed = await server.follow(vault, parseReadRequest("old/closed", true));
 		expect(closed).toMatchObject({ values: [], failures: [expect.stringContaining("403 for GET old/closed")] });
 	});
 });
@@ -146,7 +146,7 @@ describe("the token", () => {
 
 	it("of a certificate is renewed with that certificate after a reload", async () => {
 		const vault = server.open(byCertificate);
-		await vault.keepToken();
+		await vault.startTokenRenewal();
 		expect(vault.reconfigure(server.settings(byCertificate))).toBe(true);
 		await server.clock.advanceAsync(hourMs);
 		expect([server.count("auth/token/renew-self"), ...server.certificates]).toEqual([1, "app.crt"]);
@@ -185,7 +185,7 @@ describe("the token", () => {
 
 	it("is read again after a refusal, and a failure of that is logged, also if the file is not watched", async () => {
 		const path = file("vanishing", "one");
-		const vault = server.open({ vault: { vault_agent_token_file: path }, once: true, lasts: false });
+		const vault = server.open({ vault: { vault_agent_token_file: path }, once: true, keepsRunning: false });
 		server.override = () => {
 			rmSync(path, { force: true });
 			return [403, { errors: ["permission denied"] }];
@@ -210,7 +210,7 @@ describe("the token", () => {
 
 	it("causes a warning in advance if nothing can replace it", async () => {
 		server.override = (path) => (path === "auth/token/lookup-self" ? [200, { data: { ttl: 3_600 } }] : undefined);
-		await server.open().keepToken();
+		await server.open().startTokenRenewal();
 		await server.clock.advanceAsync(50 * minuteMs);
 		expect(warnings()).toEqual([expect.stringContaining("token expires in 12m")]);
 	});

@@ -1,12 +1,12 @@
 import type { Clock, Random, Timer } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import { type Api, hasStatus, vaultApi } from "./api.ts";
+import { type Api, hasStatus, createVaultApi } from "./api.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { FailureLog } from "./failure-log.ts";
-import { type Fetched, fetchedCertificate } from "./fetch.ts";
-import { KeptSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";
-import { isGone } from "./lease.ts";
+import { type Fetched, certificateResult } from "./fetch.ts";
+import { ManagedSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";
+import { isGoneError } from "./lease.ts";
 import { Mounts } from "./mounts.ts";
 import type { Redactor } from "./redactor.ts";
 import { type SecretRequest, secretMembers } from "./request.ts";
@@ -33,7 +33,7 @@ export interface VaultOptions {
 /** How long a secret is kept and renewed after its last use, so that it survives a reload. */
 const unusedMsMax = 300_000;
 /** Timeout for each revocation request at exit. */
-const revokeMs = 5_000;
+const revokeTimeoutMs = 5_000;
 /**
  * Maximum number of leases to remember for revocation at exit. Older ones are forgotten, because they were replaced
  * long ago.
@@ -45,7 +45,7 @@ export class Vault {
 	readonly #options: VaultOptions;
 	readonly #deps: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
 	/** The secrets by request ID. `unused` is the timer that removes a secret after its last listener has left. */
-	readonly #secrets = new Map<string, { readonly secret: KeptSecret; unused?: Timer | undefined }>();
+	readonly #secrets = new Map<string, { readonly secret: ManagedSecret; unused?: Timer | undefined }>();
 	/** The leases and tokens that Vault has created for us, so that they can be revoked at exit. */
 	readonly #created: NonNullable<Fetched["created"]>[] = [];
 	#connection: Connection;
@@ -56,21 +56,21 @@ export class Vault {
 		this.#options = options;
 		this.#connection = this.#connect(mainConnection(settings));
 
-		const plainApi: Api = (path, call) => vaultApi(this.#connection, this.#deps.settings)(path, call);
+		const plainApi: Api = (path, call) => createVaultApi(this.#connection, this.#deps.settings)(path, call);
 		const api = settings.source.kind === "login" ? withRevokedTokenDetection(plainApi) : plainApi;
 
-		const causes = new FailureLog(log);
+		const failureLog = new FailureLog(log);
 		const token = new TokenKeeper({
 			settings,
 			api,
 			loginApi: (path, call) => this.#withLoginCertificate((login) => login(path, call)),
 			clock,
 			log,
-			causes,
+			failureLog,
 			onChange: (next, previousEndMs) => this.#tokenChanged(next, previousEndMs),
 		});
 
-		this.#deps = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
+		this.#deps = { settings, api, mounts: new Mounts(api), clock, random, log, failureLog, token };
 	}
 
 	/**
@@ -84,12 +84,12 @@ export class Vault {
 
 		this.#deps.settings = settings;
 		this.#reconnect();
-		for (const { secret } of this.#secrets.values()) secret.outdate();
+		for (const { secret } of this.#secrets.values()) secret.markStale();
 		return true;
 	}
 
 	/** Keeps a configured token renewed even if no secret needs it, because commands may use it. */
-	async keepToken(): Promise<void> {
+	async startTokenRenewal(): Promise<void> {
 		const { settings, token, log } = this.#deps;
 		if (settings.source.kind === "text" && !settings.renewsToken) return;
 		await token.current().catch((error: unknown) => log.debug(`vault.token: ${errorMessage(error)}`));
@@ -102,20 +102,20 @@ export class Vault {
 
 		const { id } = request;
 		const { clock, settings } = this.#deps;
-		const kept = this.#secrets.get(id) ?? {
-			secret: new KeptSecret(request, this.#deps, (fetched) => this.#recordFetched(id, fetched)),
+		const entry = this.#secrets.get(id) ?? {
+			secret: new ManagedSecret(request, this.#deps, (fetched) => this.#recordFetched(id, fetched)),
 		};
-		const { secret } = kept;
-		this.#secrets.set(id, kept);
-		kept.unused?.cancel();
+		const { secret } = entry;
+		this.#secrets.set(id, entry);
+		entry.unused?.cancel();
 
 		// Reuse a certificate from an earlier run if it is not due for replacement yet.
 		if (certificates !== undefined && secret.fetched === undefined) {
 			const isNew = false;
 			const stored = certificates
-				.storedCertificates(request)
-				.map((cert) => fetchedCertificate(cert, this.#deps, isNew));
-			const fresh = stored.find((fetched) => (fetched.lease?.share ?? 0) > 0 && !this.#isTaken(fetched));
+				.findStoredCertificates(request)
+				.map((cert) => certificateResult(cert, this.#deps, isNew));
+			const fresh = stored.find((fetched) => (fetched.lease?.replaceAfterFraction ?? 0) > 0 && !this.#isUsedByOtherSecret(fetched));
 			if (fresh !== undefined) secret.accept(fresh);
 		}
 
@@ -124,8 +124,8 @@ export class Vault {
 			// With -once, the child process keeps using the secret until it exits, so the secret must not be dropped.
 			if (secret.listeners.size > 0 || settings.once) return;
 
-			kept.unused?.cancel();
-			kept.unused = clock.after(unusedMsMax, () => {
+			entry.unused?.cancel();
+			entry.unused = clock.after(unusedMsMax, () => {
 				this.#secrets.delete(id);
 				this.#options.redactor.remove(id);
 				void secret.close();
@@ -164,13 +164,13 @@ export class Vault {
 		if (settings.revokes) {
 			// Wait, for a limited time, for reads in progress, because they may still create a lease.
 			await new Promise<void>((resolve) => {
-				const timer = clock.after(revokeMs, resolve);
+				const timer = clock.after(revokeTimeoutMs, resolve);
 				void stopped.then(() => timer.cancel()).then(resolve);
 			});
 
 			// Revoking our login token also revokes its leases, so they need no separate requests. A token that was written
 			// to a sink file is not revoked, because other programs use it.
-			const ownToken = settings.sinks.length === 0 ? token.own : undefined;
+			const ownToken = settings.sinks.length === 0 ? token.loginToken : undefined;
 			const isTokenRevoked = ownToken !== undefined && (await this.#revoke({ token: ownToken })) === undefined;
 			const results = isTokenRevoked ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
 			const failures = results.filter((failure) => failure !== undefined);
@@ -185,7 +185,7 @@ export class Vault {
 	/** Revokes a lease or token. Returns the reason if that fails, and undefined on success. */
 	async #revoke(created: NonNullable<Fetched["created"]>): Promise<string | undefined> {
 		const { api, token } = this.#deps;
-		const call = { token: "token" in created ? created.token : (token.known ?? ""), data: {}, timeoutMs: revokeMs };
+		const call = { token: "token" in created ? created.token : (token.acquired ?? ""), data: {}, timeoutMs: revokeTimeoutMs };
 		try {
 			if ("token" in created) await api("auth/token/revoke-self", call);
 			else {
@@ -197,7 +197,7 @@ export class Vault {
 			}
 			return undefined;
 		} catch (error) {
-			return isGone(error) ? undefined : errorMessage(error);
+			return isGoneError(error) ? undefined : errorMessage(error);
 		}
 	}
 
@@ -217,7 +217,7 @@ export class Vault {
 		// The file may now hold a different certificate. Reconnect, because the main connection must present that same
 		// certificate to renew the new token.
 		if (methodConfig(settings).client_cert) this.#reconnect();
-		return run(vaultApi(connection, settings)).finally(() => connection.close());
+		return run(createVaultApi(connection, settings)).finally(() => connection.close());
 	}
 
 	/** Registers a result's secret parts with the redactor, and remembers its lease for revocation. */
@@ -232,7 +232,7 @@ export class Vault {
 	 * Returns whether another secret already uses this certificate, such as a request for the same names with a different
 	 * key type.
 	 */
-	#isTaken({ value }: Fetched): boolean {
+	#isUsedByOtherSecret({ value }: Fetched): boolean {
 		const certPem = (secretValue: unknown) => (secretValue as { readonly Cert?: string } | null | undefined)?.Cert;
 		return [...this.#secrets.values()].some(({ secret }) => certPem(secret.fetched?.value) === certPem(value));
 	}

@@ -15,12 +15,12 @@ import { join } from "node:path";
 import v8 from "node:v8";
 import type { Script } from "node:vm";
 import { keepDebuggerClosed } from "./debugger.ts";
-import { compile, compiledName, type runParts } from "./parts.ts";
+import { compile, compiledFileName, type runParts } from "./parts.ts";
 import { prepareSampleRuns, programs, sampleResponse } from "./sample-runs.ts";
 import { packCompiled } from "./stored.ts";
 
 /** Timeout for one sample run. */
-const runMs = 60_000;
+const runTimeoutMs = 60_000;
 
 /**
  * The exports of dist/NAME.js, which starts a program. It exports them, instead of running the program, when another
@@ -35,7 +35,7 @@ interface Starter {
 keepDebuggerClosed();
 /** `--run PROGRAM ARGS...` is internal: this script starts itself that way for each sample run. */
 const [first = "", ...others] = process.argv.slice(2);
-if (first === "--run") record(others);
+if (first === "--run") runAndStore(others);
 else {
 	storeAll([first, ...others].filter((name) => name !== "")).catch((error: unknown) => {
 		process.stderr.write(`failed to store compiled functions, so the programs start more slowly: ${error}\n`);
@@ -52,7 +52,7 @@ function isStored(program: string): boolean {
 }
 
 /** Runs a program in this process and, when it exits, stores the functions that it has compiled. */
-function record([program = "", ...args]: readonly string[]): void {
+function runAndStore([program = "", ...args]: readonly string[]): void {
 	const path = join(__dirname, `${program}.js`);
 
 	// Keep the program from changing V8's flags. V8 rejects stored functions if the flags at the time of storing differ
@@ -65,7 +65,7 @@ function record([program = "", ...args]: readonly string[]): void {
 		// Write the main part last, because `isStored` checks only that one. An interrupted run then does not count as
 		// complete.
 		for (const [part, script] of [...scripts].reverse()) {
-			const file = join(__dirname, compiledName(part));
+			const file = join(__dirname, compiledFileName(part));
 			const tempFile = `${file}.${process.pid}.new`;
 			writeFileSync(tempFile, packCompiled(script.createCachedData()));
 			renameSync(tempFile, file);
@@ -76,13 +76,13 @@ function record([program = "", ...args]: readonly string[]): void {
 }
 
 /** Stores the compiled functions of the requested programs, or of all programs if the list is empty. */
-async function storeAll(wanted: readonly string[]): Promise<void> {
+async function storeAll(requested: readonly string[]): Promise<void> {
 	const needsCompiling = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
-	const pending = (wanted.length > 0 ? wanted : programs).filter(needsCompiling);
+	const pending = (requested.length > 0 ? requested : programs).filter(needsCompiling);
 	if (pending.length === 0) return;
 
 	const dir = mkdtempSync(join(tmpdir(), "disco-compile-"));
-	const agent = createServer((request, response) => {
+	const fakeAgent = createServer((request, response) => {
 		const { status, text } = sampleResponse(request.url ?? "");
 		response.writeHead(status, {
 			"content-type": "application/json",
@@ -93,12 +93,12 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	});
 
 	try {
-		await new Promise<void>((resolve, reject) => agent.once("error", reject).listen(0, "127.0.0.1", resolve));
-		const address = `127.0.0.1:${(agent.address() as AddressInfo).port}`;
+		await new Promise<void>((resolve, reject) => fakeAgent.once("error", reject).listen(0, "127.0.0.1", resolve));
+		const address = `127.0.0.1:${(fakeAgent.address() as AddressInfo).port}`;
 		const runs = prepareSampleRuns(address, dir);
 		for (const program of pending) for (const args of runs[program] ?? []) await runOnce([program, ...args], dir);
 	} finally {
-		agent.close();
+		fakeAgent.close();
 		rmSync(dir, { recursive: true, force: true });
 	}
 }
@@ -113,7 +113,7 @@ function runOnce(args: readonly string[], dir: string): Promise<void> {
 		cwd: dir,
 		env,
 		stdio: "ignore",
-		timeout: runMs,
+		timeout: runTimeoutMs,
 	});
 	return new Promise((resolve, reject) => {
 		child.once("error", reject);

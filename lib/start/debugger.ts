@@ -1,5 +1,5 @@
 /** Matches the options that enable Node's debugger. */
-const inspectOption = /(?:^|[\s"])--inspect(?:[-_](?:brk|wait))?(?:[=\s"]|$)/;
+const inspectOptionPattern = /(?:^|[\s"])--inspect(?:[-_](?:brk|wait))?(?:[=\s"]|$)/;
 
 /** After SIGUSR1, Node opens the debugger from another thread. That thread has certainly run within this time. */
 const openedWithinMs = 250;
@@ -15,7 +15,7 @@ export function keepDebuggerClosed(): void {
 	if (process.listeners("SIGUSR1").includes(ignore)) return;
 	process.on("SIGUSR1", ignore);
 	// Leave the debugger open if the user has asked for it.
-	if (inspectOption.test([...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "))) return;
+	if (inspectOptionPattern.test([...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "))) return;
 
 	// A signal that arrived while Node itself was starting has already opened the debugger, or is about to.
 	closeDebugger();

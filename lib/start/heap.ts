@@ -4,7 +4,7 @@
  */
 
 const mebibyte = 1024 ** 2;
-const heapOption = /--max[-_]old[-_]space[-_]size=(\d+)/g;
+const heapOptionPattern = /--max[-_]old[-_]space[-_]size=(\d+)/g;
 
 /** Replaces this process with another program, keeping the process ID. Available in Node 22.15 and later. */
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
@@ -17,20 +17,20 @@ export interface Memory {
 }
 
 /** Returns the memory that this process may use. */
-export function ownMemory(): Memory {
+export function readMemoryLimits(): Memory {
 	const machineBytes = process.getBuiltinModule("node:os").totalmem();
 	const totalBytes = Math.min(machineBytes, process.constrainedMemory() || machineBytes);
 	const limitBytes = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit;
 	// V8's limit includes the young generation (the space for short-lived objects), so subtract that. It has 48 MiB in
 	// large heaps.
-	const heapBytes = givenHeapBytes() ?? limitBytes - Math.min(48 * mebibyte, limitBytes / 8);
+	const heapBytes = configuredHeapBytes() ?? limitBytes - Math.min(48 * mebibyte, limitBytes / 8);
 	return { totalBytes, heapBytes: Math.min(heapBytes, limitBytes) };
 }
 
 /** Returns the heap limit that is set in Node's options. If there are several, the last one wins. */
-function givenHeapBytes(): number | undefined {
+function configuredHeapBytes(): number | undefined {
 	const options = [process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ");
-	return Number([...options.matchAll(heapOption)].at(-1)?.[1]) * mebibyte || undefined;
+	return Number([...options.matchAll(heapOptionPattern)].at(-1)?.[1]) * mebibyte || undefined;
 }
 
 /**
@@ -38,8 +38,8 @@ function givenHeapBytes(): number | undefined {
  * about that much. Node's default limit is capped at 2 or 4 GiB, which wastes the memory of larger machines.
  */
 export function largerHeap({ totalBytes, heapBytes }: Memory): number | undefined {
-	const wantedBytes = totalBytes / 2;
-	return wantedBytes > 1.25 * heapBytes ? Math.floor(wantedBytes / mebibyte) : undefined;
+	const targetBytes = totalBytes / 2;
+	return targetBytes > 1.25 * heapBytes ? Math.floor(targetBytes / mebibyte) : undefined;
 }
 
 /** Returns whether a `disco` command line may run a server with persistent data. */
@@ -55,7 +55,7 @@ export function mayRunServer(args: readonly string[]): boolean {
  * heap size.
  */
 export function sizeHeap(): void {
-	if (givenHeapBytes() !== undefined) {
+	if (configuredHeapBytes() !== undefined) {
 		// V8 uses the stored compiled functions only if all flags have their default values, so reset this flag. The heap
 		// has already been sized, so it keeps its size.
 		process.getBuiltinModule("node:v8").setFlagsFromString("--max-old-space-size=0");
@@ -65,10 +65,10 @@ export function sizeHeap(): void {
 	const { execve } = process as { readonly execve?: Execve };
 	// The restarted program inherits only the standard streams. So do not restart if we need other descriptors, such as
 	// an IPC channel or an argument like /dev/fd/63.
-	const hasDescriptors = process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
-	if (execve === undefined || hasDescriptors || process.platform === "win32") return;
+	const needsOtherDescriptors = process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
+	if (execve === undefined || needsOtherDescriptors || process.platform === "win32") return;
 
-	const size = largerHeap(ownMemory());
+	const size = largerHeap(readMemoryLimits());
 	if (size === undefined) return;
 	const args = [process.execPath, ...process.execArgv, `--max-old-space-size=${size}`, ...process.argv.slice(1)];
 	execve(process.execPath, args, process.env);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Script } from "node:vm";
 import { afterAll, beforeEach, expect, it } from "vitest";
-import { compiledName, runParts } from "./parts.ts";
+import { compiledFileName, runParts } from "./parts.ts";
 import { packCompiled } from "./stored.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "parts-"));
@@ -58,7 +58,7 @@ it.each([
 		write("c.js", `function f() { return "${letter} ${name}"; } require("seen").push(f());`);
 	writeWith("a");
 	const stored = packCompiled(run("c.js").get("c.js")?.createCachedData() ?? Buffer.alloc(0));
-	writeFileSync(join(dir, compiledName("c.js")), change(stored));
+	writeFileSync(join(dir, compiledFileName("c.js")), change(stored));
 	writeWith("b");
 	expect(run("c.js").get("c.js")?.cachedDataRejected).toBe(isRejected);
 	// V8 compares only the length of the source. That is why the build deletes a part's cached code when it writes the

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
-import { allowDistantServers } from "./connect-attempts.ts";
+import { extendConnectAttemptTimeout } from "./connect-attempts.ts";
 import { keepDebuggerClosed } from "./debugger.ts";
 import { unpackCompiled } from "./stored.ts";
 
@@ -21,7 +21,7 @@ type Part = (
 ) => void;
 
 /** Returns the name of the file, next to a part, that holds its compiled functions. */
-export const compiledName = (part: string) => part.replace(/\.js$/, ".compiled");
+export const compiledFileName = (part: string) => part.replace(/\.js$/, ".compiled");
 
 /**
  * Runs a built program: the part `main` and the other parts that it loads from `dir`. It replaces Node's module loader
@@ -40,7 +40,7 @@ export function runParts(
 	const dirUrl = pathToFileURL(dir).href;
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
-		allowDistantServers(name, nodeRequire);
+		extendConnectAttemptTimeout(name, nodeRequire);
 		if (!name.startsWith("./")) return nodeRequire(name);
 
 		const part = name.slice(2);
@@ -71,7 +71,7 @@ export function compile(dir: string, part: string): Script {
 
 	let cachedData: Buffer | undefined;
 	try {
-		cachedData = unpackCompiled(readFileSync(compiledName(filename)));
+		cachedData = unpackCompiled(readFileSync(compiledFileName(filename)));
 	} catch {
 		// The file is optional. Without it, V8 compiles each function when it is first called.
 	}

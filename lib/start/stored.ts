@@ -8,7 +8,7 @@ const headerBytes = 8;
  * The seed of the checksum, which identifies the Node build. A file from another build then fails the check. That is
  * necessary because compiled functions can be incompatible even between builds with the same V8 version.
  */
-const buildSum = checksum(
+const buildSeed = checksum(
 	new TextEncoder().encode([process.platform, process.arch, ...Object.values(process.versions)].join()),
 	0,
 );
@@ -34,8 +34,8 @@ export function unpackCompiled(stored: Buffer): Buffer | undefined {
  * Computes a simple checksum, similar to FNV-1a but four bytes at a time. Loading `node:zlib` for its checksum would
  * take longer than computing this one.
  */
-function checksum(bytes: Uint8Array, start = buildSum): number {
-	let sum = start ^ bytes.length;
+function checksum(bytes: Uint8Array, seed = buildSeed): number {
+	let sum = seed ^ bytes.length;
 
 	const wordCount = bytes.length >>> 2;
 	const words = new Int32Array(bytes.buffer, bytes.byteOffset, wordCount);

@@ -23,9 +23,9 @@ export interface OtlpDestination {
 }
 
 const statsdPort = 8125;
-const headerName = /^[\w!#$%&'*+.^`|~-]+$/;
-const headerValue = /^[\t\x20-\x7e\x80-\xff]*$/;
-const example = "statsd://HOST:8125, dogstatsd://HOST:8125 or http://HOST:4318 (OTLP)";
+const headerNamePattern = /^[\w!#$%&'*+.^`|~-]+$/;
+const headerValuePattern = /^[\t\x20-\x7e\x80-\xff]*$/;
+const exampleAddresses = "statsd://HOST:8125, dogstatsd://HOST:8125 or http://HOST:4318 (OTLP)";
 
 /**
  * Parses space-separated destinations in the format of `DISCO_TELEMETRY`: `statsd://HOST:PORT`,
@@ -40,7 +40,7 @@ export function parseDestinations(
 	const parsed = typeof headers === "string" ? parseHeaders(headers) : headers;
 	// The error does not quote the value, because header values are usually secret.
 	for (const [name, value] of Object.entries(parsed))
-		if (!headerName.test(name) || !headerValue.test(value))
+		if (!headerNamePattern.test(name) || !headerValuePattern.test(value))
 			throw invalid(`${JSON.stringify(name)} is not a valid OTLP header name, or its value has invalid characters`);
 
 	return text
@@ -61,7 +61,7 @@ export interface TelemetryVariables {
 }
 
 /** Returns the destinations in the environment. Fails with `TELEMETRY_INVALID`. */
-export function destinationsIn({
+export function destinationsFromEnvironment({
 	DISCO_TELEMETRY: text = "",
 	DISCO_TELEMETRY_HEADERS: headers,
 }: TelemetryVariables): readonly Destination[] {
@@ -75,7 +75,7 @@ export function destinationsIn({
 function parseDestination(text: string, headers: Readonly<Record<string, string>>): Destination {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
 	// The error does not quote the text, because it may contain a password.
-	if (url === undefined || url.hostname === "") throw invalid(`invalid metrics address; expected ${example}`);
+	if (url === undefined || url.hostname === "") throw invalid(`invalid metrics address; expected ${exampleAddresses}`);
 	if (url.username !== "" || url.password !== "")
 		throw invalid(
 			"the metrics address must not contain a user name or password; use DISCO_TELEMETRY_HEADERS or telemetry.otlp_headers",
@@ -87,7 +87,7 @@ function parseDestination(text: string, headers: Readonly<Record<string, string>
 		return { kind, host, port: Number(url.port || statsdPort), tags: url.searchParams.getAll("tag") };
 	}
 
-	if (kind !== "http" && kind !== "https") throw invalid(`metrics cannot be sent to ${kind}://; use ${example}`);
+	if (kind !== "http" && kind !== "https") throw invalid(`metrics cannot be sent to ${kind}://; use ${exampleAddresses}`);
 	for (const name of url.searchParams.keys())
 		if (name !== "encoding")
 			throw invalid("the metrics address has a query parameter other than encoding; send it as a header instead");

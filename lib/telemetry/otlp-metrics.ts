@@ -18,13 +18,13 @@ export function otlpMetrics(
 		unit: family.unit === undefined ? "" : units[family.unit],
 		...metricData(
 			family,
-			family.points.map((point) => ({ ...times, attributes: attributes(point.labels), ...pointValue(point) })),
+			family.points.map((point) => ({ ...times, attributes: toAttributes(point.labels), ...pointValue(point) })),
 		),
 	}));
 
 	return {
 		resourceMetrics: [
-			{ resource: { attributes: attributes(resource) }, scopeMetrics: [{ scope: { name: "disco" }, metrics }] },
+			{ resource: { attributes: toAttributes(resource) }, scopeMetrics: [{ scope: { name: "disco" }, metrics }] },
 		],
 	};
 }
@@ -58,7 +58,7 @@ function pointValue({ value }: MetricPoint): object {
 	return { ...common, quantileValues: quantiles.map((quantile) => ({ quantile, value: valueAt(quantile) })) };
 }
 
-export function attributes(labels: Labels): readonly object[] {
+export function toAttributes(labels: Labels): readonly object[] {
 	return Object.entries(labels).map(([key, value]) => ({ key, value: { stringValue: value } }));
 }
 

@@ -13,8 +13,8 @@ export interface OtlpResponse {
  */
 export function describePartialSuccess(response: OtlpResponse): string | undefined {
 	const { rejected, message } = isProtobuf(response)
-		? parseProtobufPartial(response.body)
-		: parseJsonPartial(response.body);
+		? parseProtobufPartialSuccess(response.body)
+		: parseJsonPartialSuccess(response.body);
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }
@@ -46,13 +46,13 @@ function isProtobuf({ contentType }: OtlpResponse): boolean {
  * Field 1 of the response is `partial_success`. Within that, field 1 is the number of rejected items, and field 2 the
  * message.
  */
-function parseProtobufPartial(body: Buffer) {
+function parseProtobufPartialSuccess(body: Buffer) {
 	const partial = decodeFields(body).get(1);
 	const fields = decodeFields(Buffer.isBuffer(partial) ? partial : Buffer.alloc(0));
 	return { rejected: Number(fields.get(1) ?? 0), message: asText(fields.get(2)) };
 }
 
-function parseJsonPartial(body: Buffer) {
+function parseJsonPartialSuccess(body: Buffer) {
 	const { rejectedDataPoints, rejectedSpans, errorMessage } = Object(parseJsonFields(body)["partialSuccess"]) as Fields;
 	return { rejected: Number(rejectedDataPoints ?? rejectedSpans ?? 0), message: asText(errorMessage) };
 }

@@ -4,16 +4,16 @@ import { type Clock, pause } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Destination, OtlpDestination } from "./destinations.ts";
-import { attributes, nanoseconds } from "./otlp-metrics.ts";
+import { toAttributes, nanoseconds } from "./otlp-metrics.ts";
 import { createFailureReporter } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 
 /** OTLP's `SPAN_KIND_INTERNAL`. */
-const internal = 1;
+const internalSpanKind = 1;
 /** Maximum number of steps per request, unless a single trace has more. */
 const stepsMax = 1_000;
 /** The delays before each retry. They are short, because later traces have to wait in the meantime. */
-const pausesMs = [500, 1_000, 2_000];
+const retryDelaysMs = [500, 1_000, 2_000];
 /** Traces are dropped if the receiver asks us to wait longer than this before a retry. */
 const waitMsMax = 5_000;
 
@@ -38,7 +38,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			traceId: trace.ID,
 			spanId: id,
 			name,
-			kind: internal,
+			kind: internalSpanKind,
 			startTimeUnixNano: nanoseconds(startMs + fromMs),
 			endTimeUnixNano: nanoseconds(startMs + fromMs + durationMs),
 		});
@@ -50,7 +50,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			{ Program: "disco", Host: trace.Steps.find(({ Name }) => Name === "raft")?.Host ?? Node },
 			{
 				...span(`change of ${Service}`, root, [0, trace.TotalMs]),
-				attributes: attributes({
+				attributes: toAttributes({
 					"disco.service": Service,
 					"disco.instance": Instance,
 					"disco.node": Node,
@@ -64,14 +64,14 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			add(step, {
 				...span(step.Name, spanId(trace, String(at)), [step.StartMs, step.DurationMs]),
 				parentSpanId: root,
-				attributes: attributes(step.Target === "" ? {} : { "disco.target": step.Target }),
+				attributes: toAttributes(step.Target === "" ? {} : { "disco.target": step.Target }),
 			});
 		}
 	}
 
 	return {
 		resourceSpans: [...spans.values()].map(({ program, spans: programSpans }) => ({
-			resource: { attributes: attributes({ "service.name": program.Program, "host.name": program.Host }) },
+			resource: { attributes: toAttributes({ "service.name": program.Program, "host.name": program.Host }) },
 			scopeSpans: [{ scope: { name: "disco" }, spans: programSpans }],
 		})),
 	};
@@ -89,11 +89,11 @@ export function createTraceSender(
 	const receivers = destinations.filter((each): each is OtlpDestination => each.kind === "otlp");
 	const senders = receivers.map((receiver) => {
 		const sender = createOtlpSender(receiver, "traces", deps);
-		const attempt = createFailureReporter("traces", receiver.url, deps.logger);
+		const runAndReport = createFailureReporter("traces", receiver.url, deps.logger);
 		return async (traces: readonly Trace[]) => {
 			// Drop the traces while the receiver's `Retry-After` delay is still running.
 			if (traces.length === 0 || sender.waitMs() > 0) return;
-			await attempt(deps.signal, async () => {
+			await runAndReport(deps.signal, async () => {
 				for (const batch of splitIntoBatches(traces)) await sendWithRetries(sender, otlpTraces(batch), deps);
 			});
 		};
@@ -107,7 +107,7 @@ async function sendWithRetries(
 	body: object,
 	{ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
-	for (const pauseMs of pausesMs) {
+	for (const pauseMs of retryDelaysMs) {
 		try {
 			return await sender.send(body, signal);
 		} catch (error) {

@@ -18,8 +18,8 @@ const lengthDelimited = 2;
 export function encodeMessage(message: Message, value: object): Buffer {
 	const parts: Buffer[] = [];
 	for (const [name, field] of Object.entries(message)) {
-		const given: unknown = (value as Readonly<Record<string, unknown>>)[name];
-		if (given !== undefined) parts.push(...encodeField(field, given));
+		const fieldValue: unknown = (value as Readonly<Record<string, unknown>>)[name];
+		if (fieldValue !== undefined) parts.push(...encodeField(field, fieldValue));
 	}
 	return Buffer.concat(parts);
 }
@@ -55,9 +55,9 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 	return fields;
 }
 
-function encodeField([number, type, repeated]: Field, given: unknown): readonly Buffer[] {
-	if (repeated === undefined) return [encodeOne(number, type, given)];
-	const values = given as readonly unknown[];
+function encodeField([number, type, repeated]: Field, fieldValue: unknown): readonly Buffer[] {
+	if (repeated === undefined) return [encodeOne(number, type, fieldValue)];
+	const values = fieldValue as readonly unknown[];
 	if (type !== "fixed64" && type !== "double") return values.map((value) => encodeOne(number, type, value));
 
 	// Repeated numbers are packed into a single length-delimited field.
@@ -90,10 +90,10 @@ function tag(number: number, wireType: number): Buffer {
 
 function encodeVarint(value: number): Buffer {
 	const bytes: number[] = [];
-	let left = value;
-	while (left > 127) {
-		bytes.push((left % 128) + 128);
-		left = Math.floor(left / 128);
+	let remaining = value;
+	while (remaining > 127) {
+		bytes.push((remaining % 128) + 128);
+		remaining = Math.floor(remaining / 128);
 	}
-	return Buffer.from([...bytes, left]);
+	return Buffer.from([...bytes, remaining]);
 }

@@ -31,10 +31,10 @@ export function pushMetrics(options: {
 	const startMs = clock.nowMs();
 
 	const senders = destinations.map((destination): Send => {
-		const attempt = createFailureReporter("metrics", formatDestination(destination), logger);
+		const runAndReport = createFailureReporter("metrics", formatDestination(destination), logger);
 		if (destination.kind !== "otlp") {
 			const send = createStatsdSender(destination);
-			return (snapshot, signal) => attempt(signal, () => send(snapshot));
+			return (snapshot, signal) => runAndReport(signal, () => send(snapshot));
 		}
 
 		const sender = createOtlpSender(destination, "metrics", options);
@@ -42,18 +42,18 @@ export function pushMetrics(options: {
 			// The receiver has asked us to wait. Skipping a push loses nothing, because the values are totals since the
 			// start.
 			if (sender.waitMs() > 0) return;
-			await attempt(signal, () =>
+			await runAndReport(signal, () =>
 				sender.send(otlpMetrics(snapshot, { resource, startMs, nowMs: clock.nowMs() }), signal),
 			);
 		};
 	});
 
 	const periodic = new AbortController();
-	let timer = clock.after(intervalMs, next);
+	let timer = clock.after(intervalMs, pushAndReschedule);
 
-	function next(): void {
+	function pushAndReschedule(): void {
 		void push(periodic.signal).finally(() => {
-			if (!periodic.signal.aborted) timer = clock.after(intervalMs, next);
+			if (!periodic.signal.aborted) timer = clock.after(intervalMs, pushAndReschedule);
 		});
 	}
 

@@ -47,11 +47,11 @@ export function createOtlpSender(
 	const proxy = url.protocol === "https:" ? { variables } : {};
 	const request = { method: "POST", headers, timeoutMs, bytesMax: responseBytesMax, ...proxy };
 
-	let untilMs = Number.NEGATIVE_INFINITY;
+	let waitUntilMs = Number.NEGATIVE_INFINITY;
 	let hasWarned = false;
 
 	return {
-		waitMs: () => Math.max(0, untilMs - clock.monotonicMs()),
+		waitMs: () => Math.max(0, waitUntilMs - clock.monotonicMs()),
 		async send(body, signal) {
 			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeMessage(messages[kind], body);
 			const incoming = await exchange(url, { ...request, body: bytes, signal });
@@ -61,7 +61,7 @@ export function createOtlpSender(
 			if (statusCode >= 300) {
 				const retryable = retryableStatuses.has(statusCode);
 				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
-				untilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
+				waitUntilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
 				const parts = [`${url.host} returned status ${statusCode}`, describeRejection(response)];
 				throw new DiscoError("TELEMETRY_REFUSED", parts.filter((part) => part !== "").join(": "), { retryable });
 			}

@@ -26,32 +26,32 @@ export async function startTelemetry(
 	const { configured = [] } = program;
 	const { DISCO_METRICS_SOCKETS: prefix } = environment;
 
-	let stopOffer = () => {};
+	let stopServing = () => {};
 	if (prefix) {
-		const { metricsSocket, serveMetricsOnSocket } = await import("../metrics/socket.ts");
+		const { metricsSocketPath, serveMetricsOnSocket } = await import("../metrics/socket.ts");
 		const isForPage = true;
-		stopOffer = await serveMetricsOnSocket(
-			metricsSocket(prefix, program.name),
+		stopServing = await serveMetricsOnSocket(
+			metricsSocketPath(prefix, program.name),
 			await program.load(isForPage),
 			program.logger,
 		);
 	}
 
-	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => stopOffer();
+	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => stopServing();
 
-	const [{ destinationsIn }, { pushMetrics, createTelemetryResource }, { version }] = await Promise.all([
+	const [{ destinationsFromEnvironment }, { pushMetrics, createTelemetryResource }, { version }] = await Promise.all([
 		import("./destinations.ts"),
 		import("./index.ts"),
 		import("../version.ts"),
 	]);
 
 	const resource = createTelemetryResource(program.name, version);
-	const destinations = [...configured, ...destinationsIn(environment)];
+	const destinations = [...configured, ...destinationsFromEnvironment(environment)];
 	const isForPage = false;
 	const stopPush = pushMetrics({ ...program, destinations, resource, families: await program.load(isForPage) });
 
 	return () => {
-		stopOffer();
+		stopServing();
 		return stopPush();
 	};
 }

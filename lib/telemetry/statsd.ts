@@ -15,38 +15,38 @@ const valuesMax = 100;
  * become part of the name, as in Consul.
  */
 export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdDestination, "host" | "port">) {
-	const isDog = kind === "dogstatsd";
-	const sent = new Map<string, number>();
+	const isDogStatsd = kind === "dogstatsd";
+	const previousTotals = new Map<string, number>();
 
 	/** Returns how much a total has grown since the last call, and remembers the new total. */
-	function growth(key: string, total: number): number {
-		const before = sent.get(key) ?? 0;
-		sent.set(key, total);
+	function takeIncrease(key: string, total: number): number {
+		const before = previousTotals.get(key) ?? 0;
+		previousTotals.set(key, total);
 		return total - before;
 	}
 
 	function formatSeries(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
 		// As in Consul, the host name goes after the first part of a gauge's name, for example
 		// `consul.HOST.runtime.alloc_bytes`.
-		const includesHost = !isDog && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
+		const includesHost = !isDogStatsd && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
 		const path = family.path ?? family.name;
-		const plain = includesHost ? path.replace(".", `.${gaugeHost}.`) : path;
+		const baseName = includesHost ? path.replace(".", `.${gaugeHost}.`) : path;
 		const values = Object.values(labels);
-		const name = (isDog ? plain : [plain, ...values].join(".")).replaceAll(/[:|@#\s]/g, "_");
+		const name = (isDogStatsd ? baseName : [baseName, ...values].join(".")).replaceAll(/[:|@#\s]/g, "_");
 
-		const allTags = isDog ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
+		const allTags = isDogStatsd ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
 		const suffix = allTags.length === 0 ? "" : `|#${allTags.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
 		const key = `${name}${suffix}`;
 
-		if (typeof value !== "number") return timerLines({ name, suffix, family }, value, growth(key, value.count));
+		if (typeof value !== "number") return formatTimerLines({ name, suffix, family }, value, takeIncrease(key, value.count));
 		if (family.type === "counter") {
-			const added = growth(key, value);
+			const added = takeIncrease(key, value);
 			return added > 0 ? [`${name}:${formatNumber(added)}|c${suffix}`] : [];
 		}
 
 		// Plain StatsD treats a negative number as a change to the gauge rather than as its value, so reset the gauge to 0
 		// first.
-		const reset = value < 0 && !isDog ? [`${name}:0|g`] : [];
+		const reset = value < 0 && !isDogStatsd ? [`${name}:0|g`] : [];
 		return [...reset, `${name}:${formatNumber(value)}|g${suffix}`];
 	}
 
@@ -57,7 +57,7 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 }
 
 /** Formats the `added` values that were measured since the last push as StatsD timers, in milliseconds. */
-function timerLines(
+function formatTimerLines(
 	{ name, suffix, family }: { readonly name: string; readonly suffix: string; readonly family: MetricFamily },
 	{ recent }: Distribution,
 	added: number,
@@ -77,16 +77,16 @@ function formatNumber(value: number): string {
 
 /** Joins lines into as few packets as possible, keeping their order. */
 function packLines(lines: readonly string[]): readonly string[] {
-	const full: string[] = [];
+	const fullPackets: string[] = [];
 	let packet = "";
 
 	for (const line of lines) {
 		if (packet !== "" && Buffer.byteLength(packet) + Buffer.byteLength(line) + 1 > packetBytesMax) {
-			full.push(packet);
+			fullPackets.push(packet);
 			packet = "";
 		}
 		packet += packet === "" ? line : `\n${line}`;
 	}
 
-	return packet === "" ? full : [...full, packet];
+	return packet === "" ? fullPackets : [...fullPackets, packet];
 }

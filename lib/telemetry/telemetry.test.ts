@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger, silentLogger } from "../log/index.ts";
 import { createMetrics, type MetricTable, reportToFamilies } from "../metrics/index.ts";
-import { destinationsIn, parseDestinations } from "./destinations.ts";
+import { destinationsFromEnvironment, parseDestinations } from "./destinations.ts";
 import { pushMetrics } from "./index.ts";
 import { metricsRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";
@@ -49,8 +49,8 @@ describe("destinations", () => {
 	);
 
 	it("names the variable with a wrong address", () => {
-		expect(() => destinationsIn({ DISCO_TELEMETRY: "localhost:8125" })).toThrow(/^DISCO_TELEMETRY: /);
-		expect(destinationsIn({})).toEqual([]);
+		expect(() => destinationsFromEnvironment({ DISCO_TELEMETRY: "localhost:8125" })).toThrow(/^DISCO_TELEMETRY: /);
+		expect(destinationsFromEnvironment({})).toEqual([]);
 	});
 
 	it("refuses headers that cannot be sent, without their values", () => {

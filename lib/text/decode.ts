@@ -32,7 +32,7 @@ function decodeCharacters(bytes: Uint8Array, name: string): string {
 	try {
 		return utf8.decode(bytes);
 	} catch {
-		throw notUtf8(bytes, name);
+		throw notUtf8Error(bytes, name);
 	}
 }
 
@@ -77,9 +77,9 @@ function fromUtf16(bytes: Uint8Array, order: ByteOrder, name: string): string {
 	throw new DiscoError("TEXT_ENCODING", `${name}: not UTF-8 text (${found}); save it as UTF-8`);
 }
 
-function notUtf8(bytes: Uint8Array, name: string): DiscoError {
-	const at = firstInvalid(bytes);
-	const line = 1 + count(bytes.subarray(0, at), 0x0a);
+function notUtf8Error(bytes: Uint8Array, name: string): DiscoError {
+	const at = findFirstInvalidByte(bytes);
+	const line = 1 + countByte(bytes.subarray(0, at), 0x0a);
 	const byte = (bytes[at] ?? 0).toString(16).padStart(2, "0");
 	return new DiscoError("TEXT_ENCODING", `${name}, line ${line}: not UTF-8 text (byte 0x${byte}); save it as UTF-8`);
 }
@@ -88,18 +88,18 @@ function notUtf8(bytes: Uint8Array, name: string): DiscoError {
  * Returns the position of the first byte that is not valid UTF-8. It uses a binary search for the longest prefix that a
  * streaming decoder accepts.
  */
-function firstInvalid(bytes: Uint8Array): number {
+function findFirstInvalidByte(bytes: Uint8Array): number {
 	let [valid, invalid] = [0, bytes.length];
 	while (valid < invalid) {
 		const middle = (valid + invalid + 1) >> 1;
 		if (isValidUtf8Prefix(bytes.subarray(0, middle))) valid = middle;
 		else invalid = middle - 1;
 	}
-	return unfinishedStart(bytes, valid);
+	return findIncompleteCharacter(bytes, valid);
 }
 
 /** Returns the start of the character that is cut off at `end`, or `end` itself if the last character is complete. */
-function unfinishedStart(bytes: Uint8Array, end: number): number {
+function findIncompleteCharacter(bytes: Uint8Array, end: number): number {
 	let start = end - 1;
 	// Go back over continuation bytes (`10xxxxxx`) to the character's first byte, which determines its length.
 	while (start > end - 4 && (bytes[start] ?? 0) >> 6 === 0b10) start--;
@@ -130,8 +130,8 @@ function rejectZeroBytes(text: string, name: string): void {
 	throw new DiscoError("TEXT_ENCODING", `${name}, line ${line}: zero byte; the file is damaged or not a text file`);
 }
 
-function count(bytes: Uint8Array, wanted: number): number {
+function countByte(bytes: Uint8Array, target: number): number {
 	let found = 0;
-	for (const byte of bytes) if (byte === wanted) found++;
+	for (const byte of bytes) if (byte === target) found++;
 	return found;
 }

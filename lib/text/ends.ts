@@ -3,15 +3,15 @@
  * the same, but it backtracks at every character of a long run inside the string, which takes seconds for 100,000
  * spaces.
  */
-export function trimMatching(text: string, removed: RegExp): string {
+export function trimMatching(text: string, pattern: RegExp): string {
 	let start = 0;
-	while (start < text.length && removed.test(text.charAt(start))) start++;
-	return trimEndMatching(text.slice(start), removed);
+	while (start < text.length && pattern.test(text.charAt(start))) start++;
+	return trimEndMatching(text.slice(start), pattern);
 }
 
 /** Like `trimMatching`, but only at the end. */
-export function trimEndMatching(text: string, removed: RegExp): string {
+export function trimEndMatching(text: string, pattern: RegExp): string {
 	let end = text.length;
-	while (end > 0 && removed.test(text.charAt(end - 1))) end--;
+	while (end > 0 && pattern.test(text.charAt(end - 1))) end--;
 	return text.slice(0, end);
 }

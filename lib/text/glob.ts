@@ -9,13 +9,13 @@ export type GlobDialect = "stars" | "shell" | "go";
 
 /** Converts a glob to a regular expression that must match the whole string. */
 export function globExpression(glob: string, dialect: GlobDialect): RegExp {
-	const any = dialect === "go" ? "[^/]" : ".";
+	const anyCharacter = dialect === "go" ? "[^/]" : ".";
 	// Matches one part of the glob: a class in brackets, if the dialect has those, or a single character.
-	const parts = dialect === "stars" ? /[\s\S]/g : /\[\^?(?:\\.|[^\]\\])+\]|[\s\S]/g;
+	const partPattern = dialect === "stars" ? /[\s\S]/g : /\[\^?(?:\\.|[^\]\\])+\]|[\s\S]/g;
 
-	const body = glob.replace(parts, (part) => {
-		if (part === "*") return `${any}*`;
-		if (part === "?") return any;
+	const body = glob.replace(partPattern, (part) => {
+		if (part === "*") return `${anyCharacter}*`;
+		if (part === "?") return anyCharacter;
 		if (part.length > 1) return dialect === "shell" ? part.replace(/^\[!/, "[^") : part;
 		return part.replace(/[\\^$.+(){}[\]|/]/, "\\$&");
 	});

@@ -2,7 +2,7 @@
  * Characters that a terminal hides, shows as a space, or interprets: control characters, byte-order marks, zero-width
  * characters, text direction marks, unusual spaces, and lone surrogates.
  */
-const invisible =
+const invisiblePattern =
 	/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000\u115f\u1160\u3164\uffa0]/gu;
 
 const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
@@ -12,23 +12,23 @@ const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r
  * are kept, because they are part of the layout; use `quoteText` for a value inside a message.
  */
 export function showInvisible(text: string): string {
-	return text.replace(invisible, (character) => (/[\n\t]/.test(character) ? character : escapeCharacter(character)));
+	return text.replace(invisiblePattern, (character) => (/[\n\t]/.test(character) ? character : escapeCharacter(character)));
 }
 
 /** Returns a value in double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */
 export function quoteText(text: string): string {
 	const inside = text.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
-	return `"${inside.replace(invisible, escapeCharacter)}"`;
+	return `"${inside.replace(invisiblePattern, escapeCharacter)}"`;
 }
 
 /** `quoteShort` truncates values to this many characters. */
-const shownLengthMax = 512;
+const quotedLengthMax = 512;
 
 /**
  * Like `quoteText`, but truncates the value. Use it for excerpts from a file, which can be as long as the file itself.
  */
 export function quoteShort(text: string): string {
-	return text.length <= shownLengthMax ? quoteText(text) : `${quoteText(text.slice(0, shownLengthMax))}...`;
+	return text.length <= quotedLengthMax ? quoteText(text) : `${quoteText(text.slice(0, quotedLengthMax))}...`;
 }
 
 function escapeCharacter(character: string): string {

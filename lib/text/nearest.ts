@@ -8,12 +8,12 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
 	// an entry with which it has no letter in common.
 	let bestDistance = Math.min(3, word.length);
 
-	for (const each of known) {
+	for (const candidate of known) {
 		// The distance is at least the difference in length, so skip entries whose length is too different.
-		if (Math.abs(word.length - each.length) >= bestDistance) continue;
-		const distance = editDistance(word, each);
+		if (Math.abs(word.length - candidate.length) >= bestDistance) continue;
+		const distance = editDistance(word, candidate);
 		if (distance < bestDistance) {
-			best = each;
+			best = candidate;
 			bestDistance = distance;
 		}
 	}

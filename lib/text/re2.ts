@@ -55,7 +55,7 @@ export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefine
 }
 
 /** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */
-const token =
+const tokenPattern =
 	/\\Q[\s\S]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[\s\S]|\[\^?\]?(?:\[:\^?\w+:\]|\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
 /**
  * The largest repetition count that RE2 accepts. Larger counts add nothing to the size, so that RE2 can reject them
@@ -68,19 +68,19 @@ const countMax = 1000;
  * such extra size, because legitimate expressions list hundreds of them.
  */
 const operatorSize = 6;
-const operator = /^[*+?({]/;
+const operatorPattern = /^[*+?({]/;
 
 /** Returns the size that operators and counted repetitions such as `(ab){3}` add to an expression. */
 function repeatedSize(pattern: string): number {
 	/** The size of the expression before each open group. */
-	const starts: number[] = [];
+	const groupStarts: number[] = [];
 	let size = 0;
 	// The size of the last character, class or group, which a following repetition multiplies.
 	let lastItemSize = 0;
 	let added = 0;
 
-	for (const [text, minCount, maxCount] of pattern.matchAll(token)) {
-		if (operator.test(text)) added += operatorSize;
+	for (const [text, minCount, maxCount] of pattern.matchAll(tokenPattern)) {
+		if (operatorPattern.test(text)) added += operatorSize;
 		if (minCount !== undefined) {
 			const count = Math.max(1, Number(minCount), Number(maxCount ?? 0));
 			const extra = count > countMax ? 0 : lastItemSize * (count - 1);
@@ -88,8 +88,8 @@ function repeatedSize(pattern: string): number {
 			size += extra;
 			lastItemSize += extra;
 			if (added > sizeMax) break;
-		} else if (text === "(") starts.push(size);
-		else if (text === ")") lastItemSize = size - (starts.pop() ?? 0);
+		} else if (text === "(") groupStarts.push(size);
+		else if (text === ")") lastItemSize = size - (groupStarts.pop() ?? 0);
 		else {
 			lastItemSize = text.startsWith("\\Q") ? text.length : 1;
 			size += lastItemSize;

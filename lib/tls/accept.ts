@@ -13,7 +13,7 @@ export interface AcceptedTls {
 	/** The peer's certificate, or undefined if it did not present one that our CA has signed. */
 	readonly certificate: X509Certificate | undefined;
 	/** Why `certificate` is undefined. Empty if there is a certificate. */
-	readonly fault: string;
+	readonly certificateProblem: string;
 	/** The protocol that was negotiated with ALPN. */
 	readonly protocol: string | undefined;
 	/** Returns bytes that only the two sides of this connection can derive (RFC 5705). */
@@ -53,7 +53,7 @@ export function createTlsAcceptor(
 	 * The handshakes in progress, keyed by the peer's host and port, because Node offers no other way to find the raw
 	 * socket behind a TLS socket.
 	 */
-	const waiting = new Map<string, PendingHandshake>();
+	const pendingHandshakes = new Map<string, PendingHandshake>();
 	const server = createServer({
 		...contextOptions(files),
 		requestCert: true,
@@ -62,9 +62,9 @@ export function createTlsAcceptor(
 		handshakeTimeout: options.handshakeTimeoutMs,
 	});
 
-	server.on("secureConnection", (socket) => waiting.get(peerKey(socket))?.done(socket));
+	server.on("secureConnection", (socket) => pendingHandshakes.get(peerKey(socket))?.done(socket));
 	server.on("tlsClientError", (error, socket) => {
-		waiting.get(peerKey(socket))?.fail(error);
+		pendingHandshakes.get(peerKey(socket))?.fail(error);
 		socket.destroy();
 	});
 
@@ -81,7 +81,7 @@ export function createTlsAcceptor(
 
 			try {
 				const socket = await new Promise<TLSSocket>((done, fail) => {
-					waiting.set(key, { done, fail });
+					pendingHandshakes.set(key, { done, fail });
 					rawSocket.once("close", () => fail(Object.assign(new Error("closed"), { code: "ECONNRESET" })));
 					// This is Node's documented way to hand a connection to a TLS server.
 					server.emit("connection", rawSocket);
@@ -90,7 +90,7 @@ export function createTlsAcceptor(
 			} catch (error) {
 				throw new DiscoError("TLS_FAILED", explainHandshakeError(error), { cause: error, retryable: true });
 			} finally {
-				waiting.delete(key);
+				pendingHandshakes.delete(key);
 			}
 		},
 	};
@@ -110,7 +110,7 @@ function toAcceptedTls(socket: TLSSocket): AcceptedTls {
 	return {
 		connection: wrapSocket(socket, socket.allowHalfOpen),
 		certificate: isTrusted ? peerCertificate : undefined,
-		fault: isTrusted ? "" : explainDistrust(),
+		certificateProblem: isTrusted ? "" : explainDistrust(),
 		protocol: socket.alpnProtocol || undefined,
 		exportKey: (sizeBytes, label) => socket.exportKeyingMaterial(sizeBytes, label, Buffer.alloc(0)),
 	};

@@ -10,7 +10,7 @@ export const allCiphers = "ecdhe";
  * Returns the ciphers that a name in `-tls-ciphers` stands for, or undefined if it is unknown. Unknown names are
  * rejected because the result is written to the balancer's configuration file.
  */
-export function ciphersNamed(name: string): readonly string[] | undefined {
+export function resolveCipherName(name: string): readonly string[] | undefined {
 	if (name.toLowerCase() === allCiphers) return knownCiphers;
 	return knownCiphers.includes(name.toUpperCase()) ? [name.toUpperCase()] : undefined;
 }

@@ -2,7 +2,7 @@ import type { AgentOptions } from "node:https";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { clientTls } from "./client.ts";
 import { findKeyProblem, type PemFile } from "./key-problem.ts";
-import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
+import { readCertificatesInDirectory, readCertificatesInFile, readPemText } from "./pem.ts";
 import { systemCaCerts } from "./system-ca-certs.ts";
 
 /** The TLS settings of a client, as the user specified them. */
@@ -21,35 +21,35 @@ export interface ClientFiles {
 }
 
 /** Reads the files that a client needs for TLS. Throws `TLS_FILE_UNREADABLE` with the file name and the problem. */
-export function tlsOptions(given: ClientFiles): AgentOptions {
-	if (given.caText?.includes("-----BEGIN CERTIFICATE-----") === false) {
-		throw unusable("ca_cert_bytes", "the setting", "has no certificate", "the text of a PEM file");
+export function tlsOptions(settings: ClientFiles): AgentOptions {
+	if (settings.caText?.includes("-----BEGIN CERTIFICATE-----") === false) {
+		throw unusableFileError("ca_cert_bytes", "the setting", "has no certificate", "the text of a PEM file");
 	}
 
 	const caCerts = [
-		...(given.caText === undefined ? [] : [given.caText.replace(/^[ \t]+/gm, "")]),
-		...(given.caFile === undefined ? [] : [readCertificateFile(given.caFile, "CA file")]),
-		...(given.caFolder === undefined ? [] : readCertificateDir(given.caFolder)),
+		...(settings.caText === undefined ? [] : [settings.caText.replace(/^[ \t]+/gm, "")]),
+		...(settings.caFile === undefined ? [] : [readCertificateFile(settings.caFile, "CA file")]),
+		...(settings.caFolder === undefined ? [] : readCertificateDir(settings.caFolder)),
 	];
-	const { moreAuthorities = [] } = given;
+	const { moreAuthorities = [] } = settings;
 	if (caCerts.length === 0 && moreAuthorities.length > 0) caCerts.push(...systemCaCerts(), ...moreAuthorities);
 
-	const { certFile, keyFile } = given;
+	const { certFile, keyFile } = settings;
 	const cert =
 		certFile === undefined ? undefined : { path: certFile, text: readCertificateFile(certFile, "client certificate") };
 	const key = keyFile === undefined ? undefined : readPrivateKey(keyFile, cert);
 
 	return {
 		...clientTls({ ca: caCerts, cert: cert?.text, key }),
-		...(given.serverName === undefined ? {} : { servername: given.serverName }),
-		rejectUnauthorized: given.verify ?? true,
+		...(settings.serverName === undefined ? {} : { servername: settings.serverName }),
+		rejectUnauthorized: settings.verify ?? true,
 	};
 }
 
 function readCertificateFile(path: string, label: string): string {
-	const found = readOrThrow(path, label, () => certificatesIn(path));
+	const found = readOrThrow(path, label, () => readCertificatesInFile(path));
 	if (found !== undefined) return found;
-	throw unusable(path, label, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
+	throw unusableFileError(path, label, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
 }
 
 /**
@@ -58,9 +58,9 @@ function readCertificateFile(path: string, label: string): string {
  */
 function readCertificateDir(dir: string): string[] {
 	const label = "CA directory";
-	const found = readOrThrow(dir, label, () => certificatesBelow(dir));
+	const found = readOrThrow(dir, label, () => readCertificatesInDirectory(dir));
 	if (found.length > 0) return found;
-	throw unusable(dir, label, "contains no certificate files", "a directory of PEM certificates");
+	throw unusableFileError(dir, label, "contains no certificate files", "a directory of PEM certificates");
 }
 
 function readPrivateKey(path: string, certificate: PemFile | undefined): string {
@@ -82,6 +82,6 @@ function readOrThrow<T>(path: string, label: string, read: () => T): T {
 	}
 }
 
-function unusable(path: string, label: string, found: string, wanted: string): DiscoError {
-	return new DiscoError("TLS_FILE_UNREADABLE", `${label} ${path} ${found}; specify ${wanted}`);
+function unusableFileError(path: string, label: string, found: string, expected: string): DiscoError {
+	return new DiscoError("TLS_FILE_UNREADABLE", `${label} ${path} ${found}; specify ${expected}`);
 }

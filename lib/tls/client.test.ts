@@ -67,7 +67,7 @@ describe("the system's CAs", () => {
 	const names = ["bundle", "folder", "file", "dir", "extra"];
 	const pems = new Map(names.map((name) => [name, testCa(name).cert]));
 	const file = (name: string, path = `${name}/${name}.pem`) => write(path, `# ${name}\r\n${pems.get(name)}`);
-	const store = { bundles: [join(dir, "none"), file("bundle")], folders: [dirname(file("folder")), "/no/such"] };
+	const store = { bundles: [join(dir, "none"), file("bundle")], directories: [dirname(file("folder")), "/no/such"] };
 	file("bundle", "folder/copy.0");
 	write("folder/README", "no certificate");
 	const [SSL_CERT_FILE, SSL_CERT_DIR] = [file("file"), `/no/such:${dirname(file("dir"))}`];
@@ -84,7 +84,7 @@ describe("the system's CAs", () => {
 	});
 
 	it("include Node's list only if the system has no bundle", () => {
-		const slim = { bundles: [], folders: [] };
+		const slim = { bundles: [], directories: [] };
 		expect(readSystemCaCerts({ SSL_CERT_FILE }, slim)).toHaveLength(new Set(rootCertificates).size + 1);
 		expect(readSystemCaCerts({ SSL_CERT_FILE, SSL_CERT_DIR }, slim).map(nameOf)).toEqual(["file", "dir"]);
 	});

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { testCa } from "../x509/testing/test-ca.ts";
-import { type InterfaceTls, openKeyWarnings, readTlsFiles } from "./index.ts";
+import { type InterfaceTls, keyPermissionWarnings, readTlsFiles } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-tls-files-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -29,13 +29,13 @@ it.each([
 	[0o602, true],
 ])("a key of mode %o: warned of is %s", (mode, isWarned) => {
 	chmodSync(keyFile, mode);
-	const warnings = openKeyWarnings([of(keyFile), of(keyFile), of("")]);
+	const warnings = keyPermissionWarnings([of(keyFile), of(keyFile), of("")]);
 	expect(warnings).toHaveLength(isWarned ? 1 : 0);
 	if (isWarned) expect(warnings[0]).toContain(`chmod 600 ${keyFile}`);
 });
 
 it("a key that is not there is another's error", () => {
-	expect(openKeyWarnings([of(join(dir, "none.pem"))])).toEqual([]);
+	expect(keyPermissionWarnings([of(join(dir, "none.pem"))])).toEqual([]);
 });
 
 it("rejects a CA source without certificates, instead of trusting the public CAs", () => {

@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DiscoError, errorMessage } from "../errors.ts";
 import type { InterfaceTls } from "./interface-tls.ts";
 import { findKeyProblem } from "./key-problem.ts";
-import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
+import { readCertificatesInDirectory, readCertificatesInFile, readPemText } from "./pem.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
 /**
@@ -58,8 +58,8 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
 	const key = tls.keyFile === "" ? undefined : readOrThrow(tls.keyFile, () => readPemText(tls.keyFile));
 	if ((cert === undefined) !== (key === undefined)) {
-		const [given, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
-		throw invalid(`${missing} is missing; ${given} requires it`);
+		const [present, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
+		throw invalid(`${missing} is missing; ${present} requires it`);
 	}
 	if (cert !== undefined && key !== undefined) {
 		const problem = findKeyProblem({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
@@ -85,7 +85,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 }
 
 /** Returns a warning for each key file of these interfaces that other users can access. */
-export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly string[] {
+export function keyPermissionWarnings(interfaces: readonly InterfaceTls[]): readonly string[] {
 	const paths = new Set(interfaces.map(({ keyFile }) => keyFile).filter((path) => path !== ""));
 	return [...paths].flatMap((path) => {
 		const mode = (statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777;
@@ -99,17 +99,17 @@ export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly s
  * lowers the security level to 0, because OpenSSL 3 negotiates those versions only at that level.
  */
 function buildCipherList({ suites, versionMin }: InterfaceTls): string | undefined {
-	const isOld = versionMin === "TLSv1" || versionMin === "TLSv1.1";
-	if (suites.length === 0) return isOld ? "DEFAULT:@SECLEVEL=0" : undefined;
+	const allowsOldVersions = versionMin === "TLSv1" || versionMin === "TLSv1.1";
+	if (suites.length === 0) return allowsOldVersions ? "DEFAULT:@SECLEVEL=0" : undefined;
 
 	// Always include the TLS 1.3 suites because, as in Consul, those cannot be configured.
 	const all = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", ...suites];
-	return [...all, ...(isOld ? ["@SECLEVEL=0"] : [])].join(":");
+	return [...all, ...(allowsOldVersions ? ["@SECLEVEL=0"] : [])].join(":");
 }
 
 function readDir(dir: string): string[] {
 	try {
-		return certificatesBelow(dir);
+		return readCertificatesInDirectory(dir);
 	} catch (error) {
 		throw invalid(
 			`failed to read ca_path ${dir}: ${errorMessage(error)}; specify a directory of PEM certificates`,
@@ -119,7 +119,7 @@ function readDir(dir: string): string[] {
 }
 
 function readCertificates(path: string): string {
-	const found = readOrThrow(path, () => certificatesIn(path));
+	const found = readOrThrow(path, () => readCertificatesInFile(path));
 	if (found !== undefined) return found;
 	throw invalid(`${path} has no certificate; specify a PEM file with -----BEGIN CERTIFICATE-----`);
 }

@@ -4,9 +4,9 @@
  */
 
 export { type AcceptedTls, createTlsAcceptor, type TlsAcceptor } from "./accept.ts";
-export { allCiphers, ciphersNamed, knownCiphers } from "./balancer-ciphers.ts";
+export { allCiphers, resolveCipherName, knownCiphers } from "./balancer-ciphers.ts";
 export { type ClientPems, clientCaCerts, clientTls } from "./client.ts";
 export { type ConnectTlsOptions, connectTls } from "./connect.ts";
-export { contextOptions, openKeyWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";
+export { contextOptions, keyPermissionWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";
 export { type InterfaceTls, type TlsVersion, tlsSuites } from "./interface-tls.ts";
 export { findKeyProblem } from "./key-problem.ts";

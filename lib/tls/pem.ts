@@ -13,7 +13,7 @@ const dirLevelsMax = 8;
  * Returns the certificates in a file as PEM, or undefined if there are none. Other text around them is allowed. If the
  * file or a certificate cannot be read, it throws an error that says what to do but does not include the file name.
  */
-export function certificatesIn(path: string): string | undefined {
+export function readCertificatesInFile(path: string): string | undefined {
 	const bytes = readBytesSync(path, { maxBytes: fileBytesMax });
 	const blocks = certificateBlocks(decodePem(bytes));
 	if (blocks.length === 0 && isDerCertificate(bytes)) {
@@ -41,10 +41,10 @@ export function certificateBlocks(text: string): string[] {
  * Returns the certificates (PEM) of each file in a directory and its subdirectories. Skips files without a certificate,
  * as Consul does. If a file cannot be read, throws an error that includes its name.
  */
-export function certificatesBelow(dir: string): string[] {
+export function readCertificatesInDirectory(dir: string): string[] {
 	return filesBelow(dir, dirLevelsMax).flatMap((path) => {
 		try {
-			return certificatesIn(path) ?? [];
+			return readCertificatesInFile(path) ?? [];
 		} catch (error) {
 			throw new Error(`${path}: ${errorMessage(error)}`, { cause: error });
 		}

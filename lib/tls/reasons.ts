@@ -22,7 +22,7 @@ const verifyErrors: Readonly<Record<string, string>> = {
 };
 
 /** Explanations for the handshake errors and alerts that occur when the peer rejects our certificate or settings. */
-const alerts: Readonly<Record<string, string>> = {
+const handshakeErrors: Readonly<Record<string, string>> = {
 	ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the peer's ca_file does not contain the CA of our certificate",
 	ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: "our certificate has expired; create a new one with disco tls cert create",
 	ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: "the peer rejected our certificate",
@@ -59,14 +59,14 @@ export function explainCertificateError(code: string, certificate?: X509Certific
 function explainValidityError(code: string, { subject, validFrom, validTo }: X509Certificate): string | undefined {
 	const now = new Date();
 	const name = (subject ?? "").replaceAll("\n", ", ").slice(0, nameLengthMax) || "the certificate";
-	const clock = `and this machine's clock says ${formatToMinute(now)}`;
+	const clockNote = `and this machine's clock says ${formatToMinute(now)}`;
 
 	if (code === "CERT_NOT_YET_VALID" && Date.parse(validFrom) > now.getTime())
-		return `it is not valid yet: ${name} is valid from ${formatToMinute(validFrom)}, ${clock}; check the clocks on both machines`;
+		return `it is not valid yet: ${name} is valid from ${formatToMinute(validFrom)}, ${clockNote}; check the clocks on both machines`;
 	if (code !== "CERT_HAS_EXPIRED") return undefined;
 	// The peer's own certificate is still valid, so the expired one must be further up its chain.
 	if (Date.parse(validTo) > now.getTime()) return `the CA of ${name} has expired; create a new CA`;
-	return `it has expired: ${name} was valid until ${formatToMinute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it automatically`;
+	return `it has expired: ${name} was valid until ${formatToMinute(validTo)}, ${clockNote}; create a new one with disco tls cert create, unless the agent renews it automatically`;
 }
 
 function formatToMinute(date: Date | string): string {
@@ -77,7 +77,7 @@ function formatToMinute(date: Date | string): string {
 export function explainHandshakeError(error: unknown): string {
 	const code = errorCode(error) ?? "";
 	if (Object.hasOwn(verifyErrors, code)) return explainCertificateError(code);
-	const known = Object.hasOwn(alerts, code) ? alerts[code] : undefined;
+	const known = Object.hasOwn(handshakeErrors, code) ? handshakeErrors[code] : undefined;
 	if (known !== undefined) return known;
 
 	// Node's message lists the names in the certificate.

@@ -8,11 +8,11 @@ export interface SystemStore {
 	/** Bundle files that contain all CAs. Only the first one that exists is read. */
 	readonly bundles: readonly string[];
 	/** Directories that contain one file per CA. */
-	readonly folders: readonly string[];
+	readonly directories: readonly string[];
 }
 
 /** The locations on Debian, Red Hat, SUSE, Alpine and macOS. Go reads the same ones. */
-const usualStore: SystemStore = {
+const defaultStore: SystemStore = {
 	bundles: [
 		"/etc/ssl/certs/ca-certificates.crt",
 		"/etc/pki/tls/certs/ca-bundle.crt",
@@ -21,14 +21,14 @@ const usualStore: SystemStore = {
 		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
 		"/etc/ssl/cert.pem",
 	],
-	folders: ["/etc/ssl/certs", "/etc/pki/tls/certs"],
+	directories: ["/etc/ssl/certs", "/etc/pki/tls/certs"],
 };
 
 let cached: readonly string[] | undefined;
 
 /** Returns the CAs (PEM) that a client trusts if none are configured. They are read once, on first use. */
 export function systemCaCerts(): readonly string[] {
-	cached ??= readSystemCaCerts(process.env, usualStore);
+	cached ??= readSystemCaCerts(process.env, defaultStore);
 	return cached;
 }
 
@@ -40,19 +40,19 @@ export function systemCaCerts(): readonly string[] {
 export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
 	const { SSL_CERT_FILE: file, SSL_CERT_DIR: dirs, NODE_EXTRA_CA_CERTS: extra } = env;
 	const bundle = store.bundles.find((path) => existsSync(path));
-	const inDirs = (dirs ? dirs.split(delimiter) : store.folders).flatMap((dir) => ifReadable(() => filesBelow(dir, 0)));
+	const inDirs = (dirs ? dirs.split(delimiter) : store.directories).flatMap((dir) => ifReadable(() => filesBelow(dir, 0)));
 	const paths = new Set([file || bundle, ...inDirs, extra]);
 	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
 
 	const hasBothOverrides = Boolean(file && dirs);
-	const builtIn = hasBothOverrides ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
+	const builtIn = hasBothOverrides ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...readOsCertificateStore()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
 	// Remove duplicates, because most CAs are both in the bundle and in a directory.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];
 }
 
 /** Returns the CAs that macOS and Windows keep in their certificate stores. Node can read them since 22.15. */
-function keychain(): readonly string[] {
+function readOsCertificateStore(): readonly string[] {
 	const { getCACertificates } = tls as { readonly getCACertificates?: (type: "system") => readonly string[] };
 	return process.platform === "linux" ? [] : (getCACertificates?.("system") ?? []);
 }

@@ -33,7 +33,7 @@ export class ChangeLog {
 		timesMs: readonly number[],
 	): (name: TraceStepName) => void {
 		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
-		const microseconds = (ms: number) => Math.round((offsetMs + ms) * 1000);
+		const toEpochUs = (ms: number) => Math.round((offsetMs + ms) * 1000);
 
 		const entry: Mutable<ToolChange> = {
 			Instance: "",
@@ -43,16 +43,16 @@ export class ChangeLog {
 			...change,
 			Steps: names.map((Name, at) => ({
 				Name,
-				StartUs: microseconds(timesMs[at] ?? 0),
-				EndUs: microseconds(timesMs[at + 1] ?? 0),
+				StartUs: toEpochUs(timesMs[at] ?? 0),
+				EndUs: toEpochUs(timesMs[at + 1] ?? 0),
 			})),
 		};
 		this.#changes = [...this.#changes.slice(1 - changesMax), entry];
 
 		return (name) => {
-			const last = entry.Steps.at(-1)?.EndUs ?? microseconds(this.#clock.monotonicMs());
-			const end = Math.max(last, microseconds(this.#clock.monotonicMs()));
-			entry.Steps = [...entry.Steps, { Name: name, StartUs: last, EndUs: end }];
+			const previousEndUs = entry.Steps.at(-1)?.EndUs ?? toEpochUs(this.#clock.monotonicMs());
+			const endUs = Math.max(previousEndUs, toEpochUs(this.#clock.monotonicMs()));
+			entry.Steps = [...entry.Steps, { Name: name, StartUs: previousEndUs, EndUs: endUs }];
 		};
 	}
 }

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { createRefusals } from "./refusals.ts";
+import { createDenialTracker } from "./refusals.ts";
 
 const refusal = (body: string) => Object.assign(new Error(body), { code: "HTTP_STATUS", status: 403, body });
 
 test("a refusal is news once for each reason, until its reads succeed", () => {
-	const refusals = createRefusals();
-	const isNews = (id: string, body: string) => refusals.isNews(id, refusal(body));
+	const refusals = createDenialTracker();
+	const isNews = (id: string, body: string) => refusals.shouldLog(id, refusal(body));
 	expect(["a", "b", "a"].map((id) => isNews(id, "ACL not found"))).toEqual([true, false, false]);
 	refusals.answered("a");
 	expect(isNews("a", "ACL not found")).toBe(false);
@@ -13,5 +13,5 @@ test("a refusal is news once for each reason, until its reads succeed", () => {
 	expect(isNews("b", "ACL not found")).toBe(true);
 	expect(isNews("b", "another reason")).toBe(true);
 	expect(isNews("b", "ACL not found")).toBe(true);
-	expect([1, 2].map(() => refusals.isNews("b", new Error("unreachable")))).toEqual([true, true]);
+	expect([1, 2].map(() => refusals.shouldLog("b", new Error("unreachable")))).toEqual([true, true]);
 });

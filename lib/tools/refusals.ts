@@ -4,33 +4,33 @@ import { errorCode } from "../errors.ts";
  * Decides which ACL denials are worth logging. A program retries a denied read until the token is allowed to make it,
  * and several reads may be denied for the same reason.
  */
-export interface Refusals {
+export interface DenialTracker {
 	/**
 	 * Records that the read with this ID has failed. Returns false if the error is a denial whose reason has already been
 	 * logged, and true for any other error.
 	 */
-	isNews(id: string, error: Error): boolean;
+	shouldLog(id: string, error: Error): boolean;
 	/** Records that a read has succeeded, so that a later denial is reported again. */
 	answered(id: string): void;
 }
 
-export function createRefusals(): Refusals {
+export function createDenialTracker(): DenialTracker {
 	/** The IDs of the denied reads, by reason. */
-	const refused = new Map<string, Set<string>>();
+	const deniedReads = new Map<string, Set<string>>();
 	const answered = (id: string) => {
-		for (const [reason, ids] of refused) if (ids.delete(id) && ids.size === 0) refused.delete(reason);
+		for (const [reason, ids] of deniedReads) if (ids.delete(id) && ids.size === 0) deniedReads.delete(reason);
 	};
 
 	return {
 		answered,
-		isNews(id, error) {
+		shouldLog(id, error) {
 			const reason = denialReason(error);
 			if (reason === undefined) return true;
 
-			const known = refused.get(reason);
+			const known = deniedReads.get(reason);
 			// The read is now denied for a new reason, so remove it from its previous one.
 			if (known === undefined) answered(id);
-			refused.set(reason, (known ?? new Set()).add(id));
+			deniedReads.set(reason, (known ?? new Set()).add(id));
 			return known === undefined;
 		},
 	};

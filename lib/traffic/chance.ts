@@ -1,5 +1,5 @@
 /** A sample of requests: `total` is their number, and `hits` the number that had a symptom, such as an error. */
-export interface Share {
+export interface Proportion {
 	readonly hits: number;
 	readonly total: number;
 }
@@ -9,9 +9,9 @@ export interface Share {
  * hits would fall into the first group if both groups behaved the same. A small value means that the difference is
  * real. This is only the first term of Fisher's exact test, but is close to the full result if the groups differ a lot.
  */
-export function chanceOfSplit(own: Share, others: Share): number {
-	const thisSplit = logChoose(own.total, own.hits) + logChoose(others.total, others.hits);
-	const allSplits = logChoose(own.total + others.total, own.hits + others.hits);
+export function approximatePValue(first: Proportion, second: Proportion): number {
+	const thisSplit = logChoose(first.total, first.hits) + logChoose(second.total, second.hits);
+	const allSplits = logChoose(first.total + second.total, first.hits + second.hits);
 	return Math.exp(thisSplit - allSplits);
 }
 

@@ -60,7 +60,7 @@ export function unansweredRequests(counts: TrafficCounts): number {
 }
 
 /** Returns the fraction of finished requests that got a 2xx or 3xx response, or undefined if none have finished. */
-export function servedShare(counts: TrafficCounts): number | undefined {
+export function successRate(counts: TrafficCounts): number | undefined {
 	const finished = finishedRequests(counts);
 	return finished === 0
 		? undefined

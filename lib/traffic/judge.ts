@@ -1,12 +1,12 @@
 import type { TrafficCounts } from "../api/index.ts";
-import { chanceOfSplit, type Share } from "./chance.ts";
+import { approximatePValue, type Proportion } from "./chance.ts";
 import {
 	addCounts,
 	failedRequests,
 	finishedRequests,
 	meanResponseMs,
 	noCounts,
-	servedShare,
+	successRate,
 	unansweredRequests,
 } from "./counts.ts";
 
@@ -22,7 +22,7 @@ export interface BadJudgement {
 	readonly state: "bad";
 	/**
 	 * - `errors`: too many requests failed.
-	 * - `unanswered`: too many requests have no response yet. This is a snapshot, which may have been taken in the middle
+	 * - `unansweredRate`: too many requests have no response yet. This is a snapshot, which may have been taken in the middle
 	 *   of a burst, so callers act on it only if it persists.
 	 * - `slow`: the mean response time is too high.
 	 */
@@ -79,24 +79,24 @@ const pValuesMax = {
  */
 export function judge(instances: readonly (TrafficCounts | undefined)[], options: Options = {}): readonly Judgement[] {
 	const validCounts = instances.filter(isValid);
-	const healthiestFirst = validCounts.filter(hasTraffic).sort((a, b) => troubleScore(a) - troubleScore(b));
+	const healthiestFirst = validCounts.filter(hasTraffic).sort((a, b) => unhealthinessScore(a) - unhealthinessScore(b));
 	const healthierHalf = sum(healthiestFirst.slice(0, Math.ceil(healthiestFirst.length / 2)));
 	const isLargeGroup = healthiestFirst.length > 3;
 
-	return instances.map((own) => {
-		if (!isValid(own)) return { state: "unknown" };
+	return instances.map((instance) => {
+		if (!isValid(instance)) return { state: "unknown" };
 
 		// Several bad instances would mask each other, so in a large group each instance is compared with the healthier
 		// half. Choosing the best instances exaggerates random differences, so the strictest threshold applies there.
 		const siblings = isLargeGroup
 			? healthierHalf
-			: sum(healthiestFirst.filter((_, at) => at !== healthiestFirst.indexOf(own)));
-		const judgement = judgeAgainst(own, siblings, isLargeGroup ? { expectsFailures: true } : options);
+			: sum(healthiestFirst.filter((_, at) => at !== healthiestFirst.indexOf(instance)));
+		const judgement = judgeAgainst(instance, siblings, isLargeGroup ? { expectsFailures: true } : options);
 
 		// 4xx responses do not count as errors, but an instance that fails some requests is still better than siblings that
 		// return 404 for most of them. So errors count against it only if the siblings succeed at least as often.
 		const isBadForErrors = judgement.state === "bad" && judgement.reason === "errors";
-		return isBadForErrors && !siblingsSucceedAsOften(siblings, own, 0) ? { state: "unknown" } : judgement;
+		return isBadForErrors && !siblingsSucceedAsOften(siblings, instance, 0) ? { state: "unknown" } : judgement;
 	});
 }
 
@@ -104,15 +104,15 @@ export function judge(instances: readonly (TrafficCounts | undefined)[], options
  * Judges one instance against the summed counts of others, such as those of the previous version. If the others had no
  * traffic, it is never `bad`.
  */
-export function judgeAgainst(own: TrafficCounts, siblings: TrafficCounts, options: Options = {}): Judgement {
-	if (!isValid(own) || !isValid(siblings)) return { state: "unknown" };
+export function judgeAgainst(instance: TrafficCounts, siblings: TrafficCounts, options: Options = {}): Judgement {
+	if (!isValid(instance) || !isValid(siblings)) return { state: "unknown" };
 
-	const bad = judgeErrors(own, siblings, options) ?? judgeDelays(own, siblings);
+	const bad = judgeErrors(instance, siblings, options) ?? judgeDelays(instance, siblings);
 	if (bad !== undefined) return bad;
 
 	// A high error rate that is not significant yet does not make the instance bad, but it is not good either.
-	const hasHighErrorRate = exceeds(failures(own), failures(siblings), margins.errors);
-	const hasTooFewRequests = finishedRequests(own) < finishedRequestsMin;
+	const hasHighErrorRate = hasMuchHigherRate(failureProportion(instance), failureProportion(siblings), margins.errors);
+	const hasTooFewRequests = finishedRequests(instance) < finishedRequestsMin;
 	return { state: hasTooFewRequests || hasHighErrorRate ? "unknown" : "good" };
 }
 
@@ -125,64 +125,64 @@ export function hasSymptoms(counts: TrafficCounts): boolean {
 	);
 }
 
-function judgeErrors(own: TrafficCounts, siblings: TrafficCounts, options: Options): BadJudgement | undefined {
-	const ownFailures = failures(own);
-	const siblingFailures = failures(siblings);
-	if (ownFailures.hits < failedRequestsMin || !exceeds(ownFailures, siblingFailures, margins.errors)) return undefined;
+function judgeErrors(instance: TrafficCounts, siblings: TrafficCounts, options: Options): BadJudgement | undefined {
+	const ownFailures = failureProportion(instance);
+	const siblingFailures = failureProportion(siblings);
+	if (ownFailures.hits < failedRequestsMin || !hasMuchHigherRate(ownFailures, siblingFailures, margins.errors)) return undefined;
 
 	const areFailuresExpected = options.expectsFailures || siblingFailures.hits > 0;
 	const pValueMax = areFailuresExpected ? pValuesMax.expectedFailures : pValuesMax.unexpectedFailures;
-	if (chanceOfSplit(ownFailures, siblingFailures) > pValueMax) return undefined;
+	if (approximatePValue(ownFailures, siblingFailures) > pValueMax) return undefined;
 
-	const text = `failed ${describe(ownFailures)} requests`;
-	return { state: "bad", reason: "errors", text, siblingsText: describe(siblingFailures) };
+	const text = `failed ${formatProportion(ownFailures)} requests`;
+	return { state: "bad", reason: "errors", text, siblingsText: formatProportion(siblingFailures) };
 }
 
 /**
  * Checks for unanswered and slow requests. Error responses are fast, so siblings that fail more often would make a
  * healthy instance look slow. Nothing is compared in that case.
  */
-function judgeDelays(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	if (!siblingsSucceedAsOften(siblings, own, successRateTolerance)) return undefined;
-	return judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
+function judgeDelays(instance: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
+	if (!siblingsSucceedAsOften(siblings, instance, successRateTolerance)) return undefined;
+	return judgeUnanswered(instance, siblings) ?? judgeResponseTime(instance, siblings);
 }
 
 /** Returns whether the siblings' success rate, plus `tolerance`, is at least that of the instance. */
-function siblingsSucceedAsOften(siblings: TrafficCounts, own: TrafficCounts, tolerance: number): boolean {
-	const siblingRate = servedShare(siblings) ?? 0;
+function siblingsSucceedAsOften(siblings: TrafficCounts, instance: TrafficCounts, tolerance: number): boolean {
+	const siblingRate = successRate(siblings) ?? 0;
 	// An instance without finished requests may be about to succeed, so assume that half of its requests will.
-	const ownRate = servedShare(own) ?? 0.5;
+	const ownRate = successRate(instance) ?? 0.5;
 	return siblingRate + tolerance >= ownRate;
 }
 
-function judgeUnanswered(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	const ownUnanswered = { hits: unansweredRequests(own), total: own.Requests };
+function judgeUnanswered(instance: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
+	const ownUnanswered = { hits: unansweredRequests(instance), total: instance.Requests };
 
 	// `Waiting` also includes long polls that began before this period. Count those as unanswered requests of the
 	// siblings, because they show that waiting is normal on this route. They are not in `Requests`, so cap the count at
 	// that total.
 	const waiting = Math.max(unansweredRequests(siblings), siblings.Waiting);
 	const siblingUnanswered = { hits: Math.min(waiting, siblings.Requests), total: siblings.Requests };
-	if (!isDelayed(ownUnanswered, siblingUnanswered, margins.unanswered)) return undefined;
+	if (!isDelayOutlier(ownUnanswered, siblingUnanswered, margins.unanswered)) return undefined;
 
-	const text = `left ${describe(ownUnanswered)} requests unanswered`;
-	return { state: "bad", reason: "unanswered", text, siblingsText: describe(siblingUnanswered) };
+	const text = `left ${formatProportion(ownUnanswered)} requests unanswered`;
+	return { state: "bad", reason: "unanswered", text, siblingsText: formatProportion(siblingUnanswered) };
 }
 
-function judgeTime(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	const [ownMs, siblingsMs] = [meanResponseMs(own), meanResponseMs(siblings)];
+function judgeResponseTime(instance: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
+	const [ownMs, siblingsMs] = [meanResponseMs(instance), meanResponseMs(siblings)];
 	if (ownMs <= outlierFactor * siblingsMs + margins.slowMs) return undefined;
 
 	// A single long poll can inflate the mean, so also require many slow requests. Their number is not measured, but the
 	// total time divided by the longest time is a lower bound on the number of requests that contributed to the total.
-	const slowestMs = Math.max(own.SlowestMs, ownMs);
-	const ownSlow = { hits: Math.floor(own.ResponseMs / slowestMs), total: own.Responses };
+	const slowestMs = Math.max(instance.SlowestMs, ownMs);
+	const ownSlow = { hits: Math.floor(instance.ResponseMs / slowestMs), total: instance.Responses };
 	// The siblings' requests that are still waiting count as slow, because they may take just as long.
 	const siblingSlow = {
 		hits: Math.floor(siblings.ResponseMs / slowestMs) + siblings.Waiting,
 		total: siblings.Responses + siblings.Waiting,
 	};
-	if (!isDelayed(ownSlow, siblingSlow, margins.slow)) return undefined;
+	if (!isDelayOutlier(ownSlow, siblingSlow, margins.slow)) return undefined;
 
 	const text = `had a mean response time of ${Math.round(ownMs)} ms`;
 	return { state: "bad", reason: "slow", text, siblingsText: `${Math.round(siblingsMs)} ms` };
@@ -191,16 +191,16 @@ function judgeTime(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | 
 /**
  * Returns whether an instance has enough delayed requests, and significantly more than its siblings, to count as bad.
  */
-function isDelayed(own: Share, siblings: Share, margin: number): boolean {
-	if (own.hits < delayedRequestsMin || !exceeds(own, siblings, margin)) return false;
-	return chanceOfSplit(own, siblings) <= pValuesMax.delays;
+function isDelayOutlier(instance: Proportion, siblings: Proportion, margin: number): boolean {
+	if (instance.hits < delayedRequestsMin || !hasMuchHigherRate(instance, siblings, margin)) return false;
+	return approximatePValue(instance, siblings) <= pValuesMax.delays;
 }
 
-function exceeds(own: Share, siblings: Share, margin: number): boolean {
-	return ratio(own) > outlierFactor * ratio(siblings) + margin;
+function hasMuchHigherRate(instance: Proportion, siblings: Proportion, margin: number): boolean {
+	return ratio(instance) > outlierFactor * ratio(siblings) + margin;
 }
 
-function failures(counts: TrafficCounts): Share {
+function failureProportion(counts: TrafficCounts): Proportion {
 	return { hits: failedRequests(counts), total: finishedRequests(counts) };
 }
 
@@ -208,19 +208,19 @@ function failures(counts: TrafficCounts): Share {
  * Returns a score that orders instances from healthy to unhealthy. A mean response time of ten seconds counts as much
  * as failing every request.
  */
-function troubleScore(counts: TrafficCounts): number {
-	const unanswered = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
-	const unserved = 1 - (servedShare(counts) ?? 1);
-	return unserved + unanswered + meanResponseMs(counts) / 10_000;
+function unhealthinessScore(counts: TrafficCounts): number {
+	const unansweredRate = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
+	const unsuccessfulRate = 1 - (successRate(counts) ?? 1);
+	return unsuccessfulRate + unansweredRate + meanResponseMs(counts) / 10_000;
 }
 
-const ratio = ({ hits, total }: Share) => (total === 0 ? 0 : hits / total);
-const describe = ({ hits, total }: Share) => `${hits} of ${total}`;
+const ratio = ({ hits, total }: Proportion) => (total === 0 ? 0 : hits / total);
+const formatProportion = ({ hits, total }: Proportion) => `${hits} of ${total}`;
 const sum = (all: readonly TrafficCounts[]) => all.reduce(addCounts, noCounts);
 const hasTraffic = (counts: TrafficCounts) => counts.Requests + finishedRequests(counts) > 0;
 
-const fields = Object.keys(noCounts) as readonly (keyof TrafficCounts)[];
+const countFields = Object.keys(noCounts) as readonly (keyof TrafficCounts)[];
 
 function isValid(counts: TrafficCounts | undefined): counts is TrafficCounts {
-	return counts !== undefined && fields.every((field) => Number.isFinite(counts[field]) && counts[field] >= 0);
+	return counts !== undefined && countFields.every((field) => Number.isFinite(counts[field]) && counts[field] >= 0);
 }

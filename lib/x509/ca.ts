@@ -25,7 +25,7 @@ export function createCa(subject: Subject, validity: { readonly days: number; re
 			...subjectFields(subject),
 			...validity,
 			publicKey,
-			authority: { permittedDomains: [] },
+			caConstraints: { permittedDomains: [] },
 		},
 		privateKey,
 	);
@@ -57,7 +57,7 @@ export function signCa(
 			nowMs,
 			issuer,
 			publicKey: createPublicKey(publicKey),
-			authority: { permittedDomains, isLast: true },
+			caConstraints: { permittedDomains, signsLeavesOnly: true },
 		},
 		createPrivateKey(ca.privateKey),
 	);

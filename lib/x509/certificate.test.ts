@@ -16,7 +16,7 @@ function authority() {
 			publicKey: keys.publicKey,
 			days: 10,
 			nowMs,
-			authority: { permittedDomains: ["consul"] },
+			caConstraints: { permittedDomains: ["consul"] },
 		},
 		keys.privateKey,
 	);

@@ -13,7 +13,7 @@ import {
 	unsignedInteger,
 	utf8String,
 } from "./der.ts";
-import { rawSubject, statedKeyId } from "./issuer.ts";
+import { rawSubject, readSubjectKeyId } from "./issuer.ts";
 
 const dayMs = 86_400_000;
 /** Certificates are backdated by a minute, so that peers whose clocks are slightly behind accept them. */
@@ -35,9 +35,9 @@ export interface CertificateContent {
 	 * allows all. With `signsLeavesOnly`, it cannot sign other CAs. With `excludesAddresses`, a CA with permitted domains
 	 * cannot sign for IP addresses.
 	 */
-	readonly authority?: {
+	readonly caConstraints?: {
 		readonly permittedDomains: readonly string[];
-		readonly isLast?: boolean;
+		readonly signsLeavesOnly?: boolean;
 		readonly excludesAddresses?: boolean;
 	};
 	readonly dnsNames?: readonly string[];
@@ -74,7 +74,7 @@ const oid = {
  * 8410).
  */
 export function createCertificate(content: CertificateContent, signer: KeyObject): string {
-	const subject = nameElement(content.subject);
+	const subject = encodeName(content.subject);
 	const signature = signatureAlgorithm(signer);
 
 	// These are the fields of `TBSCertificate`, in order (RFC 5280 §4.1).
@@ -89,7 +89,7 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 		sequence(time(content.nowMs - backdateMs), time(content.nowMs + content.days * dayMs)),
 		subject,
 		publicKeyInfo(content.publicKey),
-		context(3, true, sequence(...extensions(content))),
+		context(3, true, sequence(...encodeExtensions(content))),
 	);
 
 	const certificate = sequence(toSign, signature, bitString(sign(signatureDigest(signer), toSign, signer)));
@@ -112,7 +112,7 @@ export function signatureDigest({ asymmetricKeyType }: KeyObject): "sha256" | nu
 	return asymmetricKeyType === "ed25519" ? null : "sha256";
 }
 
-function nameElement(parts: readonly NamePart[]): Buffer {
+function encodeName(parts: readonly NamePart[]): Buffer {
 	return sequence(
 		...parts.map(([type, text]) =>
 			set(sequence(objectIdentifier(oid[type]), type === "C" ? printableString(text) : utf8String(text))),
@@ -120,8 +120,8 @@ function nameElement(parts: readonly NamePart[]): Buffer {
 	);
 }
 
-function extensions(content: CertificateContent): Buffer[] {
-	const { authority, dnsNames = [], ipAddresses = [], uris = [], usages = [] } = content;
+function encodeExtensions(content: CertificateContent): Buffer[] {
+	const { caConstraints, dnsNames = [], ipAddresses = [], uris = [], usages = [] } = content;
 	const list: Buffer[] = [];
 	const [critical, nonCritical] = [true, false];
 	const add = (id: string, isCritical: boolean, value: Uint8Array) =>
@@ -129,19 +129,19 @@ function extensions(content: CertificateContent): Buffer[] {
 
 	// The key usage bits, counted from the left (RFC 5280 §4.2.1.3), are 0 for digitalSignature, 2 for keyEncipherment,
 	// 5 for keyCertSign and 6 for cRLSign. The second argument of `bitString` is the number of trailing zero bits.
-	if (authority === undefined) add(oid.keyUsage, critical, bitString(Buffer.from([0b1010_0000]), 5));
+	if (caConstraints === undefined) add(oid.keyUsage, critical, bitString(Buffer.from([0b1010_0000]), 5));
 	else add(oid.keyUsage, critical, bitString(Buffer.from([0b1000_0110]), 1));
 	if (usages.length > 0)
 		add(oid.extendedKeyUsage, nonCritical, sequence(...usages.map((each) => objectIdentifier(oid[each]))));
 
-	const pathLengthLimit = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
-	const basicConstraints = authority === undefined ? sequence() : sequence(boolean(true), ...pathLengthLimit);
+	const pathLengthLimit = caConstraints?.signsLeavesOnly === true ? [unsignedInteger(Buffer.of(0))] : [];
+	const basicConstraints = caConstraints === undefined ? sequence() : sequence(boolean(true), ...pathLengthLimit);
 	add(oid.basicConstraints, critical, basicConstraints);
 
 	add(oid.subjectKeyId, nonCritical, octetString(keyId(content.publicKey)));
 	// Copy the issuer's key ID from its certificate instead of computing it. OpenSSL finds the issuer only by that value
 	// (RFC 5280 §4.2.1.2), and every program computes it differently.
-	const issuerId = content.issuer === undefined ? keyId(content.publicKey) : statedKeyId(content.issuer);
+	const issuerId = content.issuer === undefined ? keyId(content.publicKey) : readSubjectKeyId(content.issuer);
 	if (issuerId !== undefined) add(oid.authorityKeyId, nonCritical, sequence(context(0, false, issuerId)));
 
 	if (dnsNames.length + ipAddresses.length + uris.length > 0) {
@@ -150,13 +150,13 @@ function extensions(content: CertificateContent): Buffer[] {
 
 	// In the name constraints, tag [0] holds the permitted names and [1] the excluded ones. Tag [2] is a DNS name, and
 	// [7] an IP network.
-	if (authority !== undefined && authority.permittedDomains.length > 0) {
-		const permitted = authority.permittedDomains.map((domain) =>
+	if (caConstraints !== undefined && caConstraints.permittedDomains.length > 0) {
+		const permitted = caConstraints.permittedDomains.map((domain) =>
 			sequence(context(2, false, Buffer.from(domain, "latin1"))),
 		);
 		// An all-zero address and mask, 8 octets for IPv4 and 32 for IPv6, cover every address.
 		const networks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
-		const excluded = authority.excludesAddresses === true ? [context(1, true, ...networks)] : [];
+		const excluded = caConstraints.excludesAddresses === true ? [context(1, true, ...networks)] : [];
 		add(oid.nameConstraints, critical, sequence(context(0, true, ...permitted), ...excluded));
 	}
 

@@ -57,7 +57,7 @@ export function dottedIdentifier(content: Uint8Array): string {
 	}
 
 	// The first two arcs are combined into one number: 40 times the first, plus the second.
-	const [joined = 0, ...rest] = arcs;
-	const first = Math.min(2, Math.floor(joined / 40));
-	return [first, joined - first * 40, ...rest].join(".");
+	const [combined = 0, ...rest] = arcs;
+	const first = Math.min(2, Math.floor(combined / 40));
+	return [first, combined - first * 40, ...rest].join(".");
 }

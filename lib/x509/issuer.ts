@@ -3,7 +3,7 @@ import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./de
 
 const versionTag = 0xa0;
 const extensionsTag = 0xa3;
-const subjectKeyId = "2.5.29.14";
+const subjectKeyIdOid = "2.5.29.14";
 
 /**
  * Returns the fields of a certificate after its version: serial, signature, issuer, validity, subject, key and more
@@ -21,12 +21,12 @@ export function rawSubject(certificate: X509Certificate): Buffer {
 }
 
 /** Returns a certificate's subject key identifier, or undefined if it has none. */
-export function statedKeyId(certificate: X509Certificate): Uint8Array | undefined {
+export function readSubjectKeyId(certificate: X509Certificate): Uint8Array | undefined {
 	const [extensions] = childrenOf(parseCertificateFields(certificate.raw).find(({ tag }) => tag === extensionsTag));
 	// Each extension is a sequence that starts with its object identifier and ends with its value, which is nested DER.
 	const found = childrenOf(extensions)
 		.map(childrenOf)
-		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === subjectKeyId);
+		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === subjectKeyIdOid);
 	return childrenOf(found?.at(-1))[0]?.content;
 }
 

@@ -1,6 +1,6 @@
 import { childrenOf, derElements, dottedIdentifier } from "./der-reader.ts";
 
-const caKeyId = "2.5.29.35";
+const authorityKeyIdOid = "2.5.29.35";
 const tags = { integer: 0x02, keyIdentifier: 0x80, extensions: 0xa3 } as const;
 
 /**
@@ -17,7 +17,7 @@ export function renewalId(certificate: Uint8Array): string | undefined {
 	const [extensionList] = childrenOf(fields.find(({ tag }) => tag === tags.extensions));
 	const extension = childrenOf(extensionList)
 		.map(childrenOf)
-		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === caKeyId);
+		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === authorityKeyIdOid);
 	const [extensionValue] = childrenOf(extension?.at(-1));
 	const key = childrenOf(extensionValue).find(({ tag }) => tag === tags.keyIdentifier);
 

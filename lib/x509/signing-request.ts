@@ -15,8 +15,8 @@ export interface SigningRequest extends Required<AlternativeNames> {
 }
 
 const lengthMax = 16 * 1024;
-const extensionRequest = "1.2.840.113549.1.9.14";
-const subjectAltName = "2.5.29.17";
+const extensionRequestOid = "1.2.840.113549.1.9.14";
+const subjectAltNameOid = "2.5.29.17";
 
 /**
  * Maps the object identifiers of the signature algorithms (ECDSA, RSA and Ed25519) to their digests. Ed25519 has none,
@@ -68,16 +68,16 @@ function decode(bytes: Uint8Array): SigningRequest {
 }
 
 /**
- * Returns the names in the subjectAltName extension, which a request carries inside its `extensionRequest` attribute.
+ * Returns the names in the subjectAltNameOid extension, which a request carries inside its `extensionRequestOid` attribute.
  */
 function requestedNames(attributes: DerElement | undefined): ReturnType<typeof decodeNames> {
 	for (const attribute of childrenOf(attributes)) {
 		const [id, values] = childrenOf(attribute);
-		if (id === undefined || dottedIdentifier(id.content) !== extensionRequest) continue;
+		if (id === undefined || dottedIdentifier(id.content) !== extensionRequestOid) continue;
 		for (const extension of childrenOf(childrenOf(values)[0])) {
 			const parts = childrenOf(extension);
 			const [name, value] = [parts[0], parts.at(-1)];
-			if (name !== undefined && value !== undefined && dottedIdentifier(name.content) === subjectAltName)
+			if (name !== undefined && value !== undefined && dottedIdentifier(name.content) === subjectAltNameOid)
 				return decodeNames(value.content);
 		}
 	}
@@ -87,13 +87,13 @@ function requestedNames(attributes: DerElement | undefined): ReturnType<typeof d
 
 /** Creates a request in PEM for a certificate with these names. */
 export function createSigningRequest(names: AlternativeNames, privateKey: KeyObject): string {
-	const extension = sequence(objectIdentifier(subjectAltName), octetString(encodeNames(names)));
+	const extension = sequence(objectIdentifier(subjectAltNameOid), octetString(encodeNames(names)));
 	const info = sequence(
 		unsignedInteger(Buffer.from([0])),
 		// The subject is empty, because all names are in the extension.
 		sequence(),
 		createPublicKey(privateKey).export({ type: "spki", format: "der" }),
-		context(0, true, sequence(objectIdentifier(extensionRequest), set(sequence(extension)))),
+		context(0, true, sequence(objectIdentifier(extensionRequestOid), set(sequence(extension)))),
 	);
 
 	const signature = bitString(sign(signatureDigest(privateKey), info, privateKey));

@@ -23,34 +23,34 @@ export function readBlock(cursor: Cursor, indent: number): string {
 	const { isFolded, keeps, indent: explicitIndent } = readHeader(cursor);
 	let contentIndent = explicitIndent === undefined ? undefined : Math.max(indent, 0) + explicitIndent;
 	const parts = new TextParts();
-	let lineEnd = "";
-	let previousStartedBlank = false;
+	let pendingLineBreak = "";
+	let wasPreviousIndented = false;
 
 	for (;;) {
-		const empty = skipEmptyLines(cursor, contentIndent);
-		contentIndent ??= Math.max(empty.widest, indent + 1);
+		const emptyLines = skipEmptyLines(cursor, contentIndent);
+		contentIndent ??= Math.max(emptyLines.widest, indent + 1);
 		// A line with less indentation ends the scalar.
 		if (cursor.column !== contentIndent || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
-			cursor.isFresh = true;
-			const end = keeps === "none" ? "" : lineEnd;
-			return parts.endWith(keeps === "all" ? end + "\n".repeat(empty.count) : end);
+			cursor.mayStartBlock = true;
+			const end = keeps === "none" ? "" : pendingLineBreak;
+			return parts.endWith(keeps === "all" ? end + "\n".repeat(emptyLines.count) : end);
 		}
 
-		const startsBlank = isBlank(cursor.code);
+		const isIndented = isBlank(cursor.code);
 		// In a folded scalar, the break between two lines becomes a space, or is dropped if empty lines follow it. Breaks
 		// next to a line with extra indentation are never folded.
-		const keepsLineBreak = !isFolded || previousStartedBlank || startsBlank || lineEnd === "";
-		if (keepsLineBreak) parts.add(lineEnd);
-		else if (empty.count === 0) parts.add(" ");
-		if (empty.count > 0) parts.add("\n".repeat(empty.count));
-		previousStartedBlank = startsBlank;
+		const keepsLineBreak = !isFolded || wasPreviousIndented || isIndented || pendingLineBreak === "";
+		if (keepsLineBreak) parts.add(pendingLineBreak);
+		else if (emptyLines.count === 0) parts.add(" ");
+		if (emptyLines.count > 0) parts.add("\n".repeat(emptyLines.count));
+		wasPreviousIndented = isIndented;
 
 		const from = cursor.at;
 		skipToLineEnd(cursor);
 		parts.add(cursor.text.slice(from, cursor.at));
-		lineEnd = isLineEnd(cursor.code) ? "\n" : "";
-		if (lineEnd !== "") cursor.skipLineEnd();
+		pendingLineBreak = isLineEnd(cursor.code) ? "\n" : "";
+		if (pendingLineBreak !== "") cursor.skipLineEnd();
 	}
 }
 

@@ -11,8 +11,8 @@ const noColumn = -(2 ** 29);
  * Matches a run of empty lines and comment lines. It is several times faster than a loop for long runs, but slower for
  * short ones, so it is used only after `linesBeforePattern` lines.
  */
-const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
-const fewLines = 8;
+const skippedLinesPattern = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
+const linesBeforePattern = 8;
 
 /** A position in a YAML text. It skips blanks, comments and line breaks, and recognizes document markers. */
 export class Cursor {
@@ -27,7 +27,7 @@ export class Cursor {
 	 * Whether a block list or map can start here, because the line contains only spaces and the indicators `-`, `?` and
 	 * `:` so far.
 	 */
-	isFresh = true;
+	mayStartBlock = true;
 	/** Whether the cursor is inside brackets, where indentation is not significant. */
 	isInFlow = false;
 
@@ -50,7 +50,7 @@ export class Cursor {
 	 * Returns whether the cursor is at this character, followed by a separator. Only then do `-`, `?` and `:` act as
 	 * indicators rather than as text.
 	 */
-	isMark(code: number): boolean {
+	isAtIndicator(code: number): boolean {
 		return this.code === code && isSeparator(this.text.charCodeAt(this.at + 1));
 	}
 
@@ -58,12 +58,12 @@ export class Cursor {
 	get isDocumentEnd(): boolean {
 		return (
 			this.code === char.end ||
-			(this.at === this.lineStart && (this.isTripleMark(char.minus) || this.isTripleMark(char.point)))
+			(this.at === this.lineStart && (this.isAtDocumentMarker(char.minus) || this.isAtDocumentMarker(char.point)))
 		);
 	}
 
 	/** Returns whether the cursor is at three of these characters followed by a separator, as in `---` and `...`. */
-	isTripleMark(code: number): boolean {
+	isAtDocumentMarker(code: number): boolean {
 		const { text, at } = this;
 		return (
 			text.charCodeAt(at) === code &&
@@ -86,10 +86,10 @@ export class Cursor {
 			if (!isLineEnd(code)) return;
 
 			this.skipLineEnd();
-			if (lines >= fewLines) this.#skipManyLines();
+			if (lines >= linesBeforePattern) this.#skipManyLines();
 			// Concatenated files can have byte-order marks between them.
 			if (this.code === char.byteOrderMark) this.lineStart = ++this.at;
-			this.isFresh = !this.isInFlow;
+			this.mayStartBlock = !this.isInFlow;
 		}
 	}
 
@@ -124,8 +124,8 @@ export class Cursor {
 	}
 
 	#skipManyLines(): void {
-		linesWithoutValues.lastIndex = this.at;
-		if (linesWithoutValues.test(this.text)) this.at = this.lineStart = linesWithoutValues.lastIndex;
+		skippedLinesPattern.lastIndex = this.at;
+		if (skippedLinesPattern.test(this.text)) this.at = this.lineStart = skippedLinesPattern.lastIndex;
 	}
 
 	/** Skips tabs, which can separate tokens but cannot be used for indentation. Returns the next character. */
@@ -134,11 +134,11 @@ export class Cursor {
 		this.skipBlanks();
 		const { code } = this;
 
-		if (!this.isFresh || isSeparator(code) || code === char.hash) return code;
+		if (!this.mayStartBlock || isSeparator(code) || code === char.hash) return code;
 		if (start === this.lineStart) this.fail(start, "found a tab where the line must be indented by spaces");
 
 		// After `- ` or after spaces, a tab may precede a scalar, but not the keys or items of a block list or map.
-		this.isFresh = false;
+		this.mayStartBlock = false;
 		if (this.text.slice(this.lineStart, start).trim() === "") this.lineStart = noColumn;
 		return code;
 	}

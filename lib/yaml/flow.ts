@@ -1,8 +1,8 @@
 import { char } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { type Key, MapEntries, mergeKey } from "./map-entries.ts";
-import { readPlain, startsPlain } from "./plain-scalar.ts";
-import { readName, readProperties, startsProperties } from "./properties.ts";
+import { readPlain, isAtPlainScalar } from "./plain-scalar.ts";
+import { readName, readProperties, isAtProperties } from "./properties.ts";
 import { readQuoted } from "./quoted-scalar.ts";
 import type { Properties, Values, YamlMap, YamlValue } from "./values.ts";
 
@@ -22,7 +22,7 @@ export class FlowReader {
 	}
 
 	/** Reads the list or map that begins at the cursor. `properties` are its anchor and tag. */
-	collection(properties: Properties | undefined): YamlValue {
+	readCollection(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		const { at: start, isInFlow } = cursor;
 		const opened = this.#values.open(properties, start);
@@ -38,23 +38,23 @@ export class FlowReader {
 	#readList(start: number): YamlValue[] {
 		const cursor = this.#cursor;
 		const items: YamlValue[] = [];
-		while (this.#hasNext(start, char.closeList, items.length === 0)) {
+		while (this.#advanceToNextItem(start, char.closeList, items.length === 0)) {
 			// An item is normally a single value. It can also be a map with one entry, written as `key: value` or `? key`.
 			const { at, lineStart } = cursor;
-			const isPair = cursor.isMark(char.question);
-			const item = isPair ? undefined : this.#readValue();
-			if (!isPair) cursor.skip();
-			if (!isPair && cursor.code !== char.colon) {
+			const hasExplicitKey = cursor.isAtIndicator(char.question);
+			const item = hasExplicitKey ? undefined : this.#readValue();
+			if (!hasExplicitKey) cursor.skip();
+			if (!hasExplicitKey && cursor.code !== char.colon) {
 				items.push(item as YamlValue);
 				continue;
 			}
 
 			// Without `?`, a key must be on the same line as its colon.
-			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
+			if (!hasExplicitKey && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
 			this.#readEntry(
 				entries,
-				isPair ? this.#readKey() : { value: item as YamlValue, text: undefined, isMerge: false, at },
+				hasExplicitKey ? this.#readKey() : { value: item as YamlValue, text: undefined, isMerge: false, at },
 			);
 			items.push(entries.finish());
 		}
@@ -65,7 +65,7 @@ export class FlowReader {
 	#readMap(start: number): YamlMap {
 		const entries = new MapEntries(this.#values.rules, this.#cursor.fail);
 		let isFirst = true;
-		while (this.#hasNext(start, char.closeMap, isFirst)) {
+		while (this.#advanceToNextItem(start, char.closeMap, isFirst)) {
 			this.#readEntry(entries, this.#readKey());
 			isFirst = false;
 		}
@@ -76,7 +76,7 @@ export class FlowReader {
 	 * Moves to the next item and returns true, or moves past the closing bracket and returns false. `start` is the
 	 * position of the opening bracket, and `close` the character code of the closing one.
 	 */
-	#hasNext(start: number, close: number, isFirst: boolean): boolean {
+	#advanceToNextItem(start: number, close: number, isFirst: boolean): boolean {
 		const cursor = this.#cursor;
 		const bracket = String.fromCharCode(close);
 		// Skip the opening bracket.
@@ -118,7 +118,7 @@ export class FlowReader {
 
 	#readKey(): Key {
 		const cursor = this.#cursor;
-		const isExplicitKey = cursor.isMark(char.question);
+		const isExplicitKey = cursor.isAtIndicator(char.question);
 
 		if (isExplicitKey) {
 			cursor.at++;
@@ -127,7 +127,7 @@ export class FlowReader {
 
 		const { code, at } = cursor;
 		if (isExplicitKey && this.#isItemEnd()) return { value: null, text: "", isMerge: false, at };
-		const isPlain = startsPlain(cursor);
+		const isPlain = isAtPlainScalar(cursor);
 		if (!isPlain && code !== char.doubleQuote && code !== char.singleQuote)
 			return { value: this.#readValue(), text: undefined, isMerge: false, at };
 
@@ -139,7 +139,7 @@ export class FlowReader {
 	/** Reads a value. The value is null if it consists only of an anchor or a tag, or if a colon comes first. */
 	#readValue(): YamlValue {
 		const cursor = this.#cursor;
-		const properties = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
+		const properties = isAtProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		if (properties !== undefined) cursor.skip();
 
 		const { code, at } = cursor;
@@ -147,7 +147,7 @@ export class FlowReader {
 		switch (code) {
 			case char.openList:
 			case char.openMap:
-				return this.collection(properties);
+				return this.readCollection(properties);
 			case char.asterisk:
 				return this.#values.alias(readName(cursor), at);
 			case char.doubleQuote:
@@ -159,7 +159,7 @@ export class FlowReader {
 
 		// What remains is a plain (unquoted) scalar, which may be empty. -1 means that no indentation is required.
 		const isPlain = true;
-		if (startsPlain(cursor)) return this.#values.scalar(readPlain(cursor, -1), isPlain, properties, at);
+		if (isAtPlainScalar(cursor)) return this.#values.scalar(readPlain(cursor, -1), isPlain, properties, at);
 		if (properties === undefined && code !== char.colon && !cursor.isDocumentEnd)
 			cursor.fail(at, "did not find expected node content");
 		return this.#values.scalar("", isPlain, properties, at);

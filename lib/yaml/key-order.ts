@@ -8,25 +8,25 @@ export function compareYamlKeys(a: string, b: string): number {
 	const at = left.findIndex((rune, position) => rune !== right[position]);
 	if (at === -1 || at >= right.length) return left.length - right.length;
 
-	const [one = "", other = ""] = [left[at], right[at]];
-	const [isLeftLetter, isRightLetter] = [/\p{L}/u.test(one), /\p{L}/u.test(other)];
+	const [leftChar = "", rightChar = ""] = [left[at], right[at]];
+	const [isLeftLetter, isRightLetter] = [/\p{L}/u.test(leftChar), /\p{L}/u.test(rightChar)];
 	if (isLeftLetter !== isRightLetter) return isLeftLetter ? 1 : -1;
 
 	if (!isLeftLetter) {
 		// Compare the numbers that start here. A `0` in the middle of a number is significant, as in 100 and 12, so put a 1
 		// in front of both numbers to keep it from being read as a leading zero.
-		const prefix = (one === "0" || other === "0") && followsDigit(left, at) ? "1" : "";
+		const prefix = (leftChar === "0" || rightChar === "0") && followsNonZeroDigit(left, at) ? "1" : "";
 		const [leftDigits, rightDigits] = [digitsFrom(left, at), digitsFrom(right, at)];
 		const difference = BigInt(`${prefix}${leftDigits}` || 0) - BigInt(`${prefix}${rightDigits}` || 0);
 		if (difference !== 0n) return difference > 0n ? 1 : -1;
 		if (leftDigits.length !== rightDigits.length) return leftDigits.length - rightDigits.length;
 	}
 
-	return (one.codePointAt(0) ?? 0) - (other.codePointAt(0) ?? 0);
+	return (leftChar.codePointAt(0) ?? 0) - (rightChar.codePointAt(0) ?? 0);
 }
 
 /** Returns whether the run of digits before a position contains a non-zero digit. */
-function followsDigit(runes: readonly string[], at: number): boolean {
+function followsNonZeroDigit(runes: readonly string[], at: number): boolean {
 	let start = at;
 	while (runes[start - 1] === "0") start--;
 	return /^[1-9]$/.test(runes[start - 1] ?? "");

@@ -29,7 +29,7 @@ export class MapEntries {
 	 * The source text of the keys that are not in `#entries` under that text, such as numbers. It is needed to detect
 	 * duplicates, because `1` and `"1"` count as the same key.
 	 */
-	#otherTexts: Set<string> | undefined;
+	#nonStringKeyTexts: Set<string> | undefined;
 	/**
 	 * With the `v3` rules, the maps to merge in. Their entries are added last, and only for keys that the map does not
 	 * have yet.
@@ -70,11 +70,11 @@ export class MapEntries {
 
 	#rejectDuplicate({ text, value, isMerge, at }: Key): void {
 		if (text === undefined) return;
-		const isKnown = this.#entries.has(text) || this.#otherTexts?.has(text) === true;
+		const isKnown = this.#entries.has(text) || this.#nonStringKeyTexts?.has(text) === true;
 		if (isKnown) this.#fail(at, `mapping key ${JSON.stringify(text)} already defined`);
 
 		if (!isMerge && value === text) return;
-		this.#otherTexts ??= new Set();
-		this.#otherTexts.add(text);
+		this.#nonStringKeyTexts ??= new Set();
+		this.#nonStringKeyTexts.add(text);
 	}
 }

@@ -4,8 +4,8 @@ import { Cursor } from "./cursor.ts";
 import type { Fail } from "./error.ts";
 import { FlowReader } from "./flow.ts";
 import { type Key, MapEntries, mergeKey } from "./map-entries.ts";
-import { readLine, readPlain, startsPlain } from "./plain-scalar.ts";
-import { readDirectives, readName, readProperties, startsProperties } from "./properties.ts";
+import { readLine, readPlain, isAtPlainScalar } from "./plain-scalar.ts";
+import { readDirectives, readName, readProperties, isAtProperties } from "./properties.ts";
 import { readQuoted } from "./quoted-scalar.ts";
 import { type Properties, type ValueOptions, Values, type YamlMap, type YamlValue } from "./values.ts";
 
@@ -26,24 +26,24 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 	while (documents.length < countMax) {
 		cursor.skip();
 		// Skip `...` markers, which end the previous document.
-		while (cursor.column === 0 && cursor.isTripleMark(char.point)) {
+		while (cursor.column === 0 && cursor.isAtDocumentMarker(char.point)) {
 			cursor.at += 3;
-			cursor.isFresh = false;
+			cursor.mayStartBlock = false;
 			cursor.skip();
-			if (!cursor.isFresh && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
+			if (!cursor.mayStartBlock && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
 		}
 
 		// Read the `%` directives and the `---` marker that may start a document.
 		const handles = readDirectives(cursor);
-		const hasStartMarker = cursor.column === 0 && cursor.isTripleMark(char.minus);
+		const hasStartMarker = cursor.column === 0 && cursor.isAtDocumentMarker(char.minus);
 		if (!hasStartMarker && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
 		if (!hasStartMarker && cursor.code === char.end) break;
 		if (hasStartMarker) {
 			cursor.at += 3;
-			cursor.isFresh = false;
+			cursor.mayStartBlock = false;
 		}
 
-		documents.push(new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).document());
+		documents.push(new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).readDocument());
 	}
 
 	return documents;
@@ -69,7 +69,7 @@ class BlockReader {
 		this.#flow = new FlowReader(cursor, values, handles);
 	}
 
-	document(): YamlValue {
+	readDocument(): YamlValue {
 		const value = this.#readValue(-1, listMustBeIndented, undefined);
 		this.#cursor.skip();
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
@@ -79,32 +79,32 @@ class BlockReader {
 	 * Reads a value. `allowsUnindentedList` allows a list to start in the same column as the enclosing map.
 	 * `earlierProperties` holds the value's properties from earlier lines.
 	 */
-	#readValue(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
+	#readValue(indent: number, allowsUnindentedList: boolean, earlierProperties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		cursor.skip();
 		this.#isAlias = false;
 
-		const { at, column, isFresh } = cursor;
-		const isItem = cursor.isMark(char.minus);
+		const { at, column, mayStartBlock } = cursor;
+		const isListItem = cursor.isAtIndicator(char.minus);
 		// If the next token is not indented enough, it belongs to an enclosing list or map, and this value is empty.
-		const isOutside = column < indent || (column === indent && !(isItem && mayBeLevel));
-		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
+		const belongsToParent = column < indent || (column === indent && !(isListItem && allowsUnindentedList));
+		if (belongsToParent || cursor.isDocumentEnd) return this.#values.scalar("", true, earlierProperties, at);
 
-		if (isItem)
-			return isFresh
-				? this.#readList(before)
+		if (isListItem)
+			return mayStartBlock
+				? this.#readList(earlierProperties)
 				: cursor.fail(at, "block sequence entries are not allowed in this context");
-		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
-			return this.#readMap(column, undefined, before);
+		if (mayStartBlock && (cursor.isAtIndicator(char.question) || cursor.isAtIndicator(char.colon)))
+			return this.#readMap(column, undefined, earlierProperties);
 
-		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
+		const lineProperties = isAtProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 		// If the properties are alone on their line, the value follows on a later line.
-		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
-			return this.#readValue(indent, mayBeLevel, this.#mergeProperties(before, own));
+		if (lineProperties !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
+			return this.#readValue(indent, allowsUnindentedList, this.#mergeProperties(earlierProperties, lineProperties));
 		if (code === char.pipe || code === char.greater)
-			return this.#values.scalar(readBlock(cursor, indent), false, this.#mergeProperties(before, own), at);
-		return this.#readInline({ indent, column, isFresh, at, before, own });
+			return this.#values.scalar(readBlock(cursor, indent), false, this.#mergeProperties(earlierProperties, lineProperties), at);
+		return this.#readInline({ indent, column, mayStartBlock, at, earlierProperties, lineProperties });
 	}
 
 	/**
@@ -113,38 +113,38 @@ class BlockReader {
 	 */
 	#readInline(start: ValueStart): YamlValue {
 		const cursor = this.#cursor;
-		const { at, before, own, isFresh } = start;
+		const { at, earlierProperties, lineProperties, mayStartBlock } = start;
 		const { lineStart, code } = cursor;
-		cursor.isFresh = false;
+		cursor.mayStartBlock = false;
 
-		const isText = code !== char.openList && code !== char.openMap && code !== char.asterisk;
-		const isPlain = isText && code !== char.doubleQuote && code !== char.singleQuote;
+		const isScalar = code !== char.openList && code !== char.openMap && code !== char.asterisk;
+		const isPlain = isScalar && code !== char.doubleQuote && code !== char.singleQuote;
 		let text: string | undefined;
 		let value: YamlValue = null;
 		if (isPlain) text = this.#readPlain(start.indent);
-		else if (isText) text = readQuoted(cursor);
-		else value = this.#readAliasOrFlow(own ?? before);
+		else if (isScalar) text = readQuoted(cursor);
+		else value = this.#readAliasOrFlow(lineProperties ?? earlierProperties);
 
 		cursor.skipBlanks();
-		if (!cursor.isMark(char.colon))
-			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#mergeProperties(before, own), at);
+		if (!cursor.isAtIndicator(char.colon))
+			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#mergeProperties(earlierProperties, lineProperties), at);
 
 		// A colon follows, so the value is a key. That requires a place where a map can start, and a short key on one line.
-		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
+		if (!mayStartBlock || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
-		return this.#readMap(start.column, this.#createKey(text, isPlain, own, value, at), before);
+		return this.#readMap(start.column, this.#createKey(text, isPlain, lineProperties, value, at), earlierProperties);
 	}
 
 	#readPlain(indent: number): string {
 		const cursor = this.#cursor;
-		if (cursor.isMark(char.colon)) return "";
-		return startsPlain(cursor) ? readPlain(cursor, indent) : this.#failHere();
+		if (cursor.isAtIndicator(char.colon)) return "";
+		return isAtPlainScalar(cursor) ? readPlain(cursor, indent) : this.#failHere();
 	}
 
 	/** Reads an alias, or a list or map in brackets. */
 	#readAliasOrFlow(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
-		if (cursor.code !== char.asterisk) return this.#flow.collection(properties);
+		if (cursor.code !== char.asterisk) return this.#flow.readCollection(properties);
 		const { at } = cursor;
 		this.#isAlias = true;
 		return this.#values.alias(readName(cursor), at);
@@ -153,13 +153,13 @@ class BlockReader {
 	#createKey(
 		text: string | undefined,
 		isPlain: boolean,
-		own: Properties | undefined,
+		lineProperties: Properties | undefined,
 		value: YamlValue,
 		at: number,
 	): Key {
 		if (text === undefined) return { value, text, isMerge: false, at };
-		const isMerge = isPlain && text === mergeKey && own?.tag === undefined;
-		return { value: this.#values.scalar(text, isPlain, own, at), text, isMerge, at };
+		const isMerge = isPlain && text === mergeKey && lineProperties?.tag === undefined;
+		return { value: this.#values.scalar(text, isPlain, lineProperties, at), text, isMerge, at };
 	}
 
 	#readList(properties: Properties | undefined): YamlValue[] {
@@ -170,10 +170,10 @@ class BlockReader {
 		const items: YamlValue[] = [];
 		do {
 			cursor.at++;
-			cursor.isFresh = true;
+			cursor.mayStartBlock = true;
 			items.push(this.#readValue(column, listMustBeIndented, undefined));
 			cursor.skip();
-		} while (cursor.column === column && cursor.isMark(char.minus));
+		} while (cursor.column === column && cursor.isAtIndicator(char.minus));
 
 		this.#isAlias = false;
 		return this.#values.close(items, properties, opened);
@@ -202,15 +202,15 @@ class BlockReader {
 		let hasValue = true;
 
 		// An explicit key starts with `?`. Its value, if it has one, follows after a colon on a later line.
-		if (key === undefined && cursor.isMark(char.question)) {
+		if (key === undefined && cursor.isAtIndicator(char.question)) {
 			const { at } = cursor;
 			cursor.at++;
-			cursor.isFresh = true;
+			cursor.mayStartBlock = true;
 			const value = this.#readValue(column, listMayBeUnindented, undefined);
 			const isScalar = (typeof value !== "object" || value === null) && !this.#isAlias;
 			key = { value, text: isScalar ? String(value ?? "") : undefined, isMerge: false, at };
 			cursor.skip();
-			hasValue = cursor.column === column && cursor.isMark(char.colon);
+			hasValue = cursor.column === column && cursor.isAtIndicator(char.colon);
 		}
 		key ??= this.#readImplicitKey();
 
@@ -223,39 +223,39 @@ class BlockReader {
 	#readImplicitKey(): Key {
 		const cursor = this.#cursor;
 		const { at, lineStart } = cursor;
-		if (cursor.isMark(char.colon)) return { value: null, text: "", isMerge: false, at };
-		cursor.isFresh = false;
-		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
+		if (cursor.isAtIndicator(char.colon)) return { value: null, text: "", isMerge: false, at };
+		cursor.mayStartBlock = false;
+		const lineProperties = isAtProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 
 		let key: Key;
 		if (code === char.doubleQuote || code === char.singleQuote)
-			key = this.#createKey(readQuoted(cursor), false, own, null, at);
+			key = this.#createKey(readQuoted(cursor), false, lineProperties, null, at);
 		else if (code === char.openList || code === char.openMap || code === char.asterisk)
-			key = this.#createKey(undefined, false, own, this.#readAliasOrFlow(own), at);
-		else if (cursor.isMark(char.colon) || startsPlain(cursor))
-			key = this.#createKey(readLine(cursor), true, own, null, at);
+			key = this.#createKey(undefined, false, lineProperties, this.#readAliasOrFlow(lineProperties), at);
+		else if (cursor.isAtIndicator(char.colon) || isAtPlainScalar(cursor))
+			key = this.#createKey(readLine(cursor), true, lineProperties, null, at);
 		else return this.#failHere();
 
 		cursor.skipBlanks();
-		const isKey = cursor.isMark(char.colon) && cursor.lineStart === lineStart && cursor.at - at <= keyLengthMax;
+		const isKey = cursor.isAtIndicator(char.colon) && cursor.lineStart === lineStart && cursor.at - at <= keyLengthMax;
 		return isKey ? key : cursor.fail(at, "could not find expected ':'");
 	}
 
 	/** Combines properties that are spread over several lines. */
-	#mergeProperties(before: Properties | undefined, own: Properties | undefined): Properties | undefined {
-		if (before === undefined || own === undefined) return own ?? before;
-		const hasDuplicate = Object.keys(own).some((kind) => Object.hasOwn(before, kind));
+	#mergeProperties(earlierProperties: Properties | undefined, lineProperties: Properties | undefined): Properties | undefined {
+		if (earlierProperties === undefined || lineProperties === undefined) return lineProperties ?? earlierProperties;
+		const hasDuplicate = Object.keys(lineProperties).some((kind) => Object.hasOwn(earlierProperties, kind));
 		return hasDuplicate
 			? this.#cursor.fail(this.#cursor.at, "a value cannot have two anchors or tags")
-			: { ...before, ...own };
+			: { ...earlierProperties, ...lineProperties };
 	}
 
 	/** Throws an error for a character that cannot continue the document. */
 	#failHere(): never {
 		const { text, at, fail, code } = this.#cursor;
-		const isStart = startsPlain(this.#cursor) || code === char.doubleQuote || code === char.singleQuote;
-		if (isStart || code === char.minus) return fail(at, "did not find expected key; check the indentation");
+		const startsScalar = isAtPlainScalar(this.#cursor) || code === char.doubleQuote || code === char.singleQuote;
+		if (startsScalar || code === char.minus) return fail(at, "did not find expected key; check the indentation");
 		return fail(at, `found character that cannot start any token: ${text.charAt(at)}`);
 	}
 }
@@ -267,8 +267,8 @@ class BlockReader {
 interface ValueStart {
 	readonly indent: number;
 	readonly column: number;
-	readonly isFresh: boolean;
+	readonly mayStartBlock: boolean;
 	readonly at: number;
-	readonly before: Properties | undefined;
-	readonly own: Properties | undefined;
+	readonly earlierProperties: Properties | undefined;
+	readonly lineProperties: Properties | undefined;
 }

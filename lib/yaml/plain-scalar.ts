@@ -3,7 +3,7 @@ import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
 
 /** Returns whether a plain (unquoted) scalar can start at the cursor. */
-export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
+export function isAtPlainScalar({ text, at, isInFlow }: Cursor): boolean {
 	const code = text.charCodeAt(at);
 	const next = text.charCodeAt(at + 1);
 
@@ -43,10 +43,10 @@ export function readPlain(cursor: Cursor, indent: number): string {
 	let parts: TextParts | undefined;
 	for (;;) {
 		const line = readLine(cursor);
-		const lineEnds = skipToContinuation(cursor, cursor.isInFlow ? -1 : indent);
-		if (lineEnds === 0) return parts?.endWith(line) ?? line;
+		const lineBreaks = skipToContinuation(cursor, cursor.isInFlow ? -1 : indent);
+		if (lineBreaks === 0) return parts?.endWith(line) ?? line;
 		parts ??= new TextParts();
-		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
+		parts.add(line + (lineBreaks === 1 ? " " : "\n".repeat(lineBreaks - 1)));
 	}
 }
 
@@ -67,7 +67,7 @@ export function readLine(cursor: Cursor): string {
 			if (isBlank(code)) continue;
 			if (isSeparator(code)) break;
 		} else if (code === char.colon) {
-			if (isKeyEndBefore(text.charCodeAt(at + 1), isInFlow)) break;
+			if (canFollowKeyColon(text.charCodeAt(at + 1), isInFlow)) break;
 		} else if (code === char.hash) {
 			if (at > start && isBlank(text.charCodeAt(at - 1))) break;
 		} else if (code === char.comma && isInFlow) break;
@@ -86,9 +86,9 @@ function skipToContinuation(cursor: Cursor, indent: number): number {
 	const { at, lineStart } = cursor;
 
 	cursor.skipBlanks();
-	let lineEnds = 0;
+	let lineBreaks = 0;
 	if (isLineEnd(cursor.code)) {
-		lineEnds = cursor.skipLineEnds();
+		lineBreaks = cursor.skipLineEnds();
 		while (cursor.code === char.space) cursor.at++;
 		const { column } = cursor;
 		cursor.skipBlanks();
@@ -101,13 +101,13 @@ function skipToContinuation(cursor: Cursor, indent: number): number {
 
 	const { code } = cursor;
 	const isEnd =
-		lineEnds === 0 ||
+		lineBreaks === 0 ||
 		cursor.column <= indent ||
 		code === char.hash ||
 		cursor.isDocumentEnd ||
 		(cursor.isInFlow && isFlowIndicator(code)) ||
 		endsKey(cursor);
-	if (!isEnd) return lineEnds;
+	if (!isEnd) return lineBreaks;
 
 	cursor.at = at;
 	cursor.lineStart = lineStart;
@@ -116,10 +116,10 @@ function skipToContinuation(cursor: Cursor, indent: number): number {
 
 /** Returns whether the character at the cursor is the colon after a key. */
 export function endsKey({ text, at, isInFlow }: Cursor): boolean {
-	return text.charCodeAt(at) === char.colon && isKeyEndBefore(text.charCodeAt(at + 1), isInFlow);
+	return text.charCodeAt(at) === char.colon && canFollowKeyColon(text.charCodeAt(at + 1), isInFlow);
 }
 
 /** Returns whether a colon that is followed by the character `next` ends a key, as in `a: b` but not in `a:b`. */
-function isKeyEndBefore(next: number, isInFlow: boolean): boolean {
+function canFollowKeyColon(next: number, isInFlow: boolean): boolean {
 	return isSeparator(next) || (isInFlow && isFlowIndicator(next));
 }

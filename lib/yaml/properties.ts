@@ -7,7 +7,7 @@ import type { Properties } from "./values.ts";
 const builtInTagPrefix = "tag:yaml.org,2002:";
 
 /** Returns whether node properties such as `&name` and `!!int` start at the cursor. */
-export function startsProperties({ code }: Cursor): boolean {
+export function isAtProperties({ code }: Cursor): boolean {
 	return code === char.ampersand || code === char.exclamation;
 }
 
@@ -20,7 +20,7 @@ export function readProperties(cursor: Cursor, handles: ReadonlyMap<string, stri
 	let anchor: string | undefined;
 	let tag: string | undefined;
 
-	while (startsProperties(cursor)) {
+	while (isAtProperties(cursor)) {
 		const { at } = cursor;
 		if (cursor.code === char.ampersand) {
 			if (anchor !== undefined) cursor.fail(at, "a value cannot have two anchors");
@@ -56,7 +56,7 @@ function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 
 	if (isVerbatim) {
 		if (!written.endsWith(">")) cursor.fail(start, "the tag is missing its closing >");
-		return shortTag(written.slice(2, -1));
+		return stripBuiltInPrefix(written.slice(2, -1));
 	}
 
 	// The handle ends with the second `!`. Without one, the handle is just `!`.
@@ -67,10 +67,10 @@ function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 
 	const prefix = handles.get(handle) ?? defaultPrefix;
 	if (prefix === undefined) return cursor.fail(start, `unknown tag handle ${handle}; define it with %TAG`);
-	return shortTag(written === "!" ? "!" : prefix + written.slice(handle.length));
+	return stripBuiltInPrefix(written === "!" ? "!" : prefix + written.slice(handle.length));
 }
 
-function shortTag(tag: string): string {
+function stripBuiltInPrefix(tag: string): string {
 	return tag.startsWith(builtInTagPrefix) ? tag.slice(builtInTagPrefix.length) : tag;
 }
 

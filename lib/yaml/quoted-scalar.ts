@@ -53,7 +53,7 @@ export function readQuoted(cursor: Cursor): string {
 			parts.add(text.slice(from, at + 1));
 			cursor.at += 2;
 		} else if (code === char.backslash) parts.add(text.slice(from, at) + readEscape(cursor, start));
-		else parts.add(withoutBlanksAtEnd(text, from, at) + foldLineBreak(cursor, start));
+		else parts.add(sliceWithoutTrailingBlanks(text, from, at) + foldLineBreak(cursor, start));
 	}
 }
 
@@ -72,7 +72,7 @@ function skipLiteralText(cursor: Cursor, quote: number): number {
 	}
 }
 
-function withoutBlanksAtEnd(text: string, from: number, to: number): string {
+function sliceWithoutTrailingBlanks(text: string, from: number, to: number): string {
 	let end = to;
 	while (end > from && isBlank(text.charCodeAt(end - 1))) end--;
 	return text.slice(from, end);

@@ -24,14 +24,14 @@ export function readYamlDocuments(text: string, options: YamlOptions = {}): Yaml
  * Matches a run of the characters that YAML allows. A match is limited in length because V8's regular expression engine
  * uses stack space for each character, so a long text is checked in several steps.
  */
-const allowed = /[\t\n\r -~\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]{1,32768}/uy;
+const allowedCharacters = /[\t\n\r -~\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]{1,32768}/uy;
 
 function readDocuments(text: string, options: YamlOptions, countMax: number): YamlValue[] {
 	const fail = createFail(text, options.name);
 	for (let at = 0; at < text.length; ) {
-		allowed.lastIndex = at;
-		if (!allowed.test(text)) fail(at, "control characters are not allowed");
-		at = allowed.lastIndex;
+		allowedCharacters.lastIndex = at;
+		if (!allowedCharacters.test(text)) fail(at, "control characters are not allowed");
+		at = allowedCharacters.lastIndex;
 	}
 	return parseDocuments(text, options, fail, countMax);
 }

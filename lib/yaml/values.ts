@@ -1,6 +1,6 @@
 import type { Cursor } from "./cursor.ts";
 import type { Fail } from "./error.ts";
-import { plainScalar, type YamlRules, type YamlScalar } from "./scalar.ts";
+import { parsePlainScalar, type YamlRules, type YamlScalar } from "./scalar.ts";
 
 /**
  * A parsed YAML value. Integers are `bigint` and floats are `number`, so that `8` and `8.0` differ and long integers
@@ -37,13 +37,13 @@ const yamlDepthMax = 1_000;
  * repeat at most `aliasedValuesMax` values, and at most `aliasRatioMax` times the number of values that are written out
  * in the text.
  */
-const aliasedMax = 400_000;
+const aliasedValuesMax = 400_000;
 const aliasRatioMax = 99;
 /** Up to this number of repeated values, the ratio is not checked. */
-const aliasedFree = 1000;
+const aliasedValuesAlwaysAllowed = 1000;
 
 /** A value and its size, which is 1 plus the number of all values nested in it. */
-interface Counted {
+interface SizedValue {
 	readonly value: YamlValue;
 	readonly size: number;
 }
@@ -51,14 +51,14 @@ interface Counted {
 /** Creates the values of one document, and remembers anchored values for aliases. */
 export class Values {
 	readonly rules: YamlRules;
-	readonly #asSource: boolean;
+	readonly #keepsSourceText: boolean;
 	readonly #fail: Fail;
 	#depth = 0;
 	/**
 	 * The anchored values. An entry is undefined while its value is being read. The map is created lazily, because a text
 	 * can contain many documents.
 	 */
-	#anchored: Map<string, Counted | undefined> | undefined;
+	#anchored: Map<string, SizedValue | undefined> | undefined;
 	/** The number of values so far, including those that aliases repeat. */
 	#valueCount = 0;
 	/** The number of values that aliases have repeated so far. */
@@ -66,7 +66,7 @@ export class Values {
 
 	constructor({ rules = "v3", scalars = "typed" }: ValueOptions, cursor: Cursor) {
 		this.rules = rules;
-		this.#asSource = scalars === "source";
+		this.#keepsSourceText = scalars === "source";
 		this.#fail = cursor.fail;
 	}
 
@@ -76,23 +76,23 @@ export class Values {
 	 */
 	scalar(text: string, isPlain: boolean, properties: Properties | undefined, at: number): YamlScalar {
 		this.#valueCount++;
-		if (properties === undefined) return isPlain ? this.#plain(text) : text;
-		const value = this.#tagged(text, isPlain, properties.tag, at);
-		if (properties.anchor !== undefined) this.#anchor(properties.anchor, { value, size: 1 });
+		if (properties === undefined) return isPlain ? this.#parsePlain(text) : text;
+		const value = this.#parseTagged(text, isPlain, properties.tag, at);
+		if (properties.anchor !== undefined) this.#setAnchor(properties.anchor, { value, size: 1 });
 		return value;
 	}
 
 	/** Begins a list or map. Returns the number of values before it, which must be passed to `close`. */
 	open(properties: Properties | undefined, at: number): number {
 		if (++this.#depth > yamlDepthMax) this.#fail(at, `nested deeper than ${yamlDepthMax} levels`);
-		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, undefined);
+		if (properties?.anchor !== undefined) this.#setAnchor(properties.anchor, undefined);
 		return this.#valueCount++;
 	}
 
 	/** Ends a list or map, and records it under its anchor if it has one. */
-	close<Value extends YamlValue>(value: Value, properties: Properties | undefined, opened: number): Value {
+	close<Value extends YamlValue>(value: Value, properties: Properties | undefined, countAtOpen: number): Value {
 		this.#depth--;
-		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, { value, size: this.#valueCount - opened });
+		if (properties?.anchor !== undefined) this.#setAnchor(properties.anchor, { value, size: this.#valueCount - countAtOpen });
 		return value;
 	}
 
@@ -112,34 +112,34 @@ export class Values {
 		this.#aliasedCount += found.size;
 
 		const writtenCount = this.#valueCount - this.#aliasedCount;
-		const limit = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * writtenCount));
+		const limit = Math.max(aliasedValuesAlwaysAllowed, Math.min(aliasedValuesMax, aliasRatioMax * writtenCount));
 		if (this.#aliasedCount > limit) this.#fail(at, "document contains excessive aliasing");
 		return found.value;
 	}
 
-	#anchor(name: string, counted: Counted | undefined): void {
+	#setAnchor(name: string, sized: SizedValue | undefined): void {
 		this.#anchored ??= new Map();
-		this.#anchored.set(name, counted);
+		this.#anchored.set(name, sized);
 	}
 
-	#plain(text: string): YamlScalar {
-		const value = plainScalar(text, this.rules);
-		return this.#asSource && value !== null ? text : value;
+	#parsePlain(text: string): YamlScalar {
+		const value = parsePlainScalar(text, this.rules);
+		return this.#keepsSourceText && value !== null ? text : value;
 	}
 
-	#tagged(text: string, isPlain: boolean, tag: string | undefined, at: number): YamlScalar {
-		if (tag === undefined || (tag === "!" && this.rules === "v3")) return isPlain ? this.#plain(text) : text;
-		if (tag === "binary") return this.#binary(text, at);
+	#parseTagged(text: string, isPlain: boolean, tag: string | undefined, at: number): YamlScalar {
+		if (tag === undefined || (tag === "!" && this.rules === "v3")) return isPlain ? this.#parsePlain(text) : text;
+		if (tag === "binary") return this.#decodeBinary(text, at);
 		if (!/^(?:null|bool|int|float)$/.test(tag)) return text;
 
-		const value = plainScalar(text, this.rules);
+		const value = parsePlainScalar(text, this.rules);
 		const kind = typeTag(value);
 		if (kind === "int" && tag === "float") return Number(value);
 		if (kind !== tag) this.#fail(at, `cannot decode !!${kind} \`${text}\` as a !!${tag}`);
 		return value;
 	}
 
-	#binary(text: string, at: number): string {
+	#decodeBinary(text: string, at: number): string {
 		try {
 			const characters = atob(text);
 			const bytes = new Uint8Array(characters.length);

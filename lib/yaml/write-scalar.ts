@@ -1,7 +1,7 @@
-import { plainScalar } from "./scalar.ts";
+import { parsePlainScalar } from "./scalar.ts";
 
 /** The position at which a string is written. */
-export interface ScalarPlace {
+export interface ScalarPosition {
 	/** The indentation of its continuation lines. */
 	readonly indent: number;
 	/** Column of its first character. */
@@ -14,12 +14,12 @@ export interface ScalarPlace {
 const widthMax = 80;
 
 /** Formats a string as a scalar that every YAML reader reads back unchanged. A block scalar ends with a line break. */
-export function scalarLines(text: string, place: ScalarPlace): string {
-	if (needsEscapes(text)) return foldLines(doubleQuoted(text), place, "double");
-	if (text.includes("\n")) return formatLiteralBlock(text, place.indent);
-	if (looksLikeNonString(text)) return foldLines(doubleQuoted(text), place, "double");
-	if (isPlain(text)) return foldLines(text, place, "plain");
-	return foldLines(`'${text.replaceAll("'", "''")}'`, place, "single");
+export function formatScalar(text: string, position: ScalarPosition): string {
+	if (needsEscapes(text)) return foldLines(doubleQuoted(text), position, "double");
+	if (text.includes("\n")) return formatLiteralBlock(text, position.indent);
+	if (looksLikeNonString(text)) return foldLines(doubleQuoted(text), position, "double");
+	if (canBePlain(text)) return foldLines(text, position, "plain");
+	return foldLines(`'${text.replaceAll("'", "''")}'`, position, "single");
 }
 
 /**
@@ -47,11 +47,11 @@ const nonStringPatterns = [
 
 /** Returns whether the text would be read as a number, boolean, null or time if it had no quotes. */
 function looksLikeNonString(text: string): boolean {
-	return plainScalar(text, "v2") !== text || nonStringPatterns.some((kind) => kind.test(text));
+	return parsePlainScalar(text, "v2") !== text || nonStringPatterns.some((pattern) => pattern.test(text));
 }
 
 /** Returns whether YAML's syntax allows the text to be written without quotes. */
-function isPlain(text: string): boolean {
+function canBePlain(text: string): boolean {
 	if (/^ | $|^---|^\.\.\./.test(text)) return false;
 	if (/^[#,[\]{}&*!|>'"%@`]|^[-?:](?: |$)/.test(text)) return false;
 	return !/:(?: |$)| #/.test(text);
@@ -60,15 +60,15 @@ function isPlain(text: string): boolean {
 /** Formats a multi-line text as a literal block scalar, which begins with `|`. */
 function formatLiteralBlock(text: string, indent: number): string {
 	// Readers infer the indentation from the first line, so it must be stated if the text begins with whitespace.
-	const hint = /^[ \n]/.test(text) ? "2" : "";
+	const indentIndicator = /^[ \n]/.test(text) ? "2" : "";
 
 	// The chomping indicator says which final line breaks belong to the text: none (`-`), all (`+`) or one (default).
 	const endsWithEmptyLine = /(?:^|\n)\n$/.test(text);
 	const keepIndicator = endsWithEmptyLine ? "+" : "";
-	const chomp = text.endsWith("\n") ? keepIndicator : "-";
+	const chompingIndicator = text.endsWith("\n") ? keepIndicator : "-";
 
 	const lines = text.replace(/\n$/, "").split("\n");
-	return `|${hint}${chomp}\n${lines.map((line) => (line === "" ? "" : " ".repeat(indent) + line)).join("\n")}\n`;
+	return `|${indentIndicator}${chompingIndicator}\n${lines.map((line) => (line === "" ? "" : " ".repeat(indent) + line)).join("\n")}\n`;
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -101,13 +101,13 @@ function doubleQuoted(text: string): string {
 
 /** Splits a long scalar into lines at single spaces. */
 function foldLines(
-	written: string,
-	{ indent, column: start, isKey }: ScalarPlace,
+	formatted: string,
+	{ indent, column: start, isKey }: ScalarPosition,
 	style: "plain" | "single" | "double",
 ): string {
-	if (isKey || start + written.length <= widthMax) return written;
+	if (isKey || start + formatted.length <= widthMax) return formatted;
 
-	const runes = [...written];
+	const runes = [...formatted];
 	// The quotes are not part of the text, and the text's first and last characters are never used as break points.
 	const [first, last] = style === "plain" ? [0, runes.length - 1] : [1, runes.length - 2];
 

@@ -1,4 +1,4 @@
-import { type ScalarPlace, scalarLines } from "./write-scalar.ts";
+import { type ScalarPosition, formatScalar } from "./write-scalar.ts";
 
 /** A number or other token that is written verbatim. */
 export class PlainWord {
@@ -20,7 +20,7 @@ export interface YamlOutputMap extends ReadonlyMap<YamlOutput, YamlOutput> {}
 export function writeYaml(value: YamlOutput): string {
 	const output = new Output();
 	// The top-level node has no parent. A negative parent indentation makes its entries start at column 0.
-	new Writer(output).node(value, -indentStep, "inline");
+	new Writer(output).writeNode(value, -indentStep, "inline");
 	return output.text.endsWith("\n") ? output.text : `${output.text}\n`;
 }
 
@@ -29,7 +29,7 @@ const simpleKeyBytesMax = 128;
 const indentStep = 2;
 
 /** Where a node begins: `inline` after `- ` or at the start of a line, `value` after the colon of a key. */
-type Place = "inline" | "value";
+type NodePosition = "inline" | "value";
 
 class Writer {
 	readonly #output: Output;
@@ -39,61 +39,61 @@ class Writer {
 	}
 
 	/** Writes a node; `indent` is the indentation of the collection that contains it. */
-	node(value: YamlOutput, indent: number, place: Place): void {
-		if (Array.isArray(value)) this.#list(value, indent, place);
-		else if (value instanceof Map) this.#map(value, indent, place);
+	writeNode(value: YamlOutput, indent: number, position: NodePosition): void {
+		if (Array.isArray(value)) this.#writeList(value, indent, position);
+		else if (value instanceof Map) this.#writeMap(value, indent, position);
 		else {
-			if (place === "value") this.#output.put(" ");
-			this.#scalar(value as YamlOutput, indent, { isKey: false });
+			if (position === "value") this.#output.append(" ");
+			this.#writeScalar(value as YamlOutput, indent, { isKey: false });
 		}
 	}
 
-	#list(items: readonly YamlOutput[], indent: number, place: Place): void {
-		if (items.length === 0) this.#output.put(place === "value" ? " []" : "[]");
+	#writeList(items: readonly YamlOutput[], indent: number, position: NodePosition): void {
+		if (items.length === 0) this.#output.append(position === "value" ? " []" : "[]");
 
 		// Like Go's yaml, write the items of a list at the same indentation as the key that the list belongs to.
-		const ownIndent = place === "value" ? indent : indent + indentStep;
+		const entryIndent = position === "value" ? indent : indent + indentStep;
 		for (const [index, item] of items.entries()) {
-			if (place === "value" || index > 0) this.#output.line(ownIndent);
-			this.#output.put("- ");
-			this.node(item, ownIndent, "inline");
+			if (position === "value" || index > 0) this.#output.startLine(entryIndent);
+			this.#output.append("- ");
+			this.writeNode(item, entryIndent, "inline");
 		}
 	}
 
-	#map(map: YamlOutputMap, indent: number, place: Place): void {
-		if (map.size === 0) this.#output.put(place === "value" ? " {}" : "{}");
+	#writeMap(map: YamlOutputMap, indent: number, position: NodePosition): void {
+		if (map.size === 0) this.#output.append(position === "value" ? " {}" : "{}");
 
-		const ownIndent = indent + indentStep;
-		let isFirst = place === "inline";
+		const entryIndent = indent + indentStep;
+		let staysOnCurrentLine = position === "inline";
 		for (const [key, value] of map) {
-			if (!isFirst) this.#output.line(ownIndent);
-			isFirst = false;
+			if (!staysOnCurrentLine) this.#output.startLine(entryIndent);
+			staysOnCurrentLine = false;
 
 			if (isSimpleKey(key)) {
-				this.#scalar(key, ownIndent, { isKey: true });
-				this.#output.put(":");
-				this.node(value, ownIndent, "value");
+				this.#writeScalar(key, entryIndent, { isKey: true });
+				this.#output.append(":");
+				this.writeNode(value, entryIndent, "value");
 			} else {
-				this.#output.put("? ");
-				this.#scalar(key, ownIndent, { isKey: false });
-				this.#output.line(ownIndent);
-				this.#output.put(": ");
-				this.node(value, ownIndent, "inline");
+				this.#output.append("? ");
+				this.#writeScalar(key, entryIndent, { isKey: false });
+				this.#output.startLine(entryIndent);
+				this.#output.append(": ");
+				this.writeNode(value, entryIndent, "inline");
 			}
 		}
 	}
 
-	#scalar(value: YamlOutput, indent: number, { isKey }: { readonly isKey: boolean }): void {
-		const place: ScalarPlace = { indent: Math.max(indent, 0) + indentStep, column: this.#output.column, isKey };
-		if (typeof value === "string") this.#output.put(scalarLines(value, place));
-		else if (value instanceof Uint8Array) this.#binary(value, place);
-		else this.#output.put(value instanceof PlainWord ? value.text : String(value));
+	#writeScalar(value: YamlOutput, indent: number, { isKey }: { readonly isKey: boolean }): void {
+		const position: ScalarPosition = { indent: Math.max(indent, 0) + indentStep, column: this.#output.column, isKey };
+		if (typeof value === "string") this.#output.append(formatScalar(value, position));
+		else if (value instanceof Uint8Array) this.#writeBinary(value, position);
+		else this.#output.append(value instanceof PlainWord ? value.text : String(value));
 	}
 
-	#binary(bytes: Uint8Array, place: ScalarPlace): void {
+	#writeBinary(bytes: Uint8Array, position: ScalarPosition): void {
 		const tag = "!!binary ";
-		this.#output.put(tag);
-		this.#output.put(scalarLines(base64Lines(bytes), { ...place, column: place.column + tag.length }));
+		this.#output.append(tag);
+		this.#output.append(formatScalar(base64Lines(bytes), { ...position, column: position.column + tag.length }));
 	}
 }
 
@@ -116,7 +116,7 @@ class Output {
 	text = "";
 	column = 0;
 
-	put(text: string): void {
+	append(text: string): void {
 		this.text += text;
 		const lineStart = text.lastIndexOf("\n") + 1;
 		const length = [...text.slice(lineStart)].length;
@@ -124,7 +124,7 @@ class Output {
 	}
 
 	/** Starts a new line, unless a block scalar has just ended the last one. */
-	line(indent: number): void {
+	startLine(indent: number): void {
 		if (!this.text.endsWith("\n")) this.text += "\n";
 		this.text += " ".repeat(indent);
 		this.column = indent;

@@ -25,7 +25,7 @@ const watchMs = 300_000;
  */
 export function createConsulBackend(client: Client, { isLongRunning } = { isLongRunning: false }): Backend {
 	/** The IDs of the checks that we may have registered, by service ID, so that obsolete ones can be removed. */
-	const ownChecks = new Map<string, readonly string[]>();
+	const checkIdsByService = new Map<string, readonly string[]>();
 	const toEntry = (fields: EntryFields, state: EntryState) => createEntry(fields, isLongRunning ? state : undefined);
 
 	return {
@@ -35,20 +35,20 @@ export function createConsulBackend(client: Client, { isLongRunning } = { isLong
 		},
 		register: (service) =>
 			withOneRetry(async () => {
-				const wanted = expectedCheckIds(service).filter((id) => isLongRunning || id.startsWith(healthCheckPrefix));
-				const obsolete = (ownChecks.get(service.id) ?? []).filter((id) => !wanted.includes(id));
+				const expected = expectedCheckIds(service).filter((id) => isLongRunning || id.startsWith(healthCheckPrefix));
+				const obsolete = (checkIdsByService.get(service.id) ?? []).filter((id) => !expected.includes(id));
 				// Remember both sets until the obsolete checks are gone, so that a retry after a failure still removes them.
-				ownChecks.set(service.id, [...wanted, ...obsolete]);
+				checkIdsByService.set(service.id, [...expected, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
 
 				// A leftover check would probe an old address and keep the service critical.
 				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreNotFound);
-				ownChecks.set(service.id, wanted);
+				checkIdsByService.set(service.id, expected);
 			}),
 		deregister: ({ id }) =>
 			withOneRetry(async () => {
 				await client.agent.deregisterService(id).catch(ignoreNotFound);
-				ownChecks.delete(id);
+				checkIdsByService.delete(id);
 			}),
 		async list() {
 			const filter = `CheckID matches "^(service:|${healthCheckPrefix}|${unconfirmedPrefix})"`;
@@ -60,10 +60,10 @@ export function createConsulBackend(client: Client, { isLongRunning } = { isLong
 			return Object.values(services).map((service) => {
 				const hasHealth = Object.hasOwn(checks, healthCheckId(service.ID));
 				// Adopt the checks that a previous run registered, so that `register` can remove them when they are obsolete.
-				const possible = [`service:${service.ID}`, `service:${service.ID}:1`, healthCheckId(service.ID)];
-				const known = ownChecks.get(service.ID) ?? [];
-				const present = possible.filter((id) => Object.hasOwn(checks, id) || known.includes(id));
-				if (present.length > 0) ownChecks.set(service.ID, present);
+				const candidateIds = [`service:${service.ID}`, `service:${service.ID}:1`, healthCheckId(service.ID)];
+				const known = checkIdsByService.get(service.ID) ?? [];
+				const present = candidateIds.filter((id) => Object.hasOwn(checks, id) || known.includes(id));
+				if (present.length > 0) checkIdsByService.set(service.ID, present);
 
 				const isConfirmed = !Object.hasOwn(checks, `${unconfirmedPrefix}${service.ID}`);
 				return toEntry(toEntryFields(service), { hasHealth, isConfirmed });
@@ -93,8 +93,8 @@ export function createConsulBackend(client: Client, { isLongRunning } = { isLong
 
 				// `disco deploy` also drains services, using maintenance with a TTL that it keeps renewing. Leave those
 				// services alone until the TTL has expired.
-				const own = checks.filter(({ Type, Output }) => Type !== "ttl" || Output.startsWith("TTL expired"));
-				return new Set(own.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
+				const ourDrains = checks.filter(({ Type, Output }) => Type !== "ttl" || Output.startsWith("TTL expired"));
+				return new Set(ourDrains.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
 		},
 		entryOf: (service) => toEntry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
@@ -190,9 +190,9 @@ function createEntry(fields: EntryFields, state: EntryState | undefined): Regist
 	const { [containerKey]: mark, ...meta } = fields.meta;
 
 	const sortedMeta = Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1));
-	const tagged = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
+	const ipv6Fields = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
 	const stateFields = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
 
-	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...tagged, ...stateFields];
+	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...ipv6Fields, ...stateFields];
 	return { key: id, id, name, fingerprint: JSON.stringify(compared), mark };
 }

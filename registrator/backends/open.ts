@@ -73,25 +73,25 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		host === "" ? fromEnvironment : { ...fromEnvironment, ...hostOptions };
 	const connect = (settings: ClientOptions) => createClient(compat ? settings : withToolAccess(settings, environment));
 
-	const consul = (settings: ClientOptions) =>
+	const openConsul = (settings: ClientOptions) =>
 		createConsulBackend(connect(settings), { isLongRunning: options.tool !== undefined });
-	const consulKv = (settings: ClientOptions, prefix: string) => {
+	const openConsulKv = (settings: ClientOptions, prefix: string) => {
 		requirePrefix(prefix);
 		return createConsulKvBackend(connect(settings), prefix);
 	};
 
 	switch (scheme.toLowerCase()) {
 		case "consul":
-			return consul(withHostOptions({ address: host }));
+			return openConsul(withHostOptions({ address: host }));
 		case "consul-tls":
-			return consul({ ...withHostOptions({ address: `https://${host}` }), tlsEnabled: true });
+			return openConsul({ ...withHostOptions({ address: `https://${host}` }), tlsEnabled: true });
 		case "consul-unix":
-			return consul({ ...fromEnvironment, address: `unix://${path}` });
+			return openConsul({ ...fromEnvironment, address: `unix://${path}` });
 		case "consulkv":
-			return consulKv(withHostOptions({ address: host }), path);
+			return openConsulKv(withHostOptions({ address: host }), path);
 		case "consulkv-unix": {
 			const [socket = "", prefix = ""] = path.split(":", 2);
-			return consulKv({ ...fromEnvironment, address: `unix://${socket}` }, prefix);
+			return openConsulKv({ ...fromEnvironment, address: `unix://${socket}` }, prefix);
 		}
 		case "etcd":
 			return createEtcdBackend(createAutoEtcdKeys(host), path, ttlSeconds);

@@ -10,13 +10,13 @@ import { guardReplies, type ReplyReceiver } from "./zookeeper-replies.ts";
 export interface ZooKeeperNodes {
 	readonly address: string;
 	/** Creates a persistent node without data, unless it exists. Returns false if its parent does not exist. */
-	make(path: string): Promise<boolean>;
+	createPersistent(path: string): Promise<boolean>;
 	/**
 	 * Writes an ephemeral node, which lives as long as our session. If the node belongs to another session, such as that
 	 * of a previous registrator, takes it over. Returns false if the parent does not exist, or if another client wrote at
 	 * the same time.
 	 */
-	hold(path: string, data: string): Promise<boolean>;
+	writeEphemeral(path: string, data: string): Promise<boolean>;
 	/** Removes a node, unless it has children. Also succeeds if it does not exist. */
 	remove(path: string): Promise<void>;
 	/** Returns the names of a node's children, or an empty list if the node does not exist. */
@@ -47,8 +47,8 @@ type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(
  * The ZooKeeper errors that a caller may expect and handle: the node or its parent does not exist, the node exists
  * already, or the node has children.
  */
-type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
-type Reply<Result> = { readonly result: Result } | { readonly expectedError: Refusal };
+type ExpectedError = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
+type Reply<Result> = { readonly result: Result } | { readonly expectedError: ExpectedError };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
 
 /**
@@ -72,7 +72,7 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 			session = undefined;
 		});
 
-		const connection = connectionOf(client);
+		const connection = getConnection(client);
 		if (connection !== undefined) {
 			guardReplies(connection);
 			addHandshakeTimeout(connection, () => client.getState() === zookeeper.State.SYNC_CONNECTED);
@@ -88,7 +88,7 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 	 */
 	const call = async <Result>(
 		action: string,
-		accepted: readonly Refusal[],
+		accepted: readonly ExpectedError[],
 		send: (client: Client, done: Callback<Result>, zookeeper: ZooKeeperLibrary) => void,
 	): Promise<Reply<Result>> => {
 		if (closed) throw unreachableError("the connection was closed");
@@ -107,7 +107,7 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 				timer = setTimeout(() => {
 					// The library does not notice when a server stops replying. Closing its socket makes it reconnect with the
 					// same session.
-					socketOf(client)?.destroy();
+					getSocket(client)?.destroy();
 					reject(unreachableError(`no reply within ${responseMsMax / 1000} s`));
 				}, responseMsMax);
 
@@ -135,13 +135,13 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 
 	return {
 		address,
-		async make(path) {
+		async createPersistent(path) {
 			const reply = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
 				client.create(path, CreateMode.PERSISTENT, done),
 			);
 			return "result" in reply || reply.expectedError === "NODE_EXISTS";
 		},
-		async hold(path, data) {
+		async writeEphemeral(path, data) {
 			const bytes = Buffer.from(data);
 			const creation = await call<string>(
 				`creating ${path}`,
@@ -180,7 +180,7 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 			// running. Disabling the idle timer stops the heartbeats instead, so the server closes the connection and the
 			// session after the timeout.
 			session?.then(
-				({ client }) => socketOf(client)?.setTimeout(0).unref(),
+				({ client }) => getSocket(client)?.setTimeout(0).unref(),
 				() => {},
 			);
 		},
@@ -219,10 +219,10 @@ function addHandshakeTimeout(connection: Connection, isComplete: () => boolean):
 	};
 }
 
-function socketOf(client: Client): Socket | undefined {
-	return connectionOf(client)?.socket;
+function getSocket(client: Client): Socket | undefined {
+	return getConnection(client)?.socket;
 }
 
-function connectionOf(client: Client): Connection | undefined {
+function getConnection(client: Client): Connection | undefined {
 	return (client as unknown as { readonly connectionManager?: Connection }).connectionManager;
 }

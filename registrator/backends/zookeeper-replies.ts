@@ -19,14 +19,14 @@ const lengthBytes = 4;
 export function guardReplies(connection: ReplyReceiver): void {
 	const receive = connection.onSocketData;
 	let currentSocket: ReplyReceiver["socket"];
-	let isConnected = false;
+	let isHandshakeDone = false;
 	let chunks: Buffer[] = [];
 	let bufferedBytes = 0;
 
 	/**
 	 * Returns the size of the next reply, including its length prefix, or undefined if the prefix has not arrived yet.
 	 */
-	const nextSize = (): number | undefined => {
+	const peekReplySize = (): number | undefined => {
 		if (bufferedBytes < lengthBytes) return undefined;
 		if ((chunks[0] as Buffer).length < lengthBytes) chunks = [Buffer.concat(chunks)];
 		const size = (chunks[0] as Buffer).readInt32BE(0);
@@ -39,7 +39,7 @@ export function guardReplies(connection: ReplyReceiver): void {
 		// After a reconnect, discard the bytes from the previous socket and expect a new handshake.
 		if (socket !== currentSocket) {
 			currentSocket = socket;
-			isConnected = false;
+			isHandshakeDone = false;
 			chunks = [];
 			bufferedBytes = 0;
 		}
@@ -48,15 +48,15 @@ export function guardReplies(connection: ReplyReceiver): void {
 		bufferedBytes += bytes.length;
 
 		try {
-			for (let size = nextSize(); size !== undefined && size <= bufferedBytes; size = nextSize()) {
+			for (let size = peekReplySize(); size !== undefined && size <= bufferedBytes; size = peekReplySize()) {
 				const all = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
 				const reply = all.subarray(0, size);
 				chunks = [all.subarray(size)];
 				bufferedBytes -= size;
 
-				const pendingOpcode = isConnected ? connection.pendingQueue[0]?.request.header.type : undefined;
-				checkReply(reply, pendingOpcode, isConnected);
-				isConnected = true;
+				const pendingOpcode = isHandshakeDone ? connection.pendingQueue[0]?.request.header.type : undefined;
+				checkReply(reply, pendingOpcode, isHandshakeDone);
+				isHandshakeDone = true;
 				receive.call(connection, reply);
 			}
 		} catch {
@@ -75,37 +75,37 @@ const headerBytes = 16;
  * Throws a `RangeError` if a length field in the reply is impossible. Replies do not state their type, but they arrive
  * in order, so `type` is the opcode of the oldest pending request.
  */
-function checkReply(reply: Buffer, type: number | undefined, isConnected: boolean): void {
+function checkReply(reply: Buffer, type: number | undefined, isHandshakeDone: boolean): void {
 	const reader = new LengthReader(reply, lengthBytes);
-	if (!isConnected) {
+	if (!isHandshakeDone) {
 		// The handshake reply contains the protocol version, the timeout, the session ID and the session's password.
 		reader.skip(headerBytes);
-		reader.bytes();
+		reader.skipBuffer();
 		return;
 	}
 
 	// The header consists of the request ID, an 8-byte transaction ID and an error code. A negative request ID marks a
 	// ping or a notification, and a failure has no body, so neither needs more checks.
-	const isResponse = reader.number() >= 0;
+	const isResponse = reader.readInt32() >= 0;
 	reader.skip(headerBytes - 2 * lengthBytes);
-	const isFailure = reader.number() !== 0;
+	const isFailure = reader.readInt32() !== 0;
 	if (!isResponse || isFailure) return;
 
-	if (type === opcodes.create || type === opcodes.read) reader.bytes();
-	else if (type === opcodes.list) for (let names = reader.number(); names > 0; names--) reader.bytes();
+	if (type === opcodes.create || type === opcodes.read) reader.skipBuffer();
+	else if (type === opcodes.list) for (let names = reader.readInt32(); names > 0; names--) reader.skipBuffer();
 	else if (type === opcodes.transaction) checkTransaction(reader);
 }
 
 /** Checks the results of a transaction. Each begins with its opcode, a flag that marks the end, and an error code. */
 function checkTransaction(reader: LengthReader): void {
 	for (;;) {
-		const type = reader.number();
-		const isEnd = reader.byte() === 1;
-		reader.number();
+		const type = reader.readInt32();
+		const isEnd = reader.readByte() === 1;
+		reader.readInt32();
 		if (isEnd) return;
 
-		if (type === opcodes.create) reader.bytes();
-		else if (type === opcodes.error) reader.number();
+		if (type === opcodes.create) reader.skipBuffer();
+		else if (type === opcodes.error) reader.readInt32();
 		else if (type !== opcodes.remove) throw new RangeError(`unexpected result type ${type}`);
 	}
 }
@@ -120,19 +120,19 @@ class LengthReader {
 		this.#offset = offset;
 	}
 
-	number(): number {
+	readInt32(): number {
 		const value = this.#reply.readInt32BE(this.#offset);
 		this.#offset += 4;
 		return value;
 	}
 
-	byte(): number {
+	readByte(): number {
 		return this.#reply.readUInt8(this.#offset++);
 	}
 
 	/** Skips a length-prefixed buffer or string. A length of -1 stands for null. */
-	bytes(): void {
-		const length = this.number();
+	skipBuffer(): void {
+		const length = this.readInt32();
 		if (length < -1) throw new RangeError(`invalid length ${length}`);
 		this.skip(Math.max(0, length));
 	}

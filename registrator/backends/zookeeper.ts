@@ -31,7 +31,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 		if (base === "/") return;
 		// For `/a/b`, these are the empty string, `/a` and `/a/b`.
 		const dirs = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
-		for (const dir of createsParents ? dirs.slice(1) : [base]) await nodes.make(dir);
+		for (const dir of createsParents ? dirs.slice(1) : [base]) await nodes.createPersistent(dir);
 	};
 
 	return {
@@ -45,9 +45,9 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
 				// The parent node nearly always exists, so try without creating it. The first service of a name therefore costs
 				// two extra requests.
-				if (await nodes.hold(key, fingerprint)) return;
+				if (await nodes.writeEphemeral(key, fingerprint)) return;
 				if (createsParents) await createBasePath();
-				await nodes.make(`${prefix}${name}`);
+				await nodes.createPersistent(`${prefix}${name}`);
 			}
 
 			throw new DiscoError(

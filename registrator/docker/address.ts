@@ -46,8 +46,8 @@ export function dockerAddress(
 	if (namedContext !== undefined) return resolveContextAddress(namedContext, environment);
 	if (files.exists(defaultSocket)) return socketAddress(defaultSocket);
 
-	const chosen = readCurrentContext(environment, files);
-	if (chosen !== undefined) return resolveContextAddress(chosen, environment);
+	const currentContext = readCurrentContext(environment, files);
+	if (currentContext !== undefined) return resolveContextAddress(currentContext, environment);
 
 	const dir = dockerConfigDir(environment);
 	const desktopSockets = dir === undefined ? [] : [join(dir, "run/docker.sock")];

@@ -56,11 +56,11 @@ export function parseContainer(inspect: unknown): Container {
 		name: text(field(inspect, "Name")).replace(/^\//, ""),
 		image: text(field(config, "Image")),
 		hostName: text(field(config, "Hostname")),
-		environment: list(field(config, "Env")).map(text),
+		environment: asList(field(config, "Env")).map(text),
 		labels: Object.fromEntries(entries(field(config, "Labels")).map(([name, value]) => [name, text(value)])),
 		exposedPorts: entries(field(config, "ExposedPorts")).map(([port]) => port),
 		bindings: Object.fromEntries(
-			entries(field(network, "Ports")).map(([port, bindings]) => [port, list(bindings).flatMap(parseBinding)]),
+			entries(field(network, "Ports")).map(([port, bindings]) => [port, asList(bindings).flatMap(parseBinding)]),
 		),
 		networkMode: text(field(field(inspect, "HostConfig"), "NetworkMode")),
 		addresses: parseIpv4Addresses(network),
@@ -112,12 +112,12 @@ export function macAddress({ inspect }: Container, network: string): string {
 
 /** Returns a container's aliases in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
-	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
+	return asList(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
 }
 
 /** Returns the names in the container's `extra_hosts`, in lower case. */
 export function extraHosts({ inspect }: Container): readonly string[] {
-	const entries = list(field(field(inspect, "HostConfig"), "ExtraHosts")).map(text);
+	const entries = asList(field(field(inspect, "HostConfig"), "ExtraHosts")).map(text);
 	return entries.map((entry) => entry.replace(/[:=].*/, "").toLowerCase());
 }
 
@@ -141,7 +141,7 @@ export function withPlaceholders(container: Container): Container {
 function parseHealth(health: unknown): Container["health"] {
 	const state = text(field(health, "Status"));
 	if (state === "" || state === "none") return undefined;
-	return { state, output: text(field(list(field(health, "Log")).at(-1), "Output")).trim() };
+	return { state, output: text(field(asList(field(health, "Log")).at(-1), "Output")).trim() };
 }
 
 /**
@@ -152,8 +152,8 @@ export function parseTimestampMs(time: string): number {
 	const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)$/.exec(time);
 	if (match === null) return 0;
 
-	const wholeMs = Date.parse(`${match[1]}${match[3]}`);
-	return wholeMs > 0 ? wholeMs + Number(match[2] ?? 0) * 1000 : 0;
+	const secondStartMs = Date.parse(`${match[1]}${match[3]}`);
+	return secondStartMs > 0 ? secondStartMs + Number(match[2] ?? 0) * 1000 : 0;
 }
 
 function parseBinding(binding: unknown): PortBinding[] {
@@ -189,7 +189,7 @@ function text(value: unknown): string {
 	return typeof value === "string" ? value : "";
 }
 
-function list(value: unknown): readonly unknown[] {
+function asList(value: unknown): readonly unknown[] {
 	return Array.isArray(value) ? value : [];
 }
 

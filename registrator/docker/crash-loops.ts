@@ -11,7 +11,7 @@ const runMsMax = 300_000;
  * Some workers exit with 0 in order to be restarted. Such an exit counts as a crash only if the run was shorter than
  * this.
  */
-const intendedRunMs = 10_000;
+const cleanExitRunMsMin = 10_000;
 /** A container has recovered once it has been running for this long, and for twice as long as its previous run. */
 const recoveredMs = 15_000;
 /** Docker waits at most a minute before a restart, so a container that stays down for longer must have been stopped. */
@@ -34,7 +34,7 @@ interface RestartHistory {
 	readonly lastRun: { readonly exitCode: number; readonly lengthMs: number } | undefined;
 	readonly isRunning: boolean;
 	/** When the container was last seen to start or stop, by our monotonic clock. */
-	readonly changedMs: number;
+	readonly changedAtMs: number;
 }
 
 /** Finds the containers that Docker's restart policy keeps restarting. */
@@ -59,12 +59,12 @@ export class CrashLoops {
 		const known = this.#containers.get(id);
 		const lastRun = isRunning ? known?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
 		// If a container is running when it is first seen, its restarts may have happened long ago, so count only one.
-		const added = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
+		const newRestarts = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
 		const continuesSeries = lastRun === undefined || isCrash(lastRun);
-		const crashes = continuesSeries ? (known?.crashes ?? 0) + added : 0;
+		const crashes = continuesSeries ? (known?.crashes ?? 0) + newRestarts : 0;
 
 		const isSameState = known?.startedAtMs === startedAtMs && known.isRunning === isRunning;
-		const changedMs = isSameState ? known.changedMs : this.#clock.monotonicMs();
+		const changedAtMs = isSameState ? known.changedAtMs : this.#clock.monotonicMs();
 		// A stopped container has no services, so keep the last known ones.
 		const services = instances.length > 0 ? instances : (known?.instances ?? []);
 		this.#containers.set(id, {
@@ -75,7 +75,7 @@ export class CrashLoops {
 			startedAtMs,
 			lastRun,
 			isRunning,
-			changedMs,
+			changedAtMs,
 		});
 	}
 
@@ -86,7 +86,7 @@ export class CrashLoops {
 
 		const lastRun = { exitCode, lengthMs: timeMs - known.startedAtMs };
 		const crashes = isCrash(lastRun) ? known.crashes : 0;
-		this.#containers.set(id, { ...known, crashes, lastRun, isRunning: false, changedMs: this.#clock.monotonicMs() });
+		this.#containers.set(id, { ...known, crashes, lastRun, isRunning: false, changedAtMs: this.#clock.monotonicMs() });
 	}
 
 	forget(id: string): void {
@@ -98,12 +98,12 @@ export class CrashLoops {
 		const nowMs = this.#clock.monotonicMs();
 
 		const problems = [...this.#containers.values()].flatMap((container): readonly ToolProblem[] => {
-			const { name, restarts, crashes, lastRun, isRunning, changedMs, instances } = container;
+			const { name, restarts, crashes, lastRun, isRunning, changedAtMs, instances } = container;
 			if (crashes < crashesMin || lastRun === undefined) return [];
 
 			// The loop is over if the container has stayed up, or stayed down, for long enough.
-			const quietMsMax = isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs;
-			if (nowMs - changedMs > quietMsMax) return [];
+			const unchangedMsMax = isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs;
+			if (nowMs - changedAtMs > unchangedMsMax) return [];
 
 			const Text = `container ${name} keeps crashing with exit code ${lastRun.exitCode} (${restarts} restarts)`;
 			return [{ Code: "crash-loop", Text, Advice: `docker logs ${name}`, Container: name, Instances: instances }];
@@ -113,5 +113,5 @@ export class CrashLoops {
 }
 
 function isCrash({ exitCode, lengthMs }: NonNullable<RestartHistory["lastRun"]>): boolean {
-	return lengthMs < (exitCode === 0 ? intendedRunMs : runMsMax);
+	return lengthMs < (exitCode === 0 ? cleanExitRunMsMin : runMsMax);
 }

@@ -116,7 +116,7 @@ export class Crashes {
 		// Whether an exit was requested is decided here rather than in `ended`, because the `kill` event can arrive after
 		// the exit has been recorded.
 		const crashes = [...this.#exits].flatMap(([id, exit]) =>
-			exit.instances.length > 0 && isCrash(exit) && !wasStopped(exit, this.#signals.get(id)) ? exit : [],
+			exit.instances.length > 0 && isCrash(exit) && !wasStoppedBySignal(exit, this.#signals.get(id)) ? exit : [],
 		);
 
 		const newest = crashes.sort((a, b) => b.finishedAtMs - a.finishedAtMs).slice(0, problemsMax);
@@ -146,7 +146,7 @@ function isCrash({ exitCode, stopSignal, isOutOfMemory, hasRestartsLeft, wasWatc
 }
 
 /** Returns whether a signal that was sent through Docker during the container's last run explains its exit. */
-function wasStopped({ startedAtMs, finishedAtMs, stopSignal }: Exit, signals: Signals = new Map()): boolean {
+function wasStoppedBySignal({ startedAtMs, finishedAtMs, stopSignal }: Exit, signals: Signals = new Map()): boolean {
 	return [...signals].some(([signal, timeMs]) => {
 		const isStopRequest = signal === stopSignal || terminatingSignals.includes(signal);
 		return timeMs >= startedAtMs && (isStopRequest || finishedAtMs - timeMs < signalEffectMs);

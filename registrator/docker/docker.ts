@@ -40,7 +40,7 @@ export interface Docker {
 	/** Succeeds if Docker responds. Otherwise throws `DOCKER_UNREACHABLE` with advice on what to do. */
 	ping(): Promise<void>;
 	/** Returns whether Docker responds within two seconds. Absent for sources that do not need a connection. */
-	answers?(): Promise<boolean>;
+	isResponding?(): Promise<boolean>;
 	/** Returns the running containers, including paused ones. With `ended`, also returns those that have exited. */
 	list(options: { readonly ended: boolean }): Promise<readonly DockerListing[]>;
 	/** Returns Docker's complete inspect response, or undefined if the container does not exist. */

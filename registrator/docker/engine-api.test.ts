@@ -34,7 +34,7 @@ async function setUp({ callMs = 5_000, tags = "", internal = false } = {}) {
 		backend,
 		clock: nodeClock,
 		logger,
-		servicesOf: createServiceSource(
+		mapServices: createServiceSource(
 			tagsTemplate(tags, () => Promise.reject(new Error("no documents"))),
 			{
 				...plainMapping,
@@ -76,7 +76,7 @@ test("-internal reads addresses from the networks, and templates have the fields
 	const inspects = await Promise.all(
 		(await options.docker.list({ ended: false })).map(({ id }) => options.docker.inspect(id)),
 	);
-	const mapped = await Promise.all(inspects.map((inspect) => options.servicesOf(parseContainer(inspect), undefined)));
+	const mapped = await Promise.all(inspects.map((inspect) => options.mapServices(parseContainer(inspect), undefined)));
 	const services = mapped.flatMap((each) => each.services);
 
 	expect(services.map(({ name, address, port, tags }) => `${name} ${address}:${port} ${tags}`)).toEqual([
@@ -130,7 +130,7 @@ describe("an engine that accepts connections and never responds", () => {
 					owner: "host",
 					address: docker.address,
 					status,
-					answers: docker.answers ?? (async () => true),
+					isResponding: docker.isResponding ?? (async () => true),
 					overview: () => undefined,
 				},
 			],

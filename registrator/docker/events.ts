@@ -13,11 +13,11 @@ const callMsMax = 30_000;
 /** The timeout for the quick check of whether Docker responds. A healthy engine needs only a few milliseconds. */
 const pingMsMax = 2_000;
 /** The Docker actions that become events of the same name. */
-const kinds = ["start", "die", "destroy", "kill", "update"] as const;
+const directKinds = ["start", "die", "destroy", "kill", "update"] as const;
 const healthActions = ["health_status", "pause", "unpause"];
 const eventFilters = JSON.stringify({
 	type: ["container", "network"],
-	event: [...kinds, "remove", "create", "disconnect", ...healthActions],
+	event: [...directKinds, "remove", "create", "disconnect", ...healthActions],
 });
 
 /**
@@ -45,7 +45,7 @@ export async function connectDocker(
 		ping: async () => {
 			await call(() => docker.ping(timeoutOptions()));
 		},
-		answers() {
+		isResponding() {
 			// Concurrent callers share one ping.
 			pendingPing ??= docker
 				.ping({ abortSignal: AbortSignal.timeout(pingMsMax) })
@@ -165,7 +165,7 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	// A health action looks like `health_status: healthy`, but some engines omit the state.
 	const actionKind = healthActions.some((prefix) => action?.startsWith(prefix))
 		? "health"
-		: kinds.find((known) => known === action);
+		: directKinds.find((known) => known === action);
 	const kind = replacedId === undefined ? actionKind : "replace";
 	if (kind === undefined || actor?.ID === undefined) return undefined;
 

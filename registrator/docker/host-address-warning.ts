@@ -21,10 +21,10 @@ export function findHostAddressWarning(
 	// If a bridge device is visible, this container uses the host's network, so its address is the host's.
 	if (readdirSync(devices).some((name) => existsSync(join(devices, name, "bridge")))) return undefined;
 
-	const isOwn = Object.entries(interfaces()).some(
+	const isContainerAddress = Object.entries(interfaces()).some(
 		([name, addresses = []]) => addresses.some((each) => each.address === address) && isVirtual(join(devices, name)),
 	);
-	return isOwn ? "which belongs to the registrator's own container and not to the host" : undefined;
+	return isContainerAddress ? "which belongs to the registrator's own container and not to the host" : undefined;
 }
 
 /** Returns whether a network device is linked to another one, as veth and macvlan devices are. */

@@ -171,7 +171,7 @@ function resolvePortAddress(
 	if (mode.startsWith("container:")) return peer && sharedAddress(container, peer, options);
 	if (mode === "none") return undefined;
 	if (mode === "host") return options.ip || options.hostAddress;
-	if (options.internal) return isDisconnected(container) ? undefined : ownAddress(container, options);
+	if (options.internal) return isDisconnected(container) ? undefined : mainNetworkAddress(container, options);
 	if (options.ip !== "") return options.ip;
 
 	const bound = port.binding?.hostAddress ?? "";
@@ -189,7 +189,7 @@ function sharedAddress(container: Container, owner: Container, options: AddressO
 	// longer leads to it.
 	const hasRestarted = owner.startedAtMs > container.startedAtMs;
 	if (hasRestarted || hasUserModeNetwork(owner) || isDisconnected(owner)) return undefined;
-	return ownAddress(owner, options);
+	return mainNetworkAddress(owner, options);
 }
 
 /**
@@ -217,7 +217,7 @@ function resolveCompatAddress(
 	if (mode.startsWith("container:") && peer !== undefined) return peer.addresses["bridge"] ?? "";
 	if (labelAddress !== undefined) return labelAddress;
 
-	if (options.internal) return ownAddress(container, options);
+	if (options.internal) return mainNetworkAddress(container, options);
 	if (options.ip !== "") return options.ip;
 	if (!["bridge", "default", "host"].includes(mode)) return container.addresses[mode] ?? "";
 
@@ -226,7 +226,7 @@ function resolveCompatAddress(
 }
 
 /** Returns the container's address in its main network; empty if it has none. */
-function ownAddress(container: Container, options: AddressOptions): string {
+function mainNetworkAddress(container: Container, options: AddressOptions): string {
 	return addressIn(container, mainNetwork(container, options) ?? "") ?? "";
 }
 

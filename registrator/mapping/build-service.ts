@@ -29,7 +29,7 @@ export function buildService(
 
 	const { metadata, warnings: secretWarnings } = compat
 		? { metadata: named.metadata, warnings: [] }
-		: publishedMetadata(named, options);
+		: buildPublishedMetadata(named, options);
 	const { meta, warnings: metaWarnings } = serviceMeta(metadata, compat);
 
 	const { check, warnings: checkWarnings } = buildCheck(named, metadata, container, compat);
@@ -40,7 +40,7 @@ export function buildService(
 
 	const override = metadataValue(metadata, "enable_tag_override");
 	const tagOverride = !compat && override !== undefined && !isOff(override);
-	const tags = serviceTags(metadata.values.get("tags") ?? "", forcedTags, named.protocolTag, compat);
+	const tags = buildTags(metadata.values.get("tags") ?? "", forcedTags, named.protocolTag, compat);
 
 	const service: WantedService = {
 		id,
@@ -64,7 +64,7 @@ export function buildService(
  * that apply to this port. Meta holds a limited number of keys, so they are ordered by importance: route keys first,
  * and route warnings last.
  */
-function publishedMetadata(
+function buildPublishedMetadata(
 	named: NamedPort,
 	options: MappingOptions,
 ): { readonly metadata: Metadata; readonly warnings: readonly string[] } {
@@ -127,7 +127,7 @@ function splitTags(text: string, compat: boolean): string[] {
  *
  * The first two lists keep their order, except that `compat` reverses each of them, as the original registrator does.
  */
-function serviceTags(own: string, forced: string, protocolTag: string | undefined, compat: boolean): string[] {
+function buildTags(serviceTagList: string, forcedTagList: string, protocolTag: string | undefined, compat: boolean): string[] {
 	const ordered = (text: string) => (compat ? splitTags(text, compat).reverse() : splitTags(text, compat));
-	return [...ordered(own), ...ordered(forced), ...(protocolTag === undefined ? [] : [protocolTag])];
+	return [...ordered(serviceTagList), ...ordered(forcedTagList), ...(protocolTag === undefined ? [] : [protocolTag])];
 }

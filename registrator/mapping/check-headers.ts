@@ -1,17 +1,17 @@
-const headerName = /^[\w!#$%&'*+.^`|~-]+$/;
+const headerNamePattern = /^[\w!#$%&'*+.^`|~-]+$/;
 
 /**
  * Parses `Name: value`, or a JSON object like `Header` in Consul's API. Returns undefined if the text is neither, or if
  * it contains an invalid header.
  */
 export function parseCheckHeaders(text: string): Record<string, string[]> | undefined {
-	const given = text.startsWith("{") ? jsonEntries(text) : lineEntries(text);
-	if (given === undefined) return undefined;
+	const entries = text.startsWith("{") ? jsonEntries(text) : lineEntries(text);
+	if (entries === undefined) return undefined;
 
 	const headers = new Map<string, string[]>();
-	for (const [name, value] of given) {
+	for (const [name, value] of entries) {
 		const values: unknown[] = [value].flat();
-		if (!headerName.test(name) || !values.every(isHeaderValue)) return undefined;
+		if (!headerNamePattern.test(name) || !values.every(isHeaderValue)) return undefined;
 		headers.set(name, values);
 	}
 	return Object.fromEntries(headers);

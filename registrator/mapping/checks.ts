@@ -27,7 +27,7 @@ interface CheckKind {
 	 * Whether the agent runs the check periodically. False for TTL checks, whose results are reported by other programs,
 	 * so they have neither an interval nor a timeout.
 	 */
-	readonly probes: boolean;
+	readonly isProbe: boolean;
 	/** Returns the settings that are specific to this kind. See `buildServiceCheck` for `compat`. */
 	readonly define: (value: string, subject: CheckSubject, compat: boolean) => AgentCheckRegistration;
 	/** Whether the original registrator supports `SERVICE_CHECK_TIMEOUT` for this kind. */
@@ -39,29 +39,29 @@ interface CheckKind {
  * key that is set.
  */
 const kinds: readonly CheckKind[] = [
-	{ key: "check_http", probes: true, hasCompatTimeout: true, define: webCheck("http") },
-	{ key: "check_https", probes: true, hasCompatTimeout: true, define: webCheck("https") },
+	{ key: "check_http", isProbe: true, hasCompatTimeout: true, define: webCheck("http") },
+	{ key: "check_https", isProbe: true, hasCompatTimeout: true, define: webCheck("https") },
 	{
 		key: "check_cmd",
-		probes: true,
+		isProbe: true,
 		hasCompatTimeout: false,
 		define: (command, { containerId, innerPort }) => ({
 			ScriptArgs: ["check-cmd", containerId.slice(0, 12), String(innerPort), command],
 		}),
 	},
-	{ key: "check_script", probes: true, hasCompatTimeout: false, define: scriptCheck },
-	{ key: "check_ttl", probes: false, hasCompatTimeout: false, define: (ttl) => ({ TTL: ttl }) },
+	{ key: "check_script", isProbe: true, hasCompatTimeout: false, define: scriptCheck },
+	{ key: "check_ttl", isProbe: false, hasCompatTimeout: false, define: (ttl) => ({ TTL: ttl }) },
 	{
 		key: "check_tcp",
-		probes: true,
+		isProbe: true,
 		hasCompatTimeout: true,
 		define: (_, { endpoint }) => ({ TCP: hostAndPort(endpoint) }),
 	},
-	{ key: "check_grpc", probes: true, hasCompatTimeout: true, define: grpcCheck },
+	{ key: "check_grpc", isProbe: true, hasCompatTimeout: true, define: grpcCheck },
 ];
 
 export const checkKinds = kinds.map(({ key }) => key);
-const probeKinds = kinds.filter(({ probes }) => probes).map(({ key }) => key);
+const probeKinds = kinds.filter(({ isProbe }) => isProbe).map(({ key }) => key);
 
 /** The keys that adjust a check, each with the kinds that use it. */
 export const checkOptions: ReadonlyMap<string, readonly string[]> = new Map([
@@ -90,10 +90,10 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
 	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
 
-	const [kind, ...surplus] = kinds.filter(({ key }) => isSet(subject.metadata, key, compat));
+	const [kind, ...ignoredKinds] = kinds.filter(({ key }) => isEnabled(subject.metadata, key, compat));
 	if (kind === undefined) return { check: undefined, warnings: [] };
 
-	const warnings = (compat ? [] : surplus).map(
+	const warnings = (compat ? [] : ignoredKinds).map(
 		({ key }) =>
 			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and SERVICE_${kind.key.toUpperCase()} takes precedence`,
 	);
@@ -107,16 +107,16 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 
 	const value = metadataValue(subject.metadata, kind.key) ?? "";
 	// The value of a TTL check is its duration, so the check cannot be registered if that is invalid.
-	if (!kind.probes && readDuration(kind.key) === undefined) return { check: undefined, warnings };
+	if (!kind.isProbe && readDuration(kind.key) === undefined) return { check: undefined, warnings };
 
-	const supportsTimeout = kind.hasCompatTimeout || (kind.probes && !compat);
+	const supportsTimeout = kind.hasCompatTimeout || (kind.isProbe && !compat);
 	const timeout = supportsTimeout ? readDuration("check_timeout") : undefined;
-	const status = initialStatus(subject.metadata, compat, warnings);
+	const status = readInitialStatus(subject.metadata, compat, warnings);
 	const deregisterAfter = readDuration("check_deregister_after");
 
 	const check: AgentCheckRegistration = {
 		...kind.define(value, subject, compat),
-		...(kind.probes ? { Interval: readDuration("check_interval") ?? intervalDefault } : {}),
+		...(kind.isProbe ? { Interval: readDuration("check_interval") ?? intervalDefault } : {}),
 		...(timeout === undefined ? {} : { Timeout: timeout }),
 		...(status === undefined ? {} : { Status: status }),
 		...(deregisterAfter === undefined ? {} : { DeregisterCriticalServiceAfter: deregisterAfter }),
@@ -128,10 +128,10 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; specify only the path, such as /health`,
 		);
 
-	return { check: { ...check, ...requestHeaders(subject.metadata, warnings) }, warnings };
+	return { check: { ...check, ...readCheckHeaders(subject.metadata, warnings) }, warnings };
 }
 
-function requestHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheckRegistration, "Header"> {
+function readCheckHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheckRegistration, "Header"> {
 	const text = metadataValue(metadata, "check_header");
 	if (text === undefined) return {};
 
@@ -164,7 +164,7 @@ function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean
  * Returns whether a key has a value that does not mean "no". In the original registrator every value turns the check
  * on, even `false`.
  */
-function isSet(metadata: Metadata, key: string, compat: boolean): boolean {
+function isEnabled(metadata: Metadata, key: string, compat: boolean): boolean {
 	const value = metadataValue(metadata, key);
 	return value !== undefined && (compat || !isOff(value));
 }
@@ -172,7 +172,7 @@ function isSet(metadata: Metadata, key: string, compat: boolean): boolean {
 function webCheck(scheme: "http" | "https"): CheckKind["define"] {
 	return (path, { metadata, endpoint }, compat) => {
 		const method = metadataValue(metadata, `check_${scheme}_method`);
-		const skipVerify = !compat && scheme === "https" && isSet(metadata, "check_tls_skip_verify", compat);
+		const skipVerify = !compat && scheme === "https" && isEnabled(metadata, "check_tls_skip_verify", compat);
 		const slash = compat || path.startsWith("/") ? "" : "/";
 
 		return {
@@ -184,8 +184,8 @@ function webCheck(scheme: "http" | "https"): CheckKind["define"] {
 }
 
 function grpcCheck(_value: string, { metadata, endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
-	const tls = isSet(metadata, "check_grpc_use_tls", compat);
-	const skipVerify = tls && isSet(metadata, "check_tls_skip_verify", compat);
+	const tls = isEnabled(metadata, "check_grpc_use_tls", compat);
+	const skipVerify = tls && isEnabled(metadata, "check_tls_skip_verify", compat);
 	return {
 		GRPC: hostAndPort(endpoint),
 		...(tls ? { GRPCUseTLS: true } : {}),
@@ -193,7 +193,7 @@ function grpcCheck(_value: string, { metadata, endpoint }: CheckSubject, compat:
 	};
 }
 
-function initialStatus(metadata: Metadata, compat: boolean, warnings: string[]): CheckStatus | undefined {
+function readInitialStatus(metadata: Metadata, compat: boolean, warnings: string[]): CheckStatus | undefined {
 	const status = metadataValue(metadata, "check_initial_status");
 	if (status === undefined) return undefined;
 	if (compat || status === "passing" || status === "warning" || status === "critical") return status as CheckStatus;

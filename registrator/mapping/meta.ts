@@ -29,10 +29,10 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 	const warnings: string[] = [];
 	for (const [key, value] of metadata.values) {
 		if (isSetting(key)) continue;
-		const refusal =
+		const reason =
 			Object.keys(meta).length >= pairsMax ? `a service can have only ${pairsMax} keys` : validateMetaPair(key, value);
-		if (refusal === undefined) meta[key] = value;
-		else warnings.push(`SERVICE_${key.toUpperCase()} is not registered as Meta: ${refusal}`);
+		if (reason === undefined) meta[key] = value;
+		else warnings.push(`SERVICE_${key.toUpperCase()} is not registered as Meta: ${reason}`);
 	}
 	return { meta, warnings };
 }
@@ -43,13 +43,13 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
  * that explains why.
  */
 export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
-	const refusals = [...routes].flatMap(([key, value]) => {
-		const refusal = validateMetaPair(key, value);
-		return refusal === undefined ? [] : [`${key.toUpperCase().slice(0, keyBytesMax)} cannot be registered: ${refusal}`];
+	const problems = [...routes].flatMap(([key, value]) => {
+		const reason = validateMetaPair(key, value);
+		return reason === undefined ? [] : [`${key.toUpperCase().slice(0, keyBytesMax)} cannot be registered: ${reason}`];
 	});
-	if (routes.size > pairsMax) refusals.push(`the routes of a port can have only ${pairsMax} keys`);
+	if (routes.size > pairsMax) problems.push(`the routes of a port can have only ${pairsMax} keys`);
 
-	const [problem] = refusals;
+	const [problem] = problems;
 	if (problem === undefined) return routes;
 
 	const addresses = [...routes].filter(([key]) => isAddressKey(key) && validateMetaPair(key, "") === undefined);

@@ -51,16 +51,16 @@ export function metadataSpelling(prefixes: readonly string[], compat: boolean): 
 	let prefix = "SERVICE_";
 	let labelPrefix = compat ? "" : "disco.service.";
 
-	for (const given of prefixes) {
-		const isLabelPrefix = /^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(given);
-		const isVariablePrefix = /^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(given);
+	for (const value of prefixes) {
+		const isLabelPrefix = /^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(value);
+		const isVariablePrefix = /^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(value);
 
-		if (isLabelPrefix) labelPrefix = `${given}.`;
-		else if (isVariablePrefix) prefix = given.endsWith("_") ? given : `${given}_`;
+		if (isLabelPrefix) labelPrefix = `${value}.`;
+		else if (isVariablePrefix) prefix = value.endsWith("_") ? value : `${value}_`;
 		else {
 			throw new DiscoError(
 				"OPTION_INVALID",
-				`-prefix: "${given}" is not a valid prefix; use a form such as ACME (for ACME_NAME) or com.acme.service (for com.acme.service.name)`,
+				`-prefix: "${value}" is not a valid prefix; use a form such as ACME (for ACME_NAME) or com.acme.service (for com.acme.service.name)`,
 			);
 		}
 	}
@@ -147,9 +147,9 @@ export class ContainerMetadata {
 	 * Returns the TCP ports that are listed individually in the settings whose key passes `includesKey`. Ranges are
 	 * ignored, because a container usually listens on few of the ports in a range.
 	 */
-	namedPorts(isWanted: (key: string) => boolean): number[] {
+	namedPorts(includesKey: (key: string) => boolean): number[] {
 		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
-			if (protocol !== "tcp" || !isWanted(key)) return [];
+			if (protocol !== "tcp" || !includesKey(key)) return [];
 			return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
 		});
 	}
@@ -202,7 +202,7 @@ function* readLabels(labels: Container["labels"], { prefix, labelPrefix }: Metad
 
 function parseName(name: string, prefix: string): Omit<WrittenSetting, "value" | "isLabel"> {
 	const fullKey = name.toLowerCase();
-	const [, ports, protocol, key = fullKey] = portsKey.exec(fullKey) ?? [];
+	const [, ports, protocol, key = fullKey] = portsKeyPattern.exec(fullKey) ?? [];
 	return { variable: prefix + fullKey.toUpperCase(), fullKey, key, ports, protocol };
 }
 
@@ -239,12 +239,12 @@ function matchKeyToPort(
 	{ portSets }: MetadataSpelling,
 ): { readonly name: string | undefined; readonly specificity: Specificity } {
 	if (!portSets) {
-		const match = compatPortKey.exec(key);
+		const match = compatPortKeyPattern.exec(key);
 		if (match === null) return { name: key, specificity: 0 };
 		return { name: match[1] === String(innerPort) ? match[2] : undefined, specificity: 3 };
 	}
 
-	const match = portsKey.exec(key);
+	const match = portsKeyPattern.exec(key);
 	if (match?.[1] === undefined) return { name: key, specificity: 0 };
 
 	const [, ports, keyProtocol, name] = match;
@@ -260,9 +260,9 @@ function matchKeyToPort(
  * Matches a key that starts with one port. As in the original registrator, everything that Go's Atoi accepts as a
  * number counts as a port, even if it has a sign.
  */
-const compatPortKey = /^([+-]?\d{1,18})_(.*)$/s;
+const compatPortKeyPattern = /^([+-]?\d{1,18})_(.*)$/s;
 /** Matches a key that starts with ports. The groups capture the ports, the protocol and the rest of the key. */
-const portsKey = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
+const portsKeyPattern = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
 
 function includesPort(set: string, port: number): boolean {
 	return set.split(",").some((part) => {
@@ -288,8 +288,8 @@ export function serviceDrain(metadata: Metadata, drainMs: number): DrainResult {
 	if (value === undefined) return { drainMs, warnings: [] };
 	if (isOff(value)) return { drainMs: 0, warnings: [] };
 
-	const own = tryParseDurationMs(value);
-	if (own !== undefined && own >= 0) return { drainMs: own, warnings: [] };
+	const configuredMs = tryParseDurationMs(value);
+	if (configuredMs !== undefined && configuredMs >= 0) return { drainMs: configuredMs, warnings: [] };
 	return {
 		drainMs,
 		warnings: [`SERVICE_DRAIN is ignored, because "${value}" is invalid; expected a duration such as 10s, or off`],

@@ -9,7 +9,7 @@ const namesMax = 64;
  * Matches variables that define a name or exempt it from a proxy. The container does not connect to those names, so it
  * need not resolve them.
  */
-const declaration = /^(?:SERVICE_(?:[\d,-]+_)?(?:TCP_)?ROUTE|VIRTUAL_HOST|NO_PROXY$)/i;
+const declaringVariablePattern = /^(?:SERVICE_(?:[\d,-]+_)?(?:TCP_)?ROUTE|VIRTUAL_HOST|NO_PROXY$)/i;
 
 interface Mentions {
 	readonly container: string;
@@ -74,7 +74,7 @@ function unresolvedNames(container: Container, peer: Container | undefined): Map
 	const found = new Map<string, string>();
 	for (const entry of container.environment) {
 		const [, variable, value = ""] = /^([\w.,-]+)=(.*)/s.exec(entry) ?? [];
-		if (variable === undefined || declaration.test(variable)) continue;
+		if (variable === undefined || declaringVariablePattern.test(variable)) continue;
 
 		for (const word of value.toLowerCase().split(/[^\w.-]+/)) {
 			if (word.endsWith(".internal") && !resolved.has(word) && found.size < namesMax) found.set(word, variable);

@@ -20,21 +20,21 @@ export function nameServices(
 	const named = ports.map((port) => nameService(port, container, options));
 	if (options.compat) return named;
 
-	const uses = new Map<string, number>();
-	for (const { id } of named) uses.set(id, (uses.get(id) ?? 0) + 1);
-	return named.map((port) => (uses.get(port.id) === 1 ? port : withUniqueId(port)));
+	const countById = new Map<string, number>();
+	for (const { id } of named) countById.set(id, (countById.get(id) ?? 0) + 1);
+	return named.map((port) => (countById.get(port.id) === 1 ? port : withUniqueId(port)));
 }
 
 function nameService(resolved: ResolvedPort, container: Container, { owner, compat }: MappingOptions): NamedPort {
 	const { port, metadata, routes, isRouted, needsSuffix } = resolved;
-	const givenName = metadataValue(metadata, "name");
-	const name = givenName ?? (isRouted ? routes?.name : undefined) ?? nameFromImage(container.image, compat);
+	const configuredName = metadataValue(metadata, "name");
+	const name = configuredName ?? (isRouted ? routes?.name : undefined) ?? nameFromImage(container.image, compat);
 	const id = metadataValue(metadata, "id") ?? serviceId(owner, container.name, port.innerPort, port.protocol);
 
 	// A name that was set for this specific port gets no port suffix. In the original registrator this holds even if that
 	// name is empty, in which case the image's name is used without a suffix.
-	const hasOwnName = (compat || givenName !== undefined) && metadata.portSpecificKeys.has("name");
-	const suffix = needsSuffix && !hasOwnName ? `-${port.innerPort}` : "";
+	const hasPortSpecificName = (compat || configuredName !== undefined) && metadata.portSpecificKeys.has("name");
+	const suffix = needsSuffix && !hasPortSpecificName ? `-${port.innerPort}` : "";
 
 	const clean = (text: string) => (compat ? text : replaceUnprintable(text));
 	const warnings = [name, id]

@@ -29,7 +29,7 @@ export function resolveAddresses(
 	peer: Container | undefined,
 	options: MappingOptions,
 ): { readonly resolved: readonly ResolvedPort[]; readonly refusals: readonly string[] } {
-	const results = ports.map((port) => rejectUnwanted(port, options) ?? resolveAddress(port, container, peer, options));
+	const results = ports.map((port) => rejectOptedOut(port, options) ?? resolveAddress(port, container, peer, options));
 	return {
 		resolved: results.flatMap((result) => ("refusal" in result ? [] : result)),
 		refusals: results.flatMap((result) => ("refusal" in result ? result.refusal : [])),
@@ -40,7 +40,7 @@ export function resolveAddresses(
  * Rejects a port that has opted out of registration. With `-explicit`, also rejects a port that has not opted in with a
  * name, a route or `SERVICE_REGISTER`.
  */
-function rejectUnwanted(
+function rejectOptedOut(
 	{ metadata, isRouted }: SelectedPort,
 	{ compat, explicit }: MappingOptions,
 ): Refusal | undefined {

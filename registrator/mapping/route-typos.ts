@@ -10,30 +10,30 @@ import { unquote } from "./route-keys.ts";
  * Matches a route variable that has no value. The groups capture the ports, the route number, the option, and any text
  * after the name.
  */
-const bareVariable = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\w.-]*)(.*)$/is;
+const valuelessVariablePattern = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\w.-]*)(.*)$/is;
 /**
  * Matches the options that may lack a value. A Compose file may pass them through from a shell that does not always set
  * them, and a route is just as safe without them.
  */
-const harmlessOption =
+const harmlessOptionPattern =
 	/^_(?:balance|compress|cors|failover|header_.+|hold|prefer|protocol|redirect_from|secure_headers|sticky|timeout|weight)$/i;
 
 /**
  * Matches a key that may be a route option with `ROUTE_` missing. The groups capture the ports, the whole key, and
  * within the key the route number and the option.
  */
-const shortKey = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
+const keyWithoutRoutePattern = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
 /** Matches a list of names, but not a boolean, a number or a URL. */
-const nameList = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
+const nameListPattern = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
 /**
  * What the value of each option that restricts access looks like. This tells a mistyped option from an application's
  * own variable with the same name, such as `SERVICE_AUTH=http://auth:8080`.
  */
-const protectingValues = new Map([
+const valuePatternByOption = new Map([
 	["allow", /^(?:lan\b|tailscale|cloudflare|\d+\.\d|[\da-f]*:)/i],
-	["auth", nameList],
-	["callers", nameList],
-	["use", nameList],
+	["auth", nameListPattern],
+	["callers", nameListPattern],
+	["use", nameListPattern],
 	["forward_auth", /./],
 	["except", /^\//],
 	["exact", /^\//],
@@ -53,9 +53,9 @@ export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
 
 function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[] {
 	return metadata.withoutValue.flatMap((text) => {
-		const [, ports, number, option, tail = ""] = bareVariable.exec(text) ?? [];
+		const [, ports, number, option, tail = ""] = valuelessVariablePattern.exec(text) ?? [];
 		if (option === undefined) return [];
-		if (tail === "" && (option === "" || harmlessOption.test(option))) return [];
+		if (tail === "" && (option === "" || harmlessOptionPattern.test(option))) return [];
 
 		// The variable is not a mistake if a label sets the same key, because the label supplies the missing value.
 		const port = Number(ports) || undefined;
@@ -73,8 +73,8 @@ function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[
 
 function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] {
 	return metadata.written.flatMap(({ variable, fullKey, value }) => {
-		const [, ports, metaKey, number, option = ""] = shortKey.exec(fullKey) ?? [];
-		if (!protectingValues.get(option)?.test(unquote(value))) return [];
+		const [, ports, metaKey, number, option = ""] = keyWithoutRoutePattern.exec(fullKey) ?? [];
+		if (!valuePatternByOption.get(option)?.test(unquote(value))) return [];
 
 		const suggestion = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
 		const problem = `${variable} is not a route label; use ${metadata.spelling.prefix}${suggestion.toUpperCase()}`;

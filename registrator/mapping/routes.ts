@@ -76,17 +76,17 @@ export function containerRoutes(
 	metadata: ContainerMetadata,
 	options: RouteOptions,
 ): ContainerRoutes {
-	const own = new Map([...ownRoutes(container, metadata)].filter(([, meta]) => hasAddress(meta)));
+	const nativeRoutes = new Map([...readNativeRoutes(container, metadata)].filter(([, meta]) => hasAddress(meta)));
 
 	const hasCheck = (innerPort: number) =>
 		[...metadata.forPort(innerPort).values].some(
 			([key, value]) => /^check_(https?|cmd|script|ttl|tcp|grpc)$/.test(key) && value !== "",
 		);
-	const translation = translateLabels(container, own.size > 0 ? [] : options.dialects, { ...options, hasCheck });
+	const translation = translateLabels(container, nativeRoutes.size > 0 ? [] : options.dialects, { ...options, hasCheck });
 	const translated = metaByPort(translation);
 	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 
-	const routed = new Map(own);
+	const routed = new Map(nativeRoutes);
 	for (const [port, { meta }] of translated) {
 		if (hasAddress(meta)) routed.set(port, withOptions(meta, readRouteMeta(metadata, port)));
 	}
@@ -105,12 +105,12 @@ export function containerRoutes(
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
 
-	const stray = findStrayOption(metadata, new Set(routed.keys()));
+	const strayOptionProblem = findStrayOption(metadata, new Set(routed.keys()));
 	const ports = [...withNearLabels(routed, nearMisses)].map(([port, meta]): [number, PortRoutes] => [
 		port,
 		{
 			...translated.get(port),
-			meta: stray === undefined ? meta : withProblem(meta, stray),
+			meta: strayOptionProblem === undefined ? meta : withProblem(meta, strayOptionProblem),
 			check: translation.checks?.get(port),
 		},
 	]);
@@ -140,7 +140,7 @@ function problemWithoutAddress(
  * Returns the route keys of each port. Addresses that specify no port apply to the container's only port, or else to
  * port 80.
  */
-function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyMap<number, RouteMeta> {
+function readNativeRoutes(container: Container, metadata: ContainerMetadata): ReadonlyMap<number, RouteMeta> {
 	const exposed = tcpPorts(container);
 	const mainPort = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
 	const hasGeneral = [...metadata.generalKeys].some(isAddressKey);
@@ -171,10 +171,10 @@ function readRouteMeta(metadata: ContainerMetadata, innerPort: number): RouteMet
  * Adds the container's `SERVICE_ROUTE_*` options to every translated route. Users cannot address these routes
  * individually, because they cannot know how the routes are numbered.
  */
-function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
+function withOptions(translated: RouteMeta, nativeRoutes: RouteMeta): RouteMeta {
 	const meta = new Map(translated);
 	for (const prefix of [...translated.keys()].filter(isAddressKey)) {
-		for (const [key, value] of own) {
+		for (const [key, value] of nativeRoutes) {
 			if (isAddressKey(key)) continue;
 
 			const target = key.replace(/^route/, prefix);

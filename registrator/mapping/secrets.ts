@@ -6,31 +6,31 @@ type Pair = readonly [key: string, value: string];
 const searchedLengthMax = 512;
 
 /** Words that indicate a secret, even as part of a longer word such as `dbpassword`. */
-const secretWord = /password|passwd|passphrase|secret(?!ar)|credential/;
+const secretWordPattern = /password|passwd|passphrase|secret(?!ar)|credential/;
 /**
  * Words that usually indicate a secret. They must be followed by a word boundary, so that `keycloak`, `tokenizer` and
  * `passive` do not match.
  */
-const likelySecretWord =
+const likelySecretWordPattern =
 	/(?:^|_)(?:[a-z]*tokens?|(?:api|access|account|admin|app|auth|client|crypto|encryption|license|master|priv|private|service|session|shared|sign|signing|ssh|ssl|tls)?keys?|(?:admin|db|ftp|mail|root|smtp|user|[a-z]*sql|redis|require)?(?:pass|pwd|pw)|salt|pepper|creds|psk|jwt|bearer|authorization)\d*(?:_|$)/;
 
 /** Kinds of keys that are not secret. */
-const harmlessKey = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
+const harmlessKeyPattern = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
 /** Suffixes of names that describe a secret rather than contain it. */
-const descriptiveSuffix =
+const descriptiveSuffixPattern =
 	/_(?:file|path|dir|url|uri|endpoint|name|ttl|length|enabled|required|policy|algorithm|rotation|expiry|expiration|lifetime|timeout)$/;
 /** Names in which a word such as `key` or `token` only describes something, as in `key_prefix` and `max_tokens`. */
-const descriptiveName =
+const descriptiveNamePattern =
 	/_(?:id|alg|audience|bits|count|days|field|format|header|host|hours|interval|issuer|limit|method|minutes|mode|ms|port|prefix|provider|rate|scopes?|seconds|server|service|size|store|type|version)$|(?:^|_)(?:max|min|num)_/;
 
 /** Names whose value is a secret only if it has the form `user:password`. For example, `AUTH=oidc` is harmless. */
-const loginName = /(?:^|_)(?:[a-z]*auth|logins?|users?|userpass|account)(?:_|$)/;
-const userAndPassword = /^[^\s:/]+:(?!\/\/|\d{1,5}(?:$|[/,]))\S+/;
+const loginNamePattern = /(?:^|_)(?:[a-z]*auth|logins?|users?|userpass|account)(?:_|$)/;
+const userAndPasswordPattern = /^[^\s:/]+:(?!\/\/|\d{1,5}(?:$|[/,]))\S+/;
 /** The names of the random secrets that Coolify generates, such as `SERVICE_BASE64_APP`. */
-const generatedName = /^(?:real)?base64_|^hex_\d+_/;
+const generatedNamePattern = /^(?:real)?base64_|^hex_\d+_/;
 
 /** Values that contain a secret, whatever their name is. */
-const secretValues = [
+const secretValuePatterns = [
 	// Passwords in the command-line options of curl and mysql.
 	/(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:]+:(?!\d+(?:\s|$))\S|\bmysql\w*\s(?:.*\s)?-p\S/,
 	// A URL with a password, or with a token as its user.
@@ -73,19 +73,19 @@ function isSecret(key: string, value: string): boolean {
 	const text = value.slice(0, searchedLengthMax);
 	if (isSecretPair(key.slice(0, searchedLengthMax), text)) return true;
 	return (
-		secretValues.some((form) => form.test(text)) || hasSecretField(text) || hasSecretOption(text) || hasBasicAuth(text)
+		secretValuePatterns.some((pattern) => pattern.test(text)) || hasSecretField(text) || hasSecretOption(text) || hasBasicAuth(text)
 	);
 }
 
 function isSecretPair(name: string, value: string): boolean {
 	if (/^(?:true|false|)$/i.test(value)) return false;
 
-	const words = name.replaceAll(/[^a-z0-9]/g, "_").replaceAll(harmlessKey, "");
-	if (descriptiveSuffix.test(words)) return false;
-	if (secretWord.test(words) || generatedName.test(words)) return true;
+	const words = name.replaceAll(/[^a-z0-9]/g, "_").replaceAll(harmlessKeyPattern, "");
+	if (descriptiveSuffixPattern.test(words)) return false;
+	if (secretWordPattern.test(words) || generatedNamePattern.test(words)) return true;
 
-	const isLogin = loginName.test(words) && userAndPassword.test(value);
-	return (isLogin || likelySecretWord.test(words)) && !descriptiveName.test(words);
+	const isLogin = loginNamePattern.test(words) && userAndPasswordPattern.test(value);
+	return (isLogin || likelySecretWordPattern.test(words)) && !descriptiveNamePattern.test(words);
 }
 
 /** Returns whether a command line passes a secret as the argument of an option, as in `--password hunter2`. */

@@ -38,14 +38,14 @@ export interface PortSelection {
 /** Finds the ports of a container, and selects those that clients can reach. */
 export function selectPorts(container: Container, settings: Settings, options: MappingOptions): PortSelection {
 	const { metadata, routes, exposedPorts } = settings;
-	const portsWith = (numbers: readonly number[]) => {
+	const listPortsIncluding = (numbers: readonly number[]) => {
 		const declared = numbers.map((port) => `${port}/tcp`);
 		return servicePorts({ ...container, exposedPorts: [...exposedPorts, ...declared] }, options.compat);
 	};
 
 	const routed = [...(routes?.ports?.keys() ?? [])];
-	const implied = options.compat ? [] : impliedPorts(metadata, portsWith(routed));
-	const all = portsWith([...routed, ...implied]).map((port) => toCandidate(port, container, settings, options));
+	const implied = options.compat ? [] : impliedPorts(metadata, listPortsIncluding(routed));
+	const all = listPortsIncluding([...routed, ...implied]).map((port) => toCandidate(port, container, settings, options));
 
 	const reachable = all.filter(
 		({ port, network, isRouted }) => options.internal || isRouted || (network ?? port.binding) !== undefined,
@@ -90,9 +90,9 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 
 	return named.filter((innerPort) => {
 		const merged = metadata.forPort(innerPort);
-		const own = (key: string) => (merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined);
-		const isWanted = own("name") !== undefined || !isOff(own("register") ?? "false");
-		return isWanted && !taken.has(innerPort) && !duplicatesOnlyPortName(own("name"), metadata, known);
+		const portSpecificValue = (key: string) => (merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined);
+		const isRequested = portSpecificValue("name") !== undefined || !isOff(portSpecificValue("register") ?? "false");
+		return isRequested && !taken.has(innerPort) && !duplicatesOnlyPortName(portSpecificValue("name"), metadata, known);
 	});
 }
 
@@ -105,15 +105,15 @@ function duplicatesOnlyPortName(
 	metadata: ContainerMetadata,
 	known: readonly ServicePort[],
 ): boolean {
-	const [only] = known;
-	if (name === undefined || only?.protocol !== "tcp" || known.length > 1) return false;
+	const [onlyPort] = known;
+	if (name === undefined || onlyPort?.protocol !== "tcp" || known.length > 1) return false;
 
-	const other = metadata.forPort(only.innerPort);
+	const onlyPortMetadata = metadata.forPort(onlyPort.innerPort);
 	const compat = false;
 	return (
-		!other.portSpecificKeys.has("name") &&
-		metadataValue(other, "name") === name &&
-		findOptOut(other, compat) === undefined
+		!onlyPortMetadata.portSpecificKeys.has("name") &&
+		metadataValue(onlyPortMetadata, "name") === name &&
+		findOptOut(onlyPortMetadata, compat) === undefined
 	);
 }
 

@@ -52,11 +52,11 @@ export function createServiceSource(tags: ForcedTags, options: MappingOptions): 
 			incomplete = isDocumentFailure(error);
 		}
 
-		const map = (neighbours?: Neighbours) =>
+		const mapContainer = (neighbours?: Neighbours) =>
 			servicesFromContainer(container, peer, rendered.get(container.id) ?? "", { ...options, neighbours });
 		// Traefik labels can refer to other containers, so those references are tracked.
-		const isNeighbour = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
-		const found = isNeighbour && neighbourhood !== undefined ? neighbourhood.visit(container, map) : map();
+		const usesTraefikLabels = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
+		const found = usesTraefikLabels && neighbourhood !== undefined ? neighbourhood.visit(container, mapContainer) : mapContainer();
 
 		const mapped = options.compat ? found : flagUnconnectedServices(found, peer ?? container, balancers);
 		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };

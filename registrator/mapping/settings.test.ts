@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { parseCommandLine, unusedOptions } from "../options.ts";
+import { parseCommandLine, ignoredOptionWarnings } from "../options.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";
@@ -71,7 +71,7 @@ it("accepts an option for a check that Traefik's labels define", () => {
 it("names options that the registry does not use", () => {
 	const warnings = (uri: string) => {
 		const line = parseCommandLine(["-ttl=9", "-ttl-refresh=3", "-token-file=t", uri], {});
-		return line.kind === "run" ? unusedOptions(line.options) : [];
+		return line.kind === "run" ? ignoredOptionWarnings(line.options) : [];
 	};
 	expect(warnings("consul://")).toEqual([expect.stringMatching(/^-ttl /)]);
 	expect(warnings("etcd://")).toEqual([expect.stringMatching(/^-token-file /)]);

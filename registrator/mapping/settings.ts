@@ -16,13 +16,13 @@ export interface Settings {
 }
 
 export function parseSettings(container: Container, options: MappingOptions): Settings {
-	const completed = withForwardAuthNames(container, options.traefik);
-	const metadata = new ContainerMetadata(completed, options.spelling);
+	const withForwardAuth = withForwardAuthNames(container, options.traefik);
+	const metadata = new ContainerMetadata(withForwardAuth, options.spelling);
 
 	// Routes use the original container, because a route without a port goes to the only exposed port, and an added
 	// forward auth port must not change that.
 	const routes = options.compat ? undefined : containerRoutes(container, metadata, options);
-	return { metadata, routes, exposedPorts: completed.exposedPorts };
+	return { metadata, routes, exposedPorts: withForwardAuth.exposedPorts };
 }
 
 /**

@@ -58,7 +58,7 @@ test("a caller has its bridged addresses until it ends or a newer container has 
 		return (await callers.recording(source)({ ...container, id }, undefined)).services[0]?.meta["disco_project"];
 	};
 
-	const among = (...ids: string[]) => callers.among(ids.map((id) => ({ id, name: id, phase: "up" })));
+	const among = (...ids: string[]) => callers.retainRunning(ids.map((id) => ({ id, name: id, phase: "up" })));
 	expect([await inspect("old", { "com.docker.compose.project": "Shop" }), await inspect("new", {})]).toEqual([
 		"shop",
 		undefined,

@@ -34,13 +34,13 @@ function findPortProblem(
 		return `is ignored, because port ${ports} is not published; publish it, or use -internal or -network`;
 	}
 
-	const publishedThere = all.find(
+	const publishedAtThatPort = all.find(
 		({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports),
 	);
-	if (publishedThere === undefined)
+	if (publishedAtThatPort === undefined)
 		return `is ignored, because the container has no such port; expose or publish ${ports}`;
 
-	const suggestion = variable.replace(`_${ports}_`, `_${publishedThere.port.innerPort}_`);
+	const suggestion = variable.replace(`_${ports}_`, `_${publishedAtThatPort.port.innerPort}_`);
 	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${suggestion}`;
 }
 
@@ -53,11 +53,11 @@ function findCheckProblem({ key }: WrittenSetting, affected: readonly Candidate[
 		return isCheckKey ? "is not a check setting; see docs/reference/registrator.md#health-checks" : undefined;
 	}
 
-	const needed = checkOptions.get(key);
-	if (needed === undefined || affected.length === 0) return undefined;
+	const requiredKinds = checkOptions.get(key);
+	if (requiredKinds === undefined || affected.length === 0) return undefined;
 
 	const hasNeededCheck = ({ metadata, portRoutes }: Candidate) =>
-		needed.some((kind) => metadata.values.has(kind) || Object.hasOwn(portRoutes?.check?.settings ?? {}, kind));
+		requiredKinds.some((kind) => metadata.values.has(kind) || Object.hasOwn(portRoutes?.check?.settings ?? {}, kind));
 	if (affected.some(hasNeededCheck)) return undefined;
-	return `is ignored, because it needs a check such as ${needed[0]?.toUpperCase()}`;
+	return `is ignored, because it needs a check such as ${requiredKinds[0]?.toUpperCase()}`;
 }

@@ -37,11 +37,11 @@ export class Outage {
 			[...this.#footprints.values()]
 				.flatMap(({ endpoints }) => endpoints)
 				.filter(({ mac }) => !this.#interfaceByMac.has(mac));
-		const wanted = unlocated();
-		if (wanted.length === 0) return [];
+		const missing = unlocated();
+		if (missing.length === 0) return [];
 
 		const seen = this.#network.interfacesByMac();
-		for (const { mac } of wanted) {
+		for (const { mac } of missing) {
 			const name = seen.get(mac);
 			// Ignore an interface that was created after the outage began. It belongs to a new container with the same MAC
 			// address.
@@ -54,20 +54,20 @@ export class Outage {
 	takeLost(): readonly string[] {
 		const interfaces = this.#network.interfaces();
 		const hasNewInterface = [...interfaces].some((name) => !this.#interfaces.has(name));
-		const hasLeft = ({ mac }: Footprint["endpoints"][number]) => {
+		const isEndpointGone = ({ mac }: Footprint["endpoints"][number]) => {
 			const name = this.#interfaceByMac.get(mac);
 			// An address without a known interface is safe only until a new container appears that could have been given it.
 			return name === undefined ? hasNewInterface : !interfaces.has(name);
 		};
 
 		const listeners = this.#readListeners();
-		const hasChangedHands = (port: number) => {
+		const hasListenerChanged = (port: number) => {
 			const [before, now] = [this.#listeners.get(port) ?? [], listeners.get(port) ?? []];
 			return before.length + now.length > 0 && !now.some((inode) => before.includes(inode));
 		};
 
 		const lost = [...this.#footprints]
-			.filter(([, { endpoints, hostPorts }]) => endpoints.some(hasLeft) || hostPorts.some(hasChangedHands))
+			.filter(([, { endpoints, hostPorts }]) => endpoints.some(isEndpointGone) || hostPorts.some(hasListenerChanged))
 			.map(([id]) => id);
 		for (const id of lost) this.#footprints.delete(id);
 		return lost;

@@ -56,12 +56,12 @@ function getLastContact(socketPath: string | undefined): LastContact {
  * socket has been replaced, and applies only if the socket is mounted as a file. `OutageGuard` deregisters containers
  * that stop during an outage, and applies only if they run on this machine.
  */
-export function protectFromOutages(plain: Docker, options: ProtectionOptions): ProtectedDocker {
+export function protectFromOutages(unprotected: Docker, options: ProtectionOptions): ProtectedDocker {
 	const mount = options.socketPath === undefined ? undefined : findSocketMount(options.socketPath);
 	const docker =
 		mount === undefined
-			? plain
-			: new ReplacedSocket(plain, { ...options, mount, lastContact: getLastContact(options.socketPath) }).docker;
+			? unprotected
+			: new ReplacedSocket(unprotected, { ...options, mount, lastContact: getLastContact(options.socketPath) }).docker;
 	if (!options.isLocal) return { docker, recording: (servicesOf) => servicesOf };
 
 	const guard = new OutageGuard(docker, { ...options, network: hostNetwork });

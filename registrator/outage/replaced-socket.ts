@@ -47,14 +47,14 @@ interface ReplacedSocketOptions {
 export class ReplacedSocket {
 	readonly #docker: Docker;
 	readonly #options: ReplacedSocketOptions;
-	#name: string;
+	#containerName: string;
 	#newDaemon: { readonly inodes: string; readonly sinceMs: number } | undefined;
 	#isRestarting = false;
 
 	constructor(docker: Docker, options: ReplacedSocketOptions) {
 		this.#docker = docker;
 		this.#options = options;
-		this.#name = options.mount.containerId.slice(0, 12);
+		this.#containerName = options.mount.containerId.slice(0, 12);
 	}
 
 	/**
@@ -87,9 +87,9 @@ export class ReplacedSocket {
 				onOpen();
 			},
 			onEvent: (event) => {
-				const isOwn = event.containerId === mount.containerId;
-				if (isOwn && event.kind === "update") void this.#readPolicy();
-				if (isOwn && event.kind === "kill") lastContact.wasSignalled = true;
+				const isThisContainer = event.containerId === mount.containerId;
+				if (isThisContainer && event.kind === "update") void this.#readPolicy();
+				if (isThisContainer && event.kind === "kill") lastContact.wasSignalled = true;
 				onEvent(event);
 			},
 		});
@@ -101,7 +101,7 @@ export class ReplacedSocket {
 
 		try {
 			const container = parseContainer(await this.#docker.inspect(mount.containerId));
-			this.#name = container.name || this.#name;
+			this.#containerName = container.name || this.#containerName;
 			lastContact.hasRestartPolicy = restartsAfterFailure(container);
 		} catch (error) {
 			logger.warn(`failed to read the restart policy of this container: ${errorMessage(error)}`);
@@ -110,8 +110,8 @@ export class ReplacedSocket {
 
 	#restartIfItHelps(): void {
 		const { mount, lastContact, selfRestart } = this.#options;
-		const wouldBeStarted = lastContact.hasRestartPolicy && !lastContact.wasSignalled;
-		if (this.#isRestarting || !wouldBeStarted || !mount.isDeleted() || !this.#isDaemonBack()) return;
+		const wouldBeRestarted = lastContact.hasRestartPolicy && !lastContact.wasSignalled;
+		if (this.#isRestarting || !wouldBeRestarted || !mount.isDeleted() || !this.#isDaemonBack()) return;
 
 		this.#isRestarting = true;
 		selfRestart(
@@ -147,7 +147,7 @@ export class ReplacedSocket {
 		if (errorCode(error) !== "DOCKER_UNREACHABLE" || !this.#options.mount.isDeleted()) return error;
 
 		const cause = "the daemon has stopped or restarted, and this container still has its previous socket";
-		const remedy = `once Docker is running, restart the container with "docker restart ${this.#name}"`;
+		const remedy = `once Docker is running, restart the container with "docker restart ${this.#containerName}"`;
 		return new DiscoError("DOCKER_UNREACHABLE", `cannot reach Docker at ${this.#docker.address}: ${cause}; ${remedy}`, {
 			cause: error,
 			retryable: true,

@@ -1,6 +1,6 @@
 import { readFileSync, realpathSync, statSync } from "node:fs";
 import { basename } from "node:path";
-import { containerIdIn } from "../../lib/node/own-container.ts";
+import { parseContainerId } from "../../lib/node/own-container.ts";
 
 /** Docker's socket, mounted as a single file into the container of this process. */
 export interface SocketMount {
@@ -34,7 +34,7 @@ export function findSocketMount(path: string): SocketMount | undefined {
 	if (process.platform !== "linux" || statSync(path, { throwIfNoEntry: false })?.isSocket() !== true) return undefined;
 
 	const mountInfo = readFileSync("/proc/self/mountinfo", "utf8");
-	const containerId = containerIdIn(mountInfo);
+	const containerId = parseContainerId(mountInfo);
 	const mountPoint = realpathSync(path);
 	const mounts = mountInfo.split("\n").map((row) => row.split(" "));
 	// In mountinfo, column 4 is the mount point, and column 3 is the mounted file's path in its source file system.

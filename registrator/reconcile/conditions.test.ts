@@ -96,7 +96,7 @@ describe("draining", () => {
 		reconciler.signalled("a", term, 2000);
 		settle(reconciler);
 		const listed = [{ id: "a", name: "a", state: "running" as const, digest: "other" }];
-		for (const inspection of reconciler.dockerListed(reconciler.listingBegins(), listed, { missedEvents: true })) {
+		for (const inspection of reconciler.dockerListed(reconciler.beginListing(), listed, { missedEvents: true })) {
 			reconciler.inspected(inspection, response(4000));
 		}
 		expect(settle(reconciler)).toEqual([{ drain: "ended" }]);
@@ -123,7 +123,7 @@ describe("draining", () => {
 	test("is repeated if the registry has lost it, and ended if it comes from an earlier run", () => {
 		const reconciler = running();
 		const list = (draining: readonly string[]) =>
-			reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 8001))], new Set(draining));
+			reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))], new Set(draining));
 		list(["host:a:80"]);
 		expect(settle(reconciler)).toEqual([{ drain: "ended" }]);
 		reconciler.signalled("a", term, 2000);
@@ -169,7 +169,7 @@ describe("health", () => {
 
 	test("is written again after the registry has lost the service", () => {
 		const reconciler = running(passing);
-		reconciler.registryListed(reconciler.listingBegins(), [], new Set());
+		reconciler.registryListed(reconciler.beginListing(), [], new Set());
 		expect(settle(reconciler)).toEqual(["+", { health: passing }]);
 	});
 

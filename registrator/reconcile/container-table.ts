@@ -51,7 +51,7 @@ interface ContainerRecord {
 	 * A die event that arrived during an inspection. It is applied when the inspection returns, unless the result shows
 	 * that the container has been restarted since.
 	 */
-	readonly ended?: { readonly timeMs: number; readonly keep: boolean };
+	readonly pendingExit?: { readonly timeMs: number; readonly keep: boolean };
 }
 
 interface Options extends Pick<ReconcilerOptions, "entryOf" | "repair"> {
@@ -113,7 +113,7 @@ export class ContainerTable {
 	 * Returns the names of containers whose services are not known yet. Entries with these container names must not be
 	 * removed.
 	 */
-	undecidedNames(): ReadonlySet<string> {
+	namesWithUnknownServices(): ReadonlySet<string> {
 		return new Set(
 			[...this.#containers.values()]
 				.filter(({ phase, claims }) => phase === "inspecting" || (phase === "kept" && claims.length === 0))
@@ -122,7 +122,7 @@ export class ContainerTable {
 	}
 
 	/** Returns a function that tests whether the named container has the named service. */
-	serviceNames(): (container: string, service: string) => boolean {
+	createServiceLookup(): (container: string, service: string) => boolean {
 		const known = new Set(
 			[...this.#containers.values()].flatMap(({ name, claims }) =>
 				claims.map(({ service }) => JSON.stringify([name, service.name])),
@@ -136,7 +136,7 @@ export class ContainerTable {
 		const isDraining = previous?.drainingSinceMs !== undefined && timeMs <= previous.drainingSinceMs;
 
 		const epoch = ++this.#epoch;
-		return this.#inspect(containerId, {
+		return this.#beginInspection(containerId, {
 			name,
 			startedAtMs: Math.max(timeMs, previous?.startedAtMs ?? 0),
 			epoch: previous?.epoch ?? epoch,
@@ -153,10 +153,10 @@ export class ContainerTable {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.generation !== generation) return;
 
-		const { ended, ...rest } = record;
+		const { pendingExit, ...rest } = record;
 		// The container is not running, or the die event that arrived during the inspection belongs to the inspected run.
-		if (response === undefined || (ended !== undefined && response.startedAtMs <= ended.timeMs)) {
-			this.#end(containerId, record, ended?.keep ?? false);
+		if (response === undefined || (pendingExit !== undefined && response.startedAtMs <= pendingExit.timeMs)) {
+			this.#handleExit(containerId, record, pendingExit?.keep ?? false);
 			return;
 		}
 
@@ -178,7 +178,7 @@ export class ContainerTable {
 
 	changed(containerId: string): Inspection | undefined {
 		const record = this.#containers.get(containerId);
-		return record === undefined || record.phase === "kept" ? undefined : this.#inspect(containerId, record);
+		return record === undefined || record.phase === "kept" ? undefined : this.#beginInspection(containerId, record);
 	}
 
 	died(containerId: string, timeMs: number, keep: boolean): void {
@@ -187,8 +187,8 @@ export class ContainerTable {
 
 		// During an inspection, only remember the latest exit. The result will show whether the container has restarted
 		// since.
-		if (record.phase !== "inspecting") this.#end(containerId, record, keep);
-		else if (timeMs > (record.ended?.timeMs ?? 0)) this.#put(containerId, { ...record, ended: { timeMs, keep } });
+		if (record.phase !== "inspecting") this.#handleExit(containerId, record, keep);
+		else if (timeMs > (record.pendingExit?.timeMs ?? 0)) this.#put(containerId, { ...record, pendingExit: { timeMs, keep } });
 	}
 
 	destroyed(containerId: string): void {
@@ -229,38 +229,38 @@ export class ContainerTable {
 	}
 
 	dockerListed(
-		listedAt: number,
+		listingGeneration: number,
 		listed: readonly ListedContainer[],
 		{ missedEvents }: { readonly missedEvents: boolean },
 	): readonly Inspection[] {
 		this.#isListed = true;
-		const missing = this.#options.repair ? this.#dropMissing(listedAt, listed) : [];
-		return [...missing, ...listed.flatMap((container) => this.#compare(listedAt, container, missedEvents) ?? [])];
+		const missing = this.#options.repair ? this.#dropMissing(listingGeneration, listed) : [];
+		return [...missing, ...listed.flatMap((container) => this.#compareWithListing(listingGeneration, container, missedEvents) ?? [])];
 	}
 
 	/**
 	 * Removes the containers that are missing from the listing. Those that are being inspected are not removed, but
 	 * inspected again. Returns these new inspections.
 	 */
-	#dropMissing(listedAt: number, listed: readonly ListedContainer[]): readonly Inspection[] {
+	#dropMissing(listingGeneration: number, listed: readonly ListedContainer[]): readonly Inspection[] {
 		const inspections: Inspection[] = [];
 		const present = new Set(listed.map(({ id }) => id));
 		for (const [id, record] of this.#containers) {
-			if (present.has(id) || record.generation > listedAt) continue;
+			if (present.has(id) || record.generation > listingGeneration) continue;
 			// The inspection in progress may be newer than the listing, so the container may be running after all.
-			if (record.phase === "inspecting") inspections.push(this.#inspect(id, record));
+			if (record.phase === "inspecting") inspections.push(this.#beginInspection(id, record));
 			else this.destroyed(id);
 		}
 		return inspections;
 	}
 
 	/** Compares a listed container with what is known about it, and returns an inspection if one is needed. */
-	#compare(listedAt: number, listed: ListedContainer, missedEvents: boolean): Inspection | undefined {
+	#compareWithListing(listingGeneration: number, listed: ListedContainer, missedEvents: boolean): Inspection | undefined {
 		const { repair, generations } = this.#options;
 		const { id, name, digest } = listed;
 		const record = this.#containers.get(id);
 		// The record is newer than the listing.
-		if (record !== undefined && record.generation > listedAt) return undefined;
+		if (record !== undefined && record.generation > listingGeneration) return undefined;
 
 		if (listed.state === "kept") {
 			const generation = generations.next();
@@ -272,10 +272,10 @@ export class ContainerTable {
 		// After missed events, even a container that looks unchanged may have been restarted.
 		const isUpToDate = record?.phase === "up" && (!repair || record.digest === digest);
 		if (isUpToDate && !missedEvents) return undefined;
-		if (record !== undefined) return this.#inspect(id, { ...record, name, digest });
+		if (record !== undefined) return this.#beginInspection(id, { ...record, name, digest });
 
 		const epoch = ++this.#epoch;
-		return this.#inspect(id, { startedAtMs: 0, epoch, nextEpoch: epoch, claims: [], name, digest });
+		return this.#beginInspection(id, { startedAtMs: 0, epoch, nextEpoch: epoch, claims: [], name, digest });
 	}
 
 	/** Gives every container a new epoch, so that all of their services are registered again. */
@@ -298,14 +298,14 @@ export class ContainerTable {
 	}
 
 	/** Stores the record in the phase `inspecting`, and returns the inspection for the caller to carry out. */
-	#inspect(containerId: string, record: Omit<ContainerRecord, "generation" | "phase">): Inspection {
+	#beginInspection(containerId: string, record: Omit<ContainerRecord, "generation" | "phase">): Inspection {
 		const generation = this.#options.generations.next();
 		this.#put(containerId, { ...record, generation, phase: "inspecting" });
 		return { containerId, generation };
 	}
 
 	/** Handles the exit of a container. With `keep`, its services stay in the registry. */
-	#end(containerId: string, record: ContainerRecord, keep: boolean): void {
+	#handleExit(containerId: string, record: ContainerRecord, keep: boolean): void {
 		const { repair, generations, onAbandoned } = this.#options;
 		this.destroyed(containerId);
 		if (!keep) return;

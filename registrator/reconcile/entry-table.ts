@@ -61,7 +61,7 @@ export class EntryTable {
 	 * The rejected operations, which are not retried until `clearRejections` is called. Maps an entry key to the epoch of
 	 * the rejected claim, or to `removalEpoch`.
 	 */
-	readonly #refused = new Map<string, number>();
+	readonly #rejectedEpochs = new Map<string, number>();
 	/**
 	 * How many times we have removed each entry that we found but did not register. The count is reset when we register
 	 * the entry ourselves.
@@ -77,15 +77,15 @@ export class EntryTable {
 	 * draining there. Returns the entries that keep coming back after we remove them.
 	 */
 	listed(
-		listedAt: number,
+		listingGeneration: number,
 		entries: readonly RegistryEntry[],
-		wanted: ReadonlyMap<string, Winner>,
+		claims: ReadonlyMap<string, Winner>,
 		draining: ReadonlySet<string> | undefined,
 	): readonly RegistryEntry[] {
 		// Forget the entries that have disappeared from the registry, unless our own writes are newer than the listing.
 		const present = new Set(entries.map(({ key }) => key));
-		for (const [key, { generation: touchedAt }] of this.#known) {
-			if (present.has(key) || this.#inProgress.has(key) || touchedAt >= listedAt) continue;
+		for (const [key, { generation: lastWriteGeneration }] of this.#known) {
+			if (present.has(key) || this.#inProgress.has(key) || lastWriteGeneration >= listingGeneration) continue;
 			this.#known.delete(key);
 			this.#conditions.delete(key);
 		}
@@ -95,9 +95,9 @@ export class EntryTable {
 		for (const entry of entries) {
 			const { key } = entry;
 			const known = this.#known.get(key);
-			if (this.#inProgress.has(key) || (known !== undefined && known.generation > listedAt)) continue;
+			if (this.#inProgress.has(key) || (known !== undefined && known.generation > listingGeneration)) continue;
 
-			if (known !== undefined || wanted.has(key)) {
+			if (known !== undefined || claims.has(key)) {
 				this.#known.set(key, { entry, epoch: known?.epoch ?? foundEpoch, generation: known?.generation ?? 0 });
 				const condition = this.#conditions.get(key) ?? noCondition;
 				if (draining !== undefined) this.#conditions.set(key, { ...condition, draining: draining.has(key) });
@@ -123,7 +123,7 @@ export class EntryTable {
 	}
 
 	/** Records entries that were found in the registry and are to be removed. */
-	found(entries: readonly RegistryEntry[]): void {
+	scheduleRemoval(entries: readonly RegistryEntry[]): void {
 		const generation = this.#options.generations.current();
 		for (const entry of entries) {
 			if (!this.#known.has(entry.key)) this.#known.set(entry.key, { entry, epoch: foundEpoch, generation });
@@ -135,8 +135,8 @@ export class EntryTable {
 		for (const { key } of entries) this.#known.delete(key);
 	}
 
-	forgetRefusals(): void {
-		this.#refused.clear();
+	clearRejections(): void {
+		this.#rejectedEpochs.clear();
 	}
 
 	/** Schedules all conditions to be written again, so that their checks do not expire. */
@@ -152,22 +152,22 @@ export class EntryTable {
 	/** Returns the operations to carry out now, and marks them as in progress. */
 	plan(
 		operationsMax: number,
-		wanted: ReadonlyMap<string, Winner>,
-		containers: { readonly isListed: boolean; undecidedNames(): ReadonlySet<string> },
+		claims: ReadonlyMap<string, Winner>,
+		containers: { readonly isListed: boolean; namesWithUnknownServices(): ReadonlySet<string> },
 	): readonly Operation[] {
 		// Register the claimed entries that are missing or outdated, and update their conditions.
 		const operations: Operation[] = [];
-		for (const winner of wanted.values()) {
+		for (const winner of claims.values()) {
 			if (operations.length >= operationsMax) break;
 			const operation = this.#planCorrection(winner);
 			if (operation !== undefined) operations.push(operation);
 		}
 
 		// Remove the entries that no container claims.
-		const unknownContainers = containers.undecidedNames();
+		const unknownContainers = containers.namesWithUnknownServices();
 		for (const [key, { entry, epoch }] of this.#known) {
 			if (operations.length >= operationsMax) break;
-			if (wanted.has(key) || this.#inProgress.has(key) || this.#refused.get(key) === removalEpoch) continue;
+			if (claims.has(key) || this.#inProgress.has(key) || this.#rejectedEpochs.get(key) === removalEpoch) continue;
 			// Until Docker's containers have been listed, an entry from a previous run may still turn out to be claimed.
 			if (epoch === foundEpoch && !containers.isListed) continue;
 
@@ -190,12 +190,12 @@ export class EntryTable {
 		const { entry, service, epoch } = winner;
 		if (this.#inProgress.has(entry.key)) return undefined;
 
-		const found = this.#known.get(entry.key);
-		const again = found !== undefined && found.entry.fingerprint === entry.fingerprint;
-		if (again && found.epoch >= epoch) return this.#planConditionWrite(winner);
+		const known = this.#known.get(entry.key);
+		const isRepeat = known !== undefined && known.entry.fingerprint === entry.fingerprint;
+		if (isRepeat && known.epoch >= epoch) return this.#planConditionWrite(winner);
 
-		if (this.#refused.get(entry.key) === epoch) return undefined;
-		return { kind: "register", entry, service, epoch, again };
+		if (this.#rejectedEpochs.get(entry.key) === epoch) return undefined;
+		return { kind: "register", entry, service, epoch, isRepeat };
 	}
 
 	/** Returns the operation that writes a registered entry's condition, or undefined if there is nothing to write. */
@@ -205,15 +205,15 @@ export class EntryTable {
 
 		const draining = drainingUntilMs !== undefined;
 		const health = service.health === undefined ? "" : JSON.stringify(service.health);
-		const again = draining === previous.draining && health === previous.health;
-		if (again && !previous.due) return undefined;
+		const isRepeat = draining === previous.draining && health === previous.health;
+		if (isRepeat && !previous.due) return undefined;
 
 		const drainEnd: ConditionChange = previous.draining ? { drain: "ended" } : {};
 		const drainChange: ConditionChange = draining ? { drain: { untilMs: drainingUntilMs } } : drainEnd;
 		const healthChange: ConditionChange = service.health === undefined ? {} : { health: service.health };
 		const change: ConditionChange = { ...drainChange, ...healthChange };
 		if (Object.keys(change).length === 0) return undefined;
-		return { kind: "condition", entry, change, again, written: { draining, health, due: false } };
+		return { kind: "condition", entry, change, isRepeat, written: { draining, health, due: false } };
 	}
 
 	/** Records the outcome of an operation. */
@@ -240,7 +240,7 @@ export class EntryTable {
 
 	#finishRegistration({ entry, epoch }: Operation & { kind: "register" }, outcome: Outcome, generation: number): void {
 		const { key } = entry;
-		this.#refused.delete(key);
+		this.#rejectedEpochs.delete(key);
 		this.#foundRemovals.delete(key);
 		// The registry may now have the check status from an earlier registration, or the initial status from this one, so
 		// the current condition must be written again.
@@ -249,11 +249,11 @@ export class EntryTable {
 		if (outcome === "done") this.#known.set(key, { entry, epoch, generation });
 		else if (outcome === "unreachable" && this.#options.repair) {
 			this.#known.set(key, { entry, epoch: unconfirmedEpoch, generation });
-		} else this.#refused.set(key, epoch);
+		} else this.#rejectedEpochs.set(key, epoch);
 	}
 
 	#finishRemoval(key: string, outcome: Outcome): void {
-		this.#refused.delete(key);
+		this.#rejectedEpochs.delete(key);
 		if (outcome === "done") this.#conditions.delete(key);
 
 		// Without `repair`, a failed removal is not retried, so the entry is forgotten either way.
@@ -261,17 +261,17 @@ export class EntryTable {
 			const wasFound = this.#known.get(key)?.epoch === foundEpoch;
 			if (wasFound) this.#foundRemovals.set(key, (this.#foundRemovals.get(key) ?? 0) + 1);
 			this.#known.delete(key);
-		} else if (outcome === "refused") this.#refused.set(key, removalEpoch);
+		} else if (outcome === "refused") this.#rejectedEpochs.set(key, removalEpoch);
 	}
 
-	overview(wanted: ReadonlyMap<string, Winner>): Overview["services"] {
-		return [...wanted.values()]
+	overview(claims: ReadonlyMap<string, Winner>): Overview["services"] {
+		return [...claims.values()]
 			.map(({ service, entry, epoch, drainingUntilMs }) => {
 				const { id, name, address, port, health } = service;
-				const found = this.#known.get(entry.key);
+				const known = this.#known.get(entry.key);
 
-				const isRegistered = found?.entry.fingerprint === entry.fingerprint && found.epoch >= epoch;
-				const unregisteredState = this.#refused.get(entry.key) === epoch ? "refused" : "pending";
+				const isRegistered = known?.entry.fingerprint === entry.fingerprint && known.epoch >= epoch;
+				const unregisteredState = this.#rejectedEpochs.get(entry.key) === epoch ? "refused" : "pending";
 				const state = isRegistered ? "registered" : unregisteredState;
 				return {
 					id,

@@ -132,7 +132,7 @@ function simulate(seed: number) {
 	};
 
 	const listDocker = (missedEvents: boolean) => {
-		const generation = reconciler.listingBegins();
+		const generation = reconciler.beginListing();
 		at(late(), () => {
 			const listed = [...docker.values()]
 				.filter(({ running }) => running)
@@ -150,13 +150,13 @@ function simulate(seed: number) {
 		});
 	};
 	const listRegistry = () => {
-		const generation = reconciler.listingBegins();
+		const generation = reconciler.beginListing();
 		at(late(), () => {
 			const entries = [...registry.values()];
 			const draining = new Set(entries.map(({ key }) => key).filter((key) => conditions.get(key)?.draining));
 			at(late(), () => {
 				reconciler.registryListed(generation, entries, draining);
-				reconciler.forgetRefusals();
+				reconciler.clearRejections();
 			});
 		});
 	};

@@ -10,7 +10,7 @@ function text(operation: Operation): string {
 		case "deregister":
 			return `-${operation.entry.id}`;
 		case "condition":
-			return `?${operation.entry.id}${operation.again ? " again" : ""} ${JSON.stringify(operation.change)}`;
+			return `?${operation.entry.id}${operation.isRepeat ? " again" : ""} ${JSON.stringify(operation.change)}`;
 	}
 }
 
@@ -78,7 +78,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		start(reconciler, "a", 1, 8001);
 		reconciler.finished(reconciler.plan(1)[0] as Operation, "refused");
 		expect(reconciler.plan(1)).toEqual([]);
-		reconciler.forgetRefusals();
+		reconciler.clearRejections();
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
 	});
 
@@ -112,7 +112,7 @@ describe("with repair", () => {
 		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
-		const inspections = reconciler.dockerListed(reconciler.listingBegins(), [running("b")], { missedEvents: true });
+		const inspections = reconciler.dockerListed(reconciler.beginListing(), [running("b")], { missedEvents: true });
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 		for (const inspection of inspections) {
 			reconciler.inspected(inspection, { name: "b", startedAtMs: 1, services: [registration("b", 8002)] });
@@ -124,7 +124,7 @@ describe("with repair", () => {
 		const reconciler = createHostReconciler(true);
 		start(reconciler, "gone", 1, 8001);
 		settle(reconciler);
-		const generation = reconciler.listingBegins();
+		const generation = reconciler.beginListing();
 		start(reconciler, "new", 2, 8002);
 		reconciler.died("gone", 3, false);
 		settle(reconciler);
@@ -138,7 +138,7 @@ describe("with repair", () => {
 	test("a changed digest causes an inspection", () => {
 		const reconciler = createHostReconciler(true);
 		const list = (digest: string) =>
-			reconciler.dockerListed(reconciler.listingBegins(), [running("a", digest)], { missedEvents: false });
+			reconciler.dockerListed(reconciler.beginListing(), [running("a", digest)], { missedEvents: false });
 		for (const inspection of list("1")) {
 			reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
 		}
@@ -151,8 +151,8 @@ describe("with repair", () => {
 		start(reconciler, "a", 1, 8001);
 		start(reconciler, "b", 1, 8002);
 		settle(reconciler);
-		reconciler.dockerListed(reconciler.listingBegins(), [running("a"), running("b")], { missedEvents: false });
-		reconciler.registryListed(reconciler.listingBegins(), [
+		reconciler.dockerListed(reconciler.beginListing(), [running("a"), running("b")], { missedEvents: false });
+		reconciler.registryListed(reconciler.beginListing(), [
 			entryOf(registration("a", 9)),
 			entryOf(registration("left", 80)),
 			entryOf(registration("other", 80, "otherhost:other:80")),
@@ -163,10 +163,10 @@ describe("with repair", () => {
 
 	test("removes nothing before Docker was listed, or while the container is being inspected", () => {
 		const reconciler = createHostReconciler(true);
-		const list = () => reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 8001))]);
+		const list = () => reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))]);
 		list();
 		expect(settle(reconciler)).toEqual([]);
-		const [question] = reconciler.dockerListed(reconciler.listingBegins(), [running("a")], { missedEvents: true });
+		const [question] = reconciler.dockerListed(reconciler.beginListing(), [running("a")], { missedEvents: true });
 		list();
 		expect(settle(reconciler)).toEqual([]);
 		reconciler.inspected(question as NonNullable<typeof question>, { name: "a", startedAtMs: 1, services: [] });
@@ -175,8 +175,8 @@ describe("with repair", () => {
 
 	test("leaves an entry alone that returns after each removal, because it belongs to another registrator", () => {
 		const reconciler = createHostReconciler(true);
-		reconciler.dockerListed(reconciler.listingBegins(), [], { missedEvents: true });
-		const list = () => reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 1))]);
+		reconciler.dockerListed(reconciler.beginListing(), [], { missedEvents: true });
+		const list = () => reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 1))]);
 		for (let round = 0; round < 2; round++) {
 			expect(list()).toEqual([]);
 			expect(settle(reconciler)).toEqual(["-host:a:80"]);
@@ -209,10 +209,10 @@ describe("with repair", () => {
 	test("also after a restart of the registrator", () => {
 		const reconciler = createHostReconciler(true);
 		const kept = { id: "a", name: "a", state: "kept" as const, digest: "" };
-		reconciler.dockerListed(reconciler.listingBegins(), [kept], { missedEvents: true });
-		reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 8001))]);
+		reconciler.dockerListed(reconciler.beginListing(), [kept], { missedEvents: true });
+		reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))]);
 		expect(settle(reconciler)).toEqual([]);
-		reconciler.dockerListed(reconciler.listingBegins(), [], { missedEvents: false });
+		reconciler.dockerListed(reconciler.beginListing(), [], { missedEvents: false });
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 });
@@ -232,7 +232,7 @@ describe("without repair", () => {
 	test("cleanup removes our entries without a container of this name that has the service", () => {
 		const reconciler = createHostReconciler(false);
 		start(reconciler, "a", 1, 8001);
-		reconciler.dockerListed(reconciler.listingBegins(), [running("a")], { missedEvents: false });
+		reconciler.dockerListed(reconciler.beginListing(), [running("a")], { missedEvents: false });
 		settle(reconciler);
 		reconciler.removeDangling([
 			entryOf(registration("a", 8001)),

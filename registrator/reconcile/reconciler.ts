@@ -26,23 +26,23 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		endOverdueDrains: (nowMs, graceMs) => containers.endOverdueDrains(nowMs, graceMs),
 		died: (containerId, timeMs, keep) => containers.died(containerId, timeMs, keep),
 		destroyed: (containerId) => containers.destroyed(containerId),
-		listingBegins: generations.next,
-		dockerListed: (listedAt, listed, { missedEvents }) => containers.dockerListed(listedAt, listed, { missedEvents }),
-		registryListed: (listedAt, listed, draining) => entries.listed(listedAt, listed, containers.claims(), draining),
+		beginListing: generations.next,
+		dockerListed: (listingGeneration, listed, { missedEvents }) => containers.dockerListed(listingGeneration, listed, { missedEvents }),
+		registryListed: (listingGeneration, listed, draining) => entries.listed(listingGeneration, listed, containers.claims(), draining),
 		removeDangling(listed) {
-			const hasService = containers.serviceNames();
+			const hasService = containers.createServiceLookup();
 			const dangling = listed.filter((entry) => {
 				const container = options.ownContainerName(entry);
 				return container !== undefined && !hasService(container, entry.name);
 			});
-			entries.found(dangling);
+			entries.scheduleRemoval(dangling);
 		},
 		registerAgain: () => containers.registerAgain(),
 		refreshConditions: () => entries.refreshConditions(),
-		forgetRefusals: () => entries.forgetRefusals(),
+		clearRejections: () => entries.clearRejections(),
 		plan: (operationsMax) => entries.plan(operationsMax, containers.claims(), containers),
 		finished: (operation, outcome) => entries.finished(operation, outcome),
-		wanted: () => [...containers.claims().values()],
+		claimedServices: () => [...containers.claims().values()],
 		overview: () => ({ containers: containers.overview(), services: entries.overview(containers.claims()) }),
 	};
 }

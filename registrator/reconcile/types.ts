@@ -24,7 +24,7 @@ export type Operation =
 			/** The sequence number of the container's start. A later start has a higher epoch. */
 			readonly epoch: number;
 			/** True if, as far as we know, the registry already has this entry. */
-			readonly again: boolean;
+			readonly isRepeat: boolean;
 	  }
 	| {
 			readonly kind: "condition";
@@ -34,7 +34,7 @@ export type Operation =
 			 * True if, as far as we know, nothing has changed, and the condition is only rewritten to keep the check from
 			 * expiring.
 			 */
-			readonly again: boolean;
+			readonly isRepeat: boolean;
 			/** The condition to remember after the write. */
 			readonly written: WrittenCondition;
 	  }
@@ -165,7 +165,7 @@ export interface Reconciler {
 	 * Call this before requesting a listing from Docker or the registry, and pass the returned generation along with the
 	 * listing.
 	 */
-	listingBegins(): number;
+	beginListing(): number;
 	/**
 	 * Handles a complete listing from Docker, and returns the inspections that are needed. `missedEvents` means that the
 	 * event stream was interrupted before the listing.
@@ -196,7 +196,7 @@ export interface Reconciler {
 	/** Schedules all services to be registered again, even if the registry seems to have them. */
 	registerAgain(): void;
 	/** Allows rejected operations to be retried. */
-	forgetRefusals(): void;
+	clearRejections(): void;
 	/**
 	 * Returns up to `operationsMax` operations to carry out now. They count as in progress until they are passed to
 	 * `finished`.
@@ -205,12 +205,12 @@ export interface Reconciler {
 	// Records the outcome of an operation that `plan` returned.
 	finished(operation: Operation, outcome: Outcome): void;
 	/** Returns the services that the containers claim, regardless of what the registry has. */
-	wanted(): readonly WantedEntry[];
+	claimedServices(): readonly ClaimedService[];
 	/** Returns the current state for display. */
 	overview(): Overview;
 }
 
-export interface WantedEntry {
+export interface ClaimedService {
 	readonly service: WantedService;
 	/** Undefined unless the service is draining. */
 	readonly drainingUntilMs: number | undefined;

@@ -12,29 +12,29 @@ export interface AnnouncedSource {
 }
 
 /** Summarizes the registrator's state for the announcement that it sends to the agent. */
-export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
+export function buildAnnouncedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	const containers = overviews.flatMap((overview) => overview.containers);
 	const services = overviews.flatMap((overview) => overview.services);
-	const missing = services.filter(({ state }) => state !== "registered");
+	const unregistered = services.filter(({ state }) => state !== "registered");
 
 	// A rejected service returns to the state `pending` during each retry, so use the recorded rejections instead of its
 	// state.
-	const refusals = missing.flatMap(({ id }) => {
-		const reason = sources.map(({ status }) => status.refusals.get(id)).find((found) => found !== undefined);
+	const rejections = unregistered.flatMap(({ id }) => {
+		const reason = sources.map(({ status }) => status.rejections.get(id)).find((found) => found !== undefined);
 		return reason === undefined ? [] : [`the registry rejected the service ${id}: ${reason}`];
 	});
-	const pending = missing.length - refusals.length;
+	const pending = unregistered.length - rejections.length;
 
 	const parts = [
 		formatCount(containers.length, "container"),
 		formatCount(services.length, "service"),
 		...(pending === 0 ? [] : [`${pending} not registered yet`]),
-		...(refusals.length === 0 ? [] : [`${refusals.length} rejected by the registry`]),
+		...(rejections.length === 0 ? [] : [`${rejections.length} rejected by the registry`]),
 	];
 
 	// Crashed containers are reported too, but they do not affect the registrator's readiness.
-	const blocking = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
+	const blocking = [...sources.flatMap(({ status }) => dockerProblems(status)), ...rejectionProblems(rejections)];
 	const isListed = sources.some(({ status }) => status.dockerListed);
 	return {
 		Ready: isListed && pending === 0 && blocking.length === 0,
@@ -68,7 +68,7 @@ function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly T
  * Combines all rejections into one problem, because a single cause, such as a missing permission, can affect every
  * service.
  */
-function refusalProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
+function rejectionProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
 	if (first === undefined) return [];
 	return [
 		{

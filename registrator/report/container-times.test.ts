@@ -7,17 +7,17 @@ it("measures from the event until the service is written, and forgets the event 
 	const times = new ContainerTimes(clock);
 
 	const write = (isRemoval = false) => {
-		const written = times.writing({ id: "h:web:80", name: "web" }, isRemoval);
+		const written = times.beginWrite({ id: "h:web:80", name: "web" }, isRemoval);
 		clock.advance(4);
 		written();
 	};
 
-	times.event("c1");
+	times.recordEvent("c1");
 	clock.advance(10);
 	times.inspected("c1", ["h:web:80"]);
 	write();
 	write();
-	times.event("c1");
+	times.recordEvent("c1");
 	clock.advance(1);
 	write(true);
 
@@ -42,16 +42,16 @@ it("measures from the event until the service is written, and forgets the event 
 it("does not name an event as the cause of a much later write, unless writes failed since then", () => {
 	const clock = new FakeClock();
 	const times = new ContainerTimes(clock);
-	const write = () => times.writing({ id: "h:web:80", name: "web" }, false);
+	const write = () => times.beginWrite({ id: "h:web:80", name: "web" }, false);
 	const stepsOf = () => times.log.changes.at(-1)?.Steps.map(({ Name }) => Name);
-	times.event("c1");
+	times.recordEvent("c1");
 	times.inspected("c1", ["h:web:80"]);
 	write();
 	clock.advance(60_000);
 	write()();
 
 	expect(stepsOf()).toEqual(["event", "register"]);
-	times.event("c1");
+	times.recordEvent("c1");
 	clock.advance(60_000);
 	write()();
 	expect(stepsOf()).toEqual(["register"]);
@@ -59,9 +59,9 @@ it("does not name an event as the cause of a much later write, unless writes fai
 
 it("still measures after many containers have ended", () => {
 	const times = new ContainerTimes(new FakeClock());
-	for (let count = 0; count <= 10_000; count++) times.event(`ended-${count}`);
-	times.event("c1");
+	for (let count = 0; count <= 10_000; count++) times.recordEvent(`ended-${count}`);
+	times.recordEvent("c1");
 	times.inspected("c1", ["h:web:80"]);
-	times.writing({ id: "h:web:80", name: "web" }, false)();
+	times.beginWrite({ id: "h:web:80", name: "web" }, false)();
 	expect(times.log.changes.at(-1)?.Steps).toHaveLength(2);
 });

@@ -9,7 +9,7 @@ const servicesMax = 10_000;
  * A write that begins more than this long after an event is not attributed to that event. It has some other cause, such
  * as a registry that lost its data.
  */
-const causeMsMax = 30_000;
+const causeAgeMsMax = 30_000;
 
 /** An event that requires a service to be written. */
 interface Cause {
@@ -29,9 +29,9 @@ export class ContainerTimes {
 	 * The time of each container's last event, until the container is inspected. Containers that have exited are never
 	 * inspected, so they stay here until newer ones evict them.
 	 */
-	readonly #events = new BoundedMap<string, number>({ entriesMax: servicesMax });
+	readonly #eventTimes = new BoundedMap<string, number>({ entriesMax: servicesMax });
 	/** The container ID, by service ID. */
-	readonly #containers = new BoundedMap<string, string>({ entriesMax: servicesMax });
+	readonly #containerIdByService = new BoundedMap<string, string>({ entriesMax: servicesMax });
 	/** The event that is waiting to be written, by service ID. */
 	readonly #causes = new BoundedMap<string, Cause>({ entriesMax: servicesMax });
 
@@ -41,43 +41,43 @@ export class ContainerTimes {
 	}
 
 	/** Records an event that may change a container's services. */
-	event(containerId: string): void {
+	recordEvent(containerId: string): void {
 		const nowMs = this.#clock.monotonicMs();
-		this.#events.set(containerId, nowMs);
-		for (const [service, container] of this.#containers)
+		this.#eventTimes.set(containerId, nowMs);
+		for (const [service, container] of this.#containerIdByService)
 			if (container === containerId) this.#recordCause(service, nowMs);
 	}
 
 	/** Records the services of a container once it has been inspected. */
 	inspected(containerId: string, serviceIds: readonly string[]): void {
-		const eventMs = this.#events.get(containerId);
-		this.#events.delete(containerId);
+		const eventMs = this.#eventTimes.get(containerId);
+		this.#eventTimes.delete(containerId);
 
 		for (const id of serviceIds) {
 			// A new container can reuse an old one's name, and thus its service IDs. It must not inherit the old container's
 			// events.
-			if (this.#containers.get(id) !== containerId) this.#causes.delete(id);
-			this.#containers.set(id, containerId);
+			if (this.#containerIdByService.get(id) !== containerId) this.#causes.delete(id);
+			this.#containerIdByService.set(id, containerId);
 			if (eventMs !== undefined) this.#recordCause(id, eventMs);
 		}
 	}
 
 	/** Records that a write is starting. Call the returned function when the write has succeeded. */
-	writing({ id, name }: { readonly id: string; readonly name: string }, isRemoval: boolean): () => void {
+	beginWrite({ id, name }: { readonly id: string; readonly name: string }, isRemoval: boolean): () => void {
 		const startMs = this.#clock.monotonicMs();
 		const cause = this.#causes.get(id);
-		const isCause = cause !== undefined && (cause.isTried || startMs - cause.eventMs <= causeMsMax);
-		if (isCause) cause.isTried = true;
+		const isCausedByEvent = cause !== undefined && (cause.isTried || startMs - cause.eventMs <= causeAgeMsMax);
+		if (isCausedByEvent) cause.isTried = true;
 
 		return () => {
 			this.#causes.delete(id);
-			if (isRemoval) this.#containers.delete(id);
+			if (isRemoval) this.#containerIdByService.delete(id);
 
 			const endMs = this.#clock.monotonicMs();
 
 			// The arguments are the names of the steps, and the times at which they begin and end.
 			const change = { Service: name, Instance: id };
-			if (isCause) this.log.add(change, ["event", "register"], [cause.eventMs, startMs, endMs]);
+			if (isCausedByEvent) this.log.add(change, ["event", "register"], [cause.eventMs, startMs, endMs]);
 			else this.log.add(change, ["register"], [startMs, endMs]);
 		};
 	}

@@ -21,19 +21,19 @@ export interface DeduplicatedLog {
 	 * Logs the lines unless they are the same as the last ones for this subject. An empty list means that the subject's
 	 * problem is resolved.
 	 */
-	say(subject: string, lines: readonly Line[]): void;
+	report(subject: string, lines: readonly Line[]): void;
 }
 
 export function createDeduplicatedLog(logger: Logger): DeduplicatedLog {
-	const last = new BoundedMap<string, string>({ entriesMax: subjectsMax });
+	const lastTextBySubject = new BoundedMap<string, string>({ entriesMax: subjectsMax });
 
 	return {
-		say(subject, lines) {
+		report(subject, lines) {
 			const text = lines.map((line) => line.text).join("\n");
-			if (text === (last.get(subject) ?? "")) return;
+			if (text === (lastTextBySubject.get(subject) ?? "")) return;
 
-			if (text === "") last.delete(subject);
-			else last.set(subject, text);
+			if (text === "") lastTextBySubject.delete(subject);
+			else lastTextBySubject.set(subject, text);
 			for (const { level, text: message, fields } of lines) logger[level](message, fields);
 		},
 	};

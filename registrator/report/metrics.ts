@@ -40,12 +40,12 @@ function counterMetricName(countName: string): string {
 }
 
 /** Returns the current metrics, summed over all sources. */
-export function registratorFamilies(
+export function buildRegistratorMetrics(
 	statuses: readonly SyncStatus[],
 	{ containers, services }: Overview,
 	counts: Readonly<Record<CountName, number>>,
 ): readonly MetricFamily[] {
-	const allSources = (predicate: (status: SyncStatus) => boolean) => Number(statuses.every(predicate));
+	const oneIfAllSources = (predicate: (status: SyncStatus) => boolean) => Number(statuses.every(predicate));
 	const countServices = (isCounted: (state: string) => boolean) =>
 		services.filter(({ state }) => isCounted(state)).length;
 	const counters = Object.entries(counts).map(([name, value]) => [counterMetricName(name), value] as const);
@@ -53,11 +53,11 @@ export function registratorFamilies(
 	return [
 		...buildMetricFamilies(registratorMetrics, {
 			disco_registrator_containers: containers.length,
-			disco_registrator_registry_reachable: allSources((status) => status.registryReachable),
+			disco_registrator_registry_reachable: oneIfAllSources((status) => status.registryReachable),
 			disco_registrator_services: services.length,
 			disco_registrator_services_pending: countServices((state) => state !== "registered"),
 			disco_registrator_services_refused: countServices((state) => state === "refused"),
-			disco_registrator_source_connected: allSources((status) => status.dockerConnected),
+			disco_registrator_source_connected: oneIfAllSources((status) => status.dockerConnected),
 			...Object.fromEntries(counters),
 		}),
 		...buildMetricFamilies(processMetrics, processReadings()),

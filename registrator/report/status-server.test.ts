@@ -15,7 +15,7 @@ afterEach(async () => {
 async function setUp() {
 	const status = createStatus();
 	const reconciler = createHostReconciler(true);
-	const source = { answers: async () => true };
+	const source = { isResponding: async () => true };
 	const inspection = reconciler.started("c1", "a", 1);
 	reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
 
@@ -73,7 +73,7 @@ test("/state lists containers and services with their state", async () => {
 		["refused", "refused"],
 		["done", "registered"],
 	] as const) {
-		reconciler.forgetRefusals();
+		reconciler.clearRejections();
 		for (const operation of reconciler.plan(1)) reconciler.finished(operation, outcome);
 		expect(await services()).toEqual([{ ...service, state }]);
 	}

@@ -4,7 +4,7 @@ import type { MetricFamily } from "../../lib/metrics/index.ts";
 import { type Page, plainPage, type StatusServer, serveStatus } from "../../lib/tools/status-server.ts";
 import { parseStatusAddress } from "../options.ts";
 import type { Overview } from "../reconcile/types.ts";
-import { registratorFamilies } from "./metrics.ts";
+import { buildRegistratorMetrics } from "./metrics.ts";
 import { type CountName, countDescriptions, type SyncStatus } from "./status.ts";
 
 /** Everything that the status server reports on. */
@@ -24,7 +24,7 @@ export interface StatusSource {
 	readonly address: string;
 	readonly status: SyncStatus;
 	/** Returns whether the source is responding. Called for `/ready`. */
-	readonly answers: () => Promise<boolean>;
+	readonly isResponding: () => Promise<boolean>;
 	/** Returns the reconciler's state, or undefined until both Docker and the registry have been reached. */
 	readonly overview: () => Overview | undefined;
 }
@@ -71,12 +71,12 @@ async function renderPage(path: string, options: StatusServerOptions): Promise<P
 	}
 }
 
-async function notReadyReasons({ status, answers, address }: StatusSource): Promise<string[]> {
+async function notReadyReasons({ status, isResponding, address }: StatusSource): Promise<string[]> {
 	const { dockerConnected, dockerListed, registryReachable } = status;
 	const reasons: string[] = [];
 
 	if (!dockerConnected) reasons.push(`not connected to ${address}`);
-	else if (!(await answers())) reasons.push(`${address} is not responding`);
+	else if (!(await isResponding())) reasons.push(`${address} is not responding`);
 	if (!dockerListed) reasons.push("the containers have not been listed yet");
 	if (!registryReachable) reasons.push("the registry cannot be reached");
 	return reasons;
@@ -113,7 +113,7 @@ function sumCounts(sources: StatusServerOptions["sources"]): Record<CountName, n
 
 /** Returns the current metrics of all sources. */
 export function collectSourceMetrics(sources: StatusServerOptions["sources"]): readonly MetricFamily[] {
-	return registratorFamilies(
+	return buildRegistratorMetrics(
 		sources.map(({ status }) => status),
 		mergeOverviews(sources),
 		sumCounts(sources),

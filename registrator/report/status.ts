@@ -2,7 +2,7 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { CrashLoops } from "../docker/crash-loops.ts";
 import type { Crashes } from "../docker/crashes.ts";
 
-const refusalsMax = 10_000;
+const rejectionsMax = 10_000;
 
 /** The state of a running registrator. The status server (`-http`) shows it, and a summary is sent to the agent. */
 export interface SyncStatus {
@@ -14,7 +14,7 @@ export interface SyncStatus {
 	dockerProblem: string | undefined;
 	registryReachable: boolean;
 	/** The reason why the registry rejected a service's last registration, by service ID. */
-	readonly refusals: BoundedMap<string, string>;
+	readonly rejections: BoundedMap<string, string>;
 	/**
 	 * The detectors for restarting and for crashed containers. They are absent until the registrator starts watching
 	 * containers, and always absent with `-compat`.
@@ -44,7 +44,7 @@ export function createStatus(): SyncStatus {
 		dockerListed: false,
 		dockerProblem: undefined,
 		registryReachable: false,
-		refusals: new BoundedMap({ entriesMax: refusalsMax }),
+		rejections: new BoundedMap({ entriesMax: rejectionsMax }),
 		counts: {
 			dockerEvents: 0,
 			dockerConnections: 0,

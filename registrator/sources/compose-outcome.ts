@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { plainYaml, readYamlDocuments } from "../../lib/yaml/index.ts";
-import { withTagsInKeys } from "./compose/merge-tags.ts";
+import { moveTagsToKeys } from "./compose/merge-tags.ts";
 import { readProject } from "./compose/project.ts";
 import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
 import { fileVersion, ignoreMissingFile, readText } from "./read-file.ts";
@@ -68,7 +68,7 @@ async function readDeclarations(
 	const { name: project, services } = await readProject(paths, environment, {
 		readText: read,
 		readOptionalText: (path) => ignoreMissingFile(read(path)),
-		parse: (text, path) => readYamlDocuments(withTagsInKeys(text), { name: path }).map(plainYaml),
+		parse: (text, path) => readYamlDocuments(moveTagsToKeys(text), { name: path }).map(plainYaml),
 	});
 
 	return services.map(({ path, name, fields: declared, problem }) => {

@@ -5,13 +5,13 @@ import type { Declaration } from "./declaration.ts";
 import { fileVersion, readText } from "./read-file.ts";
 
 /** Maximum memory for parsing a project. */
-const heapMiB = 512;
+const heapMiBMax = 512;
 
 /**
  * Returns a function that reads a Compose project. The files are parsed only when one of them has changed. Parsing runs
  * in a worker thread, so that large files do not delay the periodic writes that keep health checks from expiring.
  */
-export function composeReader(
+export function createComposeReader(
 	getPaths: () => readonly string[],
 	environment: ComposeRequest["environment"],
 ): () => Promise<readonly Declaration[]> {
@@ -44,12 +44,12 @@ async function parseInWorker(request: ComposeRequest): Promise<ComposeOutcome> {
 	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).readComposeOutcome(request);
 
 	const program = new URL("disco-registrator.compose-thread.mjs", import.meta.url);
-	const options = { workerData: request, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
+	const options = { workerData: request, resourceLimits: { maxOldGenerationSizeMb: heapMiBMax } };
 	try {
 		return await runOneShotThread<ComposeOutcome>(program, options);
 	} catch (error) {
 		if (errorCode(error) !== "ERR_WORKER_OUT_OF_MEMORY") throw error;
-		const message = `${request.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
+		const message = `${request.paths.join(", ")}: reading the project needs more than ${heapMiBMax} MiB of memory`;
 		throw deserializeError({ code: "SOURCE_INVALID", message });
 	}
 }

@@ -10,7 +10,7 @@ import { runOnce } from "../sync/once.ts";
 import { runSync, type SyncOptions } from "../sync/sync.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { createSourceReader, parseSource, polledSource } from "./index.ts";
+import { createSourceReader, parseSource, createPolledSource } from "./index.ts";
 
 // A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own
 // service.
@@ -30,11 +30,11 @@ function optionsFor(text: string, reconcileMs = 10_000) {
 	const lines: string[] = [];
 	const backend = fakeBackend();
 	const options: SyncOptions = {
-		docker: polledSource("test", createSourceReader(source, { PATH: `${dir}:/usr/bin:/bin` }), nodeClock),
+		docker: createPolledSource("test", createSourceReader(source, { PATH: `${dir}:/usr/bin:/bin` }), nodeClock),
 		backend,
 		clock: nodeClock,
 		logger: createLogger({ level: "info", clock: nodeClock, write: (line) => void lines.push(line) }),
-		servicesOf: createServiceSource({ render: async () => "" }, plainMapping),
+		mapServices: createServiceSource({ render: async () => "" }, plainMapping),
 		owner: "host",
 		deregistration: "always",
 		resyncMs: 0,

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { replaceUnprintable } from "../mapping/names.ts";
 import { findMistypedKey } from "./keys.ts";
-import { type DeclaredPort, exposedPorts, publishedPorts } from "./ports.ts";
+import { type DeclaredPort, parseExposedPorts, parsePublishedPorts } from "./ports.ts";
 
 /** Maximum number of ports per service. Each port becomes a registration, so a huge range is treated as a mistake. */
 const portsMax = 1_000;
@@ -12,7 +12,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * Converts a service in Compose format to Docker's inspect response for its container, so that the rest of the code
  * handles both alike.
  *
- * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `ports`, `expose`, `network_mode`, and
+ * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `bindingsByPort`, `expose`, `network_mode`, and
  * `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
  * `where` is the prefix for error messages. Error: `SOURCE_INVALID`, which names the field.
  */
@@ -20,16 +20,16 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 	const service = expectObject(declared, where, "a service must be an object");
 	const mistyped = findMistypedKey(Object.keys(service));
 	if (mistyped !== undefined)
-		throw invalid(`${where}: unknown key "${mistyped.key}"; did you mean "${mistyped.meant}"?`);
+		throw invalid(`${where}: unknown key "${mistyped.key}"; did you mean "${mistyped.suggestion}"?`);
 
 	const containerName = replaceUnprintable(expectText(service["container_name"], `${where}: container_name`) || name);
 	// The list form of `networks` has no addresses, so only the map form is read.
 	const networks = Object.entries(Array.isArray(service["networks"]) ? {} : optionalObject(service, "networks", where));
 	const published = expectList(service["ports"], `${where}: ports`).flatMap((port) =>
-		publishedPorts(port, `${where}: ports`),
+		parsePublishedPorts(port, `${where}: ports`),
 	);
 	const exposed = expectList(service["expose"], `${where}: expose`).flatMap((port) =>
-		exposedPorts(port, `${where}: expose`),
+		parseExposedPorts(port, `${where}: expose`),
 	);
 
 	const mode = expectText(service["network_mode"], `${where}: network_mode`) || networks[0]?.[0] || "default";
@@ -37,8 +37,8 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 	const unbound = mode === "host" || mode === "none" ? [] : exposed;
 	if (published.length + exposed.length > portsMax) throw invalid(`${where}: more than ${portsMax} ports`);
 
-	const ports = new Map<string, DeclaredPort[]>();
-	for (const port of published) ports.set(port.inner, [...(ports.get(port.inner) ?? []), port]);
+	const bindingsByPort = new Map<string, DeclaredPort[]>();
+	for (const port of published) bindingsByPort.set(port.inner, [...(bindingsByPort.get(port.inner) ?? []), port]);
 
 	const hostBindings = (bindings: readonly DeclaredPort[]) =>
 		bindings.filter(({ HostPort }) => HostPort !== "").map(({ HostIp, HostPort }) => ({ HostIp, HostPort }));
@@ -52,23 +52,23 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 			Image: expectText(service["image"], `${where}: image`) || name,
 			Env: parseVariables(service["environment"], `${where}: environment`),
 			Labels: Object.fromEntries(parsePairs(service["labels"], `${where}: labels`)),
-			ExposedPorts: Object.fromEntries([...exposed, ...ports.keys()].map((port) => [port, {}])),
+			ExposedPorts: Object.fromEntries([...exposed, ...bindingsByPort.keys()].map((port) => [port, {}])),
 		},
 		HostConfig: { NetworkMode: mode },
 		NetworkSettings: {
 			Ports: Object.fromEntries([
 				...unbound.map((inner) => [inner, []]),
-				...[...ports].map(([inner, bindings]) => [inner, hostBindings(bindings)]),
+				...[...bindingsByPort].map(([inner, bindings]) => [inner, hostBindings(bindings)]),
 			]),
 			Networks: Object.fromEntries(
 				networks.map(([network, settings]) => {
-					const at = `${where}: networks: ${network}`;
-					const address = settings === null ? {} : expectObject(settings, at, "must be an object or empty");
+					const networkWhere = `${where}: networks: ${network}`;
+					const address = settings === null ? {} : expectObject(settings, networkWhere, "must be an object or empty");
 					return [
 						network,
 						{
-							IPAddress: expectText(address["ipv4_address"], at),
-							GlobalIPv6Address: expectText(address["ipv6_address"], at),
+							IPAddress: expectText(address["ipv4_address"], networkWhere),
+							GlobalIPv6Address: expectText(address["ipv6_address"], networkWhere),
 						},
 					];
 				}),

@@ -16,6 +16,6 @@ test.each([
 	["label", "labels"],
 	["envfile", "env_file"],
 	["container-name", "container_name"],
-])("%s is %s", (key, meant) => {
-	expect(findMistypedKey(["image", key])).toEqual({ key, meant });
+])("%s is %s", (key, suggestion) => {
+	expect(findMistypedKey(["image", key])).toEqual({ key, suggestion });
 });

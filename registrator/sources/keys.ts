@@ -25,11 +25,11 @@ const lookalikeKeys = new Set(["links", "models"]);
  * no such key. Other unknown keys are ignored, because they come from newer versions of Compose or do not affect
  * registration.
  */
-export function findMistypedKey(keys: readonly string[]): { readonly key: string; readonly meant: string } | undefined {
+export function findMistypedKey(keys: readonly string[]): { readonly key: string; readonly suggestion: string } | undefined {
 	for (const key of keys) {
 		if (relevantKeys.includes(key) || lookalikeKeys.has(key) || key.startsWith("x-")) continue;
-		const meant = nearest(key, relevantKeys);
-		if (meant !== undefined) return { key, meant };
+		const suggestion = nearest(key, relevantKeys);
+		if (suggestion !== undefined) return { key, suggestion };
 	}
 	return undefined;
 }

@@ -11,7 +11,7 @@ const pollIntervalMs = 2_000;
  * invalid keeps its services. If the entire source cannot be read, the services do not change, but the event stream
  * ends and the caller reopens it.
  */
-export function polledSource(address: string, read: Reader, clock: Clock): Docker {
+export function createPolledSource(address: string, read: Reader, clock: Clock): Docker {
 	/** The result of the last read. `inspect` uses it instead of reading again. */
 	let last: ReadonlyMap<string, Declaration> | undefined;
 	const readAll = async () => {
@@ -41,14 +41,14 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 			return declaration.inspect;
 		},
 		async follow({ signal, onOpen, onEvent }) {
-			let before = await readAll();
+			let previous = await readAll();
 			onOpen();
 
 			for (;;) {
 				await pause(pollIntervalMs, clock, signal);
 				if (signal.aborted) return;
 
-				const now = await readAll();
+				const current = await readAll();
 				const emit = (kind: DockerEvent["kind"], { id, name }: Declaration) =>
 					onEvent({
 						kind,
@@ -59,12 +59,12 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 						signal: undefined,
 					});
 
-				for (const [id, declaration] of before) if (!now.has(id)) emit("die", declaration);
-				for (const [id, declaration] of now) {
-					const known = before.get(id);
+				for (const [id, declaration] of previous) if (!current.has(id)) emit("die", declaration);
+				for (const [id, declaration] of current) {
+					const known = previous.get(id);
 					if (known === undefined || computeDigest(known) !== computeDigest(declaration)) emit("start", declaration);
 				}
-				before = now;
+				previous = current;
 			}
 		},
 	};

@@ -24,7 +24,7 @@ const optionalPortOrRangePattern = /^(\d+(-\d+)?)?$/;
  * `8001-8003:81-83`, or the long form with `target`, `published`, `protocol` and `host_ip`. `where` is the prefix for
  * error messages. Error: `SOURCE_INVALID`.
  */
-export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
+export function parsePublishedPorts(port: unknown, where: string): DeclaredPort[] {
 	if (typeof port === "object" && port !== null) {
 		const { target, published, protocol, host_ip: hostIp } = port as Readonly<Record<string, unknown>>;
 		if (target === undefined || target === null) throw invalid(`${where}: a port has no target`);
@@ -53,7 +53,7 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 }
 
 /** Parses an element of `expose`: `80`, `53/udp` or `8000-8005`. Error: `SOURCE_INVALID`. */
-export function exposedPorts(port: unknown, where: string): string[] {
+export function parseExposedPorts(port: unknown, where: string): string[] {
 	const [numbers = "", protocol = "tcp"] = String(port).split("/", 2);
 	return expandRange(parseRange(numbers, where)).map((number) => `${number}/${parseProtocol(protocol, where)}`);
 }
@@ -61,19 +61,19 @@ export function exposedPorts(port: unknown, where: string): string[] {
 /** Pairs each container port in `inner` with its published host port. */
 function pairPorts(inner: Range, published: unknown, protocol: string, hostIp: unknown, where: string): DeclaredPort[] {
 	const HostIp = hostIp === "" ? allAddresses : String(hostIp);
-	const names = expandRange(inner).map((number) => `${number}/${protocol}`);
+	const containerPorts = expandRange(inner).map((number) => `${number}/${protocol}`);
 
 	// Without a host port, or with port 0, Docker would choose one.
 	if (published === "" || String(published) === "0")
-		return names.map((name) => ({ inner: name, HostIp, HostPort: "" }));
+		return containerPorts.map((name) => ({ inner: name, HostIp, HostPort: "" }));
 
-	const hosts = expandRange(parseRange(String(published), where));
-	if (hosts.length === names.length) {
-		return names.map((name, index) => ({ inner: name, HostIp, HostPort: String(hosts[index]) }));
+	const hostPorts = expandRange(parseRange(String(published), where));
+	if (hostPorts.length === containerPorts.length) {
+		return containerPorts.map((name, index) => ({ inner: name, HostIp, HostPort: String(hostPorts[index]) }));
 	}
 
 	throw invalid(
-		names.length === 1
+		containerPorts.length === 1
 			? `${where}: Docker would choose any port in ${published} for container port ${inner.first}; publish a single port`
 			: `${where}: ${published}:${inner.first}-${inner.last}: the two ranges differ in length`,
 	);

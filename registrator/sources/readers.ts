@@ -8,7 +8,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type Json, parseFirstJson } from "../../lib/json/index.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import { unknownName } from "../reconcile/types.ts";
-import { composeReader } from "./compose-reader.ts";
+import { createComposeReader } from "./compose-reader.ts";
 import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
 import { expectObject } from "./declared.ts";
 import { firstLine, readText, unreadableError } from "./read-file.ts";
@@ -34,9 +34,9 @@ export function createSourceReader(
 ): Reader {
 	switch (source.kind) {
 		case "compose":
-			return composeReader(() => composePaths(source.path), environment);
+			return createComposeReader(() => composePaths(source.path), environment);
 		case "dir":
-			return dirReader(source.path);
+			return createDirReader(source.path);
 		case "exec":
 			return () => readCommand(source.command);
 		case "systemd":
@@ -56,9 +56,9 @@ function composePaths(path: string): readonly string[] {
  * Reads each `*.json` file in a directory as one service, named after the file. A corrupt file affects only its own
  * service.
  */
-function dirReader(dir: string): Reader {
+function createDirReader(dir: string): Reader {
 	/** The last known name of each file's container. */
-	const containers = new Map<string, string>();
+	const containerNameByPath = new Map<string, string>();
 
 	const readOne = async (path: string): Promise<Declaration> => {
 		const name = basename(path, ".json");
@@ -66,13 +66,13 @@ function dirReader(dir: string): Reader {
 		try {
 			text = await readText(path);
 			const declaration = parseDeclaration(name, await parseSourceJson(path, text), path);
-			if (!("problem" in declaration)) containers.set(path, declaration.id);
+			if (!("problem" in declaration)) containerNameByPath.set(path, declaration.id);
 			return declaration;
 		} catch (error) {
 			// The container's name is needed to keep its registrations. If the file has never been read successfully but
 			// seems to set `container_name`, the name could be anything.
 			const fallbackName = text.includes('"container_name"') ? unknownName : undefined;
-			return brokenDeclaration(name, containers.get(path) ?? fallbackName, path, error);
+			return brokenDeclaration(name, containerNameByPath.get(path) ?? fallbackName, path, error);
 		}
 	};
 
@@ -153,7 +153,7 @@ async function parseSourceJson(where: string, text: string): Promise<unknown> {
 	try {
 		const value = JSON.parse(text) as unknown;
 		// `JSON.parse` can round integers of 16 or more digits, so use a parser that keeps them exact.
-		return /\d{16}/.test(text) ? withAllDigits(parseFirstJson(text)) : value;
+		return /\d{16}/.test(text) ? toPlainValue(parseFirstJson(text)) : value;
 	} catch (error) {
 		const message = (await describeSyntaxError(text, where)) ?? `${where}: ${firstLine(error)}`;
 		throw new DiscoError("SOURCE_INVALID", message, { cause: error, retryable: true });
@@ -180,8 +180,8 @@ async function describeSyntaxError(text: string, where: string): Promise<string 
  * Converts the result of `parseFirstJson`, in which objects are `Map`s and long integers are exact, to plain objects
  * and arrays.
  */
-function withAllDigits(value: Json): unknown {
+function toPlainValue(value: Json): unknown {
 	if (value instanceof Map)
-		return Object.fromEntries([...value].map(([key, each]) => [key, withAllDigits(each as Json)]));
-	return Array.isArray(value) ? value.map(withAllDigits) : value;
+		return Object.fromEntries([...value].map(([key, each]) => [key, toPlainValue(each as Json)]));
+	return Array.isArray(value) ? value.map(toPlainValue) : value;
 }

@@ -19,8 +19,8 @@ export function parseSource(text: string): SourceOption {
 	const match = /^(compose|dir|exec|systemd)=(.+)$/s.exec(text);
 	if (match?.[2] === undefined) {
 		const [kind = ""] = text.split("=", 1);
-		const meant = nearest(kind, ["docker", "compose", "systemd", "dir", "exec"]);
-		const advice = meant === undefined || meant === kind ? "" : ` (did you mean ${meant}?)`;
+		const suggestion = nearest(kind, ["docker", "compose", "systemd", "dir", "exec"]);
+		const advice = suggestion === undefined || suggestion === kind ? "" : ` (did you mean ${suggestion}?)`;
 		throw new DiscoError(
 			"OPTION_INVALID",
 			`-source: invalid value "${text}"; expected docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND${advice}`,

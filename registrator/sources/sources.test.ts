@@ -8,7 +8,7 @@ import type { DockerEvent } from "../docker/docker.ts";
 import { servicesFromContainer } from "../mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { createSourceReader, type Declaration, parseSource, polledSource, type SourceOption } from "./index.ts";
+import { createSourceReader, type Declaration, parseSource, createPolledSource, type SourceOption } from "./index.ts";
 import { parseSystemdDeclarations } from "./systemd.ts";
 
 // Runs the same tests for every source: with Docker's response for a container, and with the same container declared in
@@ -301,7 +301,7 @@ test("new and changed services start, missing ones end, and a failed read ends t
 	const declared = (id: string, inspect = {}): Declaration => ({ id, name: id, inspect });
 	let now: readonly Declaration[] | Error = [declared("a")];
 
-	const source = polledSource(
+	const source = createPolledSource(
 		"test",
 		async () => {
 			if (now instanceof Error) throw now;

@@ -57,7 +57,7 @@ function portsFromVariables(environment: readonly string[]): string[] {
 function parseUnits(output: string, where: string): Unit[] {
 	const units: Unit[] = [];
 	let properties = new Map<string, string>();
-	const flush = () => {
+	const finishUnit = () => {
 		const id = properties.get("Id");
 		const state = properties.get("ActiveState");
 		if (properties.size > 0 && (id === undefined || state === undefined)) {
@@ -79,13 +79,13 @@ function parseUnits(output: string, where: string): Unit[] {
 		if (isInQuotes) continue;
 
 		const equals = line.indexOf("=");
-		if (line === "") flush();
+		if (line === "") finishUnit();
 		else if (equals > 0) properties.set(line.slice(0, equals), line.slice(equals + 1));
 		else throw invalid(`${where}: systemctl printed "${line.slice(0, 100)}" instead of a property`);
 	}
 
 	if (isInQuotes) throw invalid(`${where}: a quoted value is missing its closing quote`);
-	flush();
+	finishUnit();
 	return units;
 }
 

@@ -23,9 +23,9 @@ export class Callers {
 	 * Wraps the function that maps containers to services. The wrapper records every container, and adds the Compose
 	 * project to the Meta of services that have an internal name.
 	 */
-	recording(servicesOf: ServiceSource): ServiceSource {
+	recording(mapServices: ServiceSource): ServiceSource {
 		return async (container, ...others) => {
-			const mapped = await servicesOf(container, ...others);
+			const mapped = await mapServices(container, ...others);
 			const caller = this.#toCaller(container, mapped.services);
 			// Delete first, so that the map stays in the order of the latest inspections.
 			this.#byId.delete(container.id);
@@ -38,7 +38,7 @@ export class Callers {
 	 * Forgets the containers that are no longer running, and returns the rest. The phase `kept` means that a container
 	 * has failed.
 	 */
-	among(containers: Overview["containers"]): readonly Caller[] {
+	retainRunning(containers: Overview["containers"]): readonly Caller[] {
 		const running = new Set(containers.flatMap(({ id, phase }) => (phase === "kept" ? [] : id)));
 		for (const id of this.#byId.keys()) if (!running.has(id)) this.#byId.delete(id);
 

@@ -9,9 +9,9 @@ import type { RegistryEntry } from "../reconcile/types.ts";
  * address may change while an agent or balancer is down, so after they start, they wait for this registrator to confirm
  * the marked services. Only a long-running registrator may set the mark, because nothing else would confirm them.
  */
-export function withContainerMark(servicesOf: ServiceSource, owner: string): ServiceSource {
+export function withContainerMark(mapServices: ServiceSource, owner: string): ServiceSource {
 	return async (container, ...others) => {
-		const mapped = await servicesOf(container, ...others);
+		const mapped = await mapServices(container, ...others);
 		const warnings = [...mapped.warnings];
 		const services = mapped.services.map((service) => {
 			const meta = { ...service.meta, [containerKey]: `${owner}:${container.name}` };
@@ -31,8 +31,8 @@ export function withContainerMark(servicesOf: ServiceSource, owner: string): Ser
  * the entry's mark (`OWNER:CONTAINER`), which works even if the ID was set with `SERVICE_ID`. Without a mark, or with
  * `compat`, it is parsed from the ID.
  */
-export function containerOfOwn(owner: string, { id, mark = "" }: RegistryEntry, compat: boolean): string | undefined {
-	const at = mark.lastIndexOf(":");
-	const hasOwnMark = !compat && at > 0 && mark.slice(0, at) === owner;
-	return hasOwnMark ? mark.slice(at + 1) : parseOwnContainerName(owner, id, compat);
+export function findOwnedContainerName(owner: string, { id, mark = "" }: RegistryEntry, compat: boolean): string | undefined {
+	const colonIndex = mark.lastIndexOf(":");
+	const hasOwnMark = !compat && colonIndex > 0 && mark.slice(0, colonIndex) === owner;
+	return hasOwnMark ? mark.slice(colonIndex + 1) : parseOwnContainerName(owner, id, compat);
 }

@@ -21,19 +21,19 @@ import { createInspections } from "./inspections.ts";
  * Each event is followed by a listing after this delay, to catch events that were lost. Docker Engine 20.10 drops some
  * events when many containers exit together.
  */
-const settleMs = 1_000;
-const pauseMsFirst = 250;
+const listingDelayMs = 1_000;
+const reconnectDelayMsFirst = 250;
 /**
  * The longest wait before reconnecting to Docker. It is short because containers may have swapped addresses during the
  * outage, and their registrations are wrong until we reconnect.
  */
-const pauseMsMax = 1_000;
+const reconnectDelayMsMax = 1_000;
 
 interface ContainerWatchOptions {
 	readonly docker: Docker;
 	readonly reconciler: Reconciler;
 	/** Maps an inspected container to its services. */
-	readonly servicesOf: ServiceSource;
+	readonly mapServices: ServiceSource;
 	readonly deregistration: DeregistrationPolicy;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -50,7 +50,7 @@ interface ContainerWatchOptions {
 	 */
 	readonly repair: boolean;
 	/** Called when the reconciler has new information. */
-	readonly onNews: () => void;
+	readonly onStateChanged: () => void;
 	/** Called after each connection to Docker, once its containers have been listed and inspected. */
 	readonly onListed: () => void;
 	/** Called after each listing with the names of all containers, including stopped ones. */
@@ -73,7 +73,7 @@ interface ContainerWatch {
 export function createContainerWatch(options: ContainerWatchOptions): ContainerWatch {
 	const { docker, reconciler, clock, logger, repair, conditions, status } = options;
 	/** Logs a message only when it changes. The subject is a container ID, or `stream` for the event stream. */
-	const news = createDeduplicatedLog(logger);
+	const problemLog = createDeduplicatedLog(logger);
 	/** Ends the current event stream, so that it is reopened. Undefined without `repair`, and while no stream is open. */
 	let endStream: ((reason: unknown) => void) | undefined;
 
@@ -90,7 +90,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 	const inspections = createInspections({
 		...options,
-		news,
+		problemLog,
 		neighbourhood,
 		sharedNetworks,
 		crashLoops: status.crashLoops,
@@ -118,7 +118,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const listSoon = () => {
 		if (isListingScheduled) return;
 		isListingScheduled = true;
-		clock.after(settleMs, () => {
+		clock.after(listingDelayMs, () => {
 			isListingScheduled = false;
 			if (status.dockerConnected) list({ missedEvents: false }).catch((error) => logger.debug(errorMessage(error)));
 		});
@@ -143,7 +143,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		}
 
 		status.counts.dockerEvents++;
-		options.times?.event(containerId);
+		options.times?.recordEvent(containerId);
 		logger.debug("docker event", { kind, container: event.containerName });
 		switch (kind) {
 			case "start":
@@ -174,10 +174,10 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				sharedNetworks.forget(containerId);
 				status.crashLoops?.forget(containerId);
 				status.crashes?.forget(containerId);
-				news.say(containerId, []);
+				problemLog.report(containerId, []);
 				break;
 		}
-		options.onNews();
+		options.onStateChanged();
 	};
 
 	// Lists the containers that can have services, and checks the exited ones for crashes.
@@ -191,7 +191,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			const failed = status.crashes?.listed(all) ?? [];
 			if (failed.length > 0)
 				guarded(logger, "looking for crashes", () =>
-					inspections.addEnded(failed).then(() => options.activity?.notify()),
+					inspections.inspectExited(failed).then(() => options.activity?.notify()),
 				);
 			return all.filter(({ running }) => running || keepsFailed);
 		} catch (error) {
@@ -203,7 +203,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	};
 
 	const list = async ({ missedEvents }: { readonly missedEvents: boolean }) => {
-		const generation = reconciler.listingBegins();
+		const generation = reconciler.beginListing();
 
 		// Forget the neighbours that have stopped. Their IDs are read first, so that containers that start during the
 		// listing are not affected.
@@ -212,17 +212,17 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		for (const { id, running } of listing) if (running) stopped.delete(id);
 		neighbourhood.forget(stopped);
 
-		const listed = listing.flatMap((container) => listedContainer(container, options.deregistration));
-		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
+		const listed = listing.flatMap((container) => toListedContainer(container, options.deregistration));
+		const requiredInspections = reconciler.dockerListed(generation, listed, { missedEvents });
 		status.counts.dockerListings++;
 		if (status.dockerConnected) status.dockerProblem = undefined;
-		options.onNews();
+		options.onStateChanged();
 
 		// Also inspect the containers whose last result was incomplete, or depends on a container that has changed.
 		const networkSharers = repair ? sharedNetworks.outdated(listing) : [];
-		const staleIds = [...inspections.takeUnfinished(), ...networkSharers, ...updateBalancers(listing)];
+		const staleIds = [...inspections.takeIncomplete(), ...networkSharers, ...updateBalancers(listing)];
 		const reinspections = staleIds.flatMap((id) => reconciler.changed(id) ?? []);
-		await Promise.all([...necessary, ...reinspections].map(inspections.add));
+		await Promise.all([...requiredInspections, ...reinspections].map(inspections.add));
 
 		// Those inspections may have changed Traefik labels that other containers refer to.
 		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
@@ -260,14 +260,14 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	return {
 		list,
 		async run(signal) {
-			const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
+			const backoff = new Backoff({ firstMs: reconnectDelayMsFirst, maxMs: reconnectDelayMsMax });
 			while (!signal.aborted) {
-				const ended = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} closed its event stream`);
+				const streamClosedError = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} closed its event stream`);
 				const problem = await follow(signal, () => {
 					backoff.reset();
-					news.say("stream", []);
+					problemLog.report("stream", []);
 				}).then(
-					() => ended,
+					() => streamClosedError,
 					(error: unknown) => error,
 				);
 
@@ -277,7 +277,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				if (!repair) throw problem;
 
 				status.dockerProblem = errorMessage(problem);
-				news.say("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
+				problemLog.report("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
 				await backoff.wait(clock, signal);
 			}
 		},
@@ -288,7 +288,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
  * Converts a container from Docker's listing for the reconciler. Returns an empty array if it has exited and does not
  * keep its services.
  */
-function listedContainer(listing: DockerListing, policy: DeregistrationPolicy): ListedContainer[] {
+function toListedContainer(listing: DockerListing, policy: DeregistrationPolicy): ListedContainer[] {
 	const { id, name, running, exitCode, digest } = listing;
 	if (running) return [{ id, name, digest, state: "running" }];
 	return exitCode !== undefined && keepsServices(policy, exitCode) ? [{ id, name, digest, state: "kept" }] : [];

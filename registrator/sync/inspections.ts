@@ -22,18 +22,18 @@ export interface Inspections {
 	/** Queues an inspection. Resolves when this inspection, or a newer one that replaced it, is complete. */
 	add(inspection: Inspection): Promise<void>;
 	/** Inspects these exited containers one at a time, to find out how they exited. */
-	addEnded(containerIds: readonly string[]): Promise<void>;
+	inspectExited(containerIds: readonly string[]): Promise<void>;
 	/**
 	 * Returns and clears the list of containers whose last inspection gave an incomplete result (for example, because
 	 * their tags could not be fetched), so that they can be inspected again.
 	 */
-	takeUnfinished(): readonly string[];
+	takeIncomplete(): readonly string[];
 }
 
 export function createInspections(options: {
 	readonly docker: Docker;
 	readonly reconciler: Reconciler;
-	readonly servicesOf: ServiceSource;
+	readonly mapServices: ServiceSource;
 	/** Returns the load balancers found by the last listing. */
 	readonly balancers: () => readonly Balancer[];
 	/** Lets a container's Traefik labels refer to other containers on this host. */
@@ -43,37 +43,37 @@ export function createInspections(options: {
 	readonly crashLoops: CrashLoops | undefined;
 	readonly crashes: Crashes | undefined;
 	/** Receives each container's warnings, with the container ID as their subject. */
-	readonly news: DeduplicatedLog;
+	readonly problemLog: DeduplicatedLog;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
 	readonly logger: Logger;
 	/** Called when the reconciler has new information. */
-	readonly onNews: () => void;
+	readonly onStateChanged: () => void;
 	/** Called with an error after which the program cannot continue. */
 	readonly onFatal: (error: unknown) => void;
 }): Inspections {
-	const { docker, reconciler, news, logger } = options;
-	const unfinished = new Set<string>();
+	const { docker, reconciler, problemLog, logger } = options;
+	const incompleteIds = new Set<string>();
 
 	const countRestarts = (container: Container, mapped: MappingResult) => {
 		if (!mapped.isExcluded) options.crashLoops?.inspected(container, listInstances(mapped));
 	};
 
 	/** Exited containers whose inspection is queued or in progress. */
-	const ended = new Set<string>();
-	const inspectEnded = async (containerId: string) => {
+	const pendingExitedIds = new Set<string>();
+	const inspectExitedContainer = async (containerId: string) => {
 		try {
 			const container = await fetchContainer(docker, containerId);
 			if (container === undefined || container.running) return;
 
 			// An exited container has lost its addresses and ports, so use placeholders to find out which services it had.
-			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
+			const presumed = await options.mapServices(withPlaceholders(container), undefined);
 			options.crashes?.ended(container, listInstances(presumed));
 		} catch (error) {
 			const text = `${describeFailure(containerId, error)}; cannot tell whether it crashed until the next listing`;
-			news.say(containerId, [{ level: "warn", text }]);
+			problemLog.report(containerId, [{ level: "warn", text }]);
 		} finally {
-			ended.delete(containerId);
+			pendingExitedIds.delete(containerId);
 		}
 	};
 
@@ -85,18 +85,18 @@ export function createInspections(options: {
 				reconciler.inspected(inspection, undefined);
 				// A container that crashes on startup is never seen running, so its restarts must be counted here.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
-					countRestarts(container, await options.servicesOf(withPlaceholders(container), undefined));
+					countRestarts(container, await options.mapServices(withPlaceholders(container), undefined));
 				return;
 			}
 
-			const peer = await options.sharedNetworks.findOwner(container, (id) => fetchRunningContainer(docker, id));
-			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
+			const networkOwner = await options.sharedNetworks.findOwner(container, (id) => fetchRunningContainer(docker, id));
+			const mapped = await options.mapServices(container, networkOwner, options.balancers(), options.neighbourhood);
 			const { services, warnings, skipped, incomplete } = mapped;
 
 			countRestarts(container, mapped);
 			options.crashes?.running(containerId, listInstances(mapped));
-			if (incomplete === true) unfinished.add(containerId);
-			news.say(containerId, [
+			if (incomplete === true) incompleteIds.add(containerId);
+			problemLog.report(containerId, [
 				...warnings.map((text) => ({ level: "warn", text }) as const),
 				...(skipped === undefined ? [] : [{ level: "info", text: skipped } as const]),
 			]);
@@ -115,7 +115,7 @@ export function createInspections(options: {
 			}
 			// The reconciler keeps the container's services unchanged, and the next listing requests another inspection.
 			const text = `${describeFailure(containerId, error)}; leaving its registration unchanged`;
-			news.say(containerId, [{ level: "warn", text }]);
+			problemLog.report(containerId, [{ level: "warn", text }]);
 		}
 	};
 
@@ -127,15 +127,15 @@ export function createInspections(options: {
 	};
 
 	return {
-		add: createInspectionQueue({ inspect, onDone: options.onNews, logger }).add,
-		async addEnded(containerIds) {
-			const added = containerIds.filter((id) => !ended.has(id));
-			for (const id of added) ended.add(id);
-			for (const id of added) await inspectEnded(id);
+		add: createInspectionQueue({ inspect, onDone: options.onStateChanged, logger }).add,
+		async inspectExited(containerIds) {
+			const added = containerIds.filter((id) => !pendingExitedIds.has(id));
+			for (const id of added) pendingExitedIds.add(id);
+			for (const id of added) await inspectExitedContainer(id);
 		},
-		takeUnfinished() {
-			const ids = [...unfinished];
-			unfinished.clear();
+		takeIncomplete() {
+			const ids = [...incompleteIds];
+			incompleteIds.clear();
 			return ids;
 		},
 	};
@@ -169,7 +169,7 @@ function createInspectionQueue(options: {
 	readonly logger: Logger;
 }): InspectionQueue {
 	/** The newest inspection that is waiting for each container, and the callers that wait for its result. */
-	const queue = new Map<string, { inspection: Inspection; done: (() => void)[] }>();
+	const queue = new Map<string, { inspection: Inspection; waiters: (() => void)[] }>();
 	/**
 	 * Containers that are being inspected. Inspections of the same container never overlap, so an older response cannot
 	 * arrive after a newer one.
@@ -177,7 +177,7 @@ function createInspectionQueue(options: {
 	const inProgress = new Set<string>();
 
 	const startQueued = () => {
-		for (const [containerId, { inspection, done }] of queue) {
+		for (const [containerId, { inspection, waiters }] of queue) {
 			if (inProgress.size >= inspectionsMax) return;
 			if (inProgress.has(containerId)) continue;
 
@@ -186,7 +186,7 @@ function createInspectionQueue(options: {
 			guarded(options.logger, `following container ${containerId}`, () =>
 				options.inspect(inspection).finally(() => {
 					inProgress.delete(containerId);
-					for (const resolve of done) resolve();
+					for (const resolve of waiters) resolve();
 					startQueued();
 					options.onDone();
 				}),
@@ -197,8 +197,8 @@ function createInspectionQueue(options: {
 	return {
 		add: (inspection) =>
 			new Promise((resolve) => {
-				const done = queue.get(inspection.containerId)?.done ?? [];
-				queue.set(inspection.containerId, { inspection, done: [...done, resolve] });
+				const done = queue.get(inspection.containerId)?.waiters ?? [];
+				queue.set(inspection.containerId, { inspection, waiters: [...done, resolve] });
 				startQueued();
 			}),
 	};

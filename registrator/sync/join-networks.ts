@@ -28,7 +28,7 @@ export class JoinedNetworks {
 	readonly #balancerId: string;
 	readonly #changes = new InOrder();
 	/** The networks that the balancer must join to reach each routed container, by container ID. */
-	readonly #wanted = new Map<string, readonly string[]>();
+	readonly #networksByContainer = new Map<string, readonly string[]>();
 	#isClosed = false;
 
 	private constructor(docker: Docker, logger: Logger, balancerId: string) {
@@ -60,7 +60,7 @@ export class JoinedNetworks {
 	get docker(): Docker {
 		const docker = this.#docker;
 		const forget = (ids: readonly string[]) => {
-			const removed = ids.filter((id) => this.#wanted.delete(id));
+			const removed = ids.filter((id) => this.#networksByContainer.delete(id));
 			if (removed.length > 0) void this.#update();
 		};
 
@@ -69,7 +69,7 @@ export class JoinedNetworks {
 			list: async (options) => {
 				// A listing catches exits whose events were missed. Containers that are added during the listing may be missing
 				// from it, so only those known before it are checked.
-				const before = [...this.#wanted.keys()];
+				const before = [...this.#networksByContainer.keys()];
 				const listing = await docker.list(options);
 				forget(before.filter((id) => !listing.some((each) => each.id === id && each.running)));
 				return listing;
@@ -89,18 +89,18 @@ export class JoinedNetworks {
 	 * Wraps the function that maps containers to services, so that the balancer joins a container's network before its
 	 * routes are registered.
 	 */
-	joining(servicesOf: ServiceSource): ServiceSource {
+	withNetworkJoins(mapServices: ServiceSource): ServiceSource {
 		return async (container, peer, balancers, neighbourhood) => {
 			// Map without balancers first, because a routed container does not have to be on a network that they have already
 			// joined.
-			const mapped = await servicesOf(container, peer, [], neighbourhood);
+			const mapped = await mapServices(container, peer, [], neighbourhood);
 			const routed = mapped.services.filter(({ meta }) => Object.keys(meta).some(isAddressKey));
-			if (routed.length === 0 || !container.running) return servicesOf(container, peer, balancers, neighbourhood);
+			if (routed.length === 0 || !container.running) return mapServices(container, peer, balancers, neighbourhood);
 
 			const networks = Object.entries((peer ?? container).addresses).flatMap(([network, address]) =>
 				routed.some((service) => service.address === address) ? [network] : [],
 			);
-			this.#wanted.set(container.id, networks);
+			this.#networksByContainer.set(container.id, networks);
 			const failures = await this.#update();
 
 			// Marking the result as incomplete makes the next listing inspect the container again, which retries the join.
@@ -123,21 +123,21 @@ export class JoinedNetworks {
 	 */
 	#update(): Promise<ReadonlyMap<string, string>> {
 		return this.#changes.run(async () => {
-			const wanted = new Set(this.#isClosed ? [] : [...this.#wanted.values()].flat());
+			const required = new Set(this.#isClosed ? [] : [...this.#networksByContainer.values()].flat());
 			const failures = new Map<string, string>();
 			const recordFailure = (network: string, error: unknown) =>
 				failures.set(network, `failed to join the network ${network}: ${errorMessage(error)}`);
 
 			try {
 				const balancer = parseContainer(await this.#docker.inspect(this.#balancerId));
-				for (const network of wanted) {
+				for (const network of required) {
 					if (!(network in balancer.addresses))
 						await this.#join(network).catch((error) => recordFailure(network, error));
 				}
-				await this.#leaveOthers(balancer, wanted);
+				await this.#leaveOthers(balancer, required);
 			} catch (error) {
 				this.#logger.warn(`failed to update the networks of the load balancer: ${errorMessage(error)}`);
-				for (const network of wanted) recordFailure(network, error);
+				for (const network of required) recordFailure(network, error);
 			}
 			return failures;
 		});
@@ -153,9 +153,9 @@ export class JoinedNetworks {
 		this.#logger.info("joined a network", { network });
 	}
 
-	async #leaveOthers(balancer: Container, wanted: ReadonlySet<string>): Promise<void> {
+	async #leaveOthers(balancer: Container, required: ReadonlySet<string>): Promise<void> {
 		for (const network of Object.keys(balancer.addresses)) {
-			if (wanted.has(network) || !networkAliases(balancer, network).includes(joinedAlias)) continue;
+			if (required.has(network) || !networkAliases(balancer, network).includes(joinedAlias)) continue;
 			await this.#docker.disconnect?.(network, this.#balancerId);
 			this.#logger.info("left a network", { network });
 		}

@@ -21,7 +21,7 @@ function setUp() {
 		backend,
 		clock: new FakeClock(),
 		logger: silentLogger,
-		servicesOf: createServiceSource({ render: async () => "x" }, mapping),
+		mapServices: createServiceSource({ render: async () => "x" }, mapping),
 		owner: "host",
 		deregistration: "always",
 		resyncMs: 0,

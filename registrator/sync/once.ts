@@ -1,17 +1,17 @@
 import { errorMessage } from "../../lib/errors.ts";
 import { createReconciler } from "../reconcile/reconciler.ts";
 import type { Operation, Reconciler } from "../reconcile/types.ts";
-import { containerOfOwn } from "./container-mark.ts";
+import { findOwnedContainerName } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
 import { createRegistryWriter } from "./registry-writer.ts";
-import { reachRegistry, type SyncOptions } from "./sync.ts";
+import { waitUntilRegistryResponds, type SyncOptions } from "./sync.ts";
 
 /**
  * Compares Docker with the registry once and corrects the differences (`-once`). Resolves with the number of services
  * and containers that could not be synced. Errors: see `runSync`.
  */
 export async function runOnce(options: SyncOptions, signal: AbortSignal): Promise<number> {
-	await reachRegistry(options, signal);
+	await waitUntilRegistryResponds(options, signal);
 	const reconciler = await loadDockerState(options);
 	const writer = createRegistryWriter({ ...options, reconciler, repair: true });
 
@@ -22,7 +22,7 @@ export async function runOnce(options: SyncOptions, signal: AbortSignal): Promis
 		writer.close();
 	}
 
-	return options.status.counts.writeFailures + countUndecided(reconciler);
+	return options.status.counts.writeFailures + countUninspected(reconciler);
 }
 
 /** The changes that `-once` would make. */
@@ -35,10 +35,10 @@ export interface Difference {
 
 /** Returns the changes that would bring the registry in sync with Docker (`disco-registrator diff`). */
 export async function computeDifference(options: SyncOptions, signal: AbortSignal): Promise<Difference> {
-	await reachRegistry(options, signal);
+	await waitUntilRegistryResponds(options, signal);
 	const reconciler = await loadDockerState(options);
 
-	const generation = reconciler.listingBegins();
+	const generation = reconciler.beginListing();
 	const entries = await options.backend.list();
 	reconciler.registryListed(generation, entries);
 	const present = new Set(entries.map(({ key }) => key));
@@ -46,11 +46,11 @@ export async function computeDifference(options: SyncOptions, signal: AbortSigna
 	// Leave out condition updates, and registrations that would rewrite an identical entry.
 	const changes = reconciler
 		.plan(Number.POSITIVE_INFINITY)
-		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.again));
+		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.isRepeat));
 	const lines = changes
 		.sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
 		.map((change) => formatChange(change, present.has(change.entry.key)));
-	return { lines, undecided: countUndecided(reconciler) };
+	return { lines, undecided: countUninspected(reconciler) };
 }
 
 function formatChange(change: Operation, present: boolean): string {
@@ -71,7 +71,7 @@ async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 	const compat = false;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		ownContainerName: (entry) => containerOfOwn(owner, entry, compat),
+		ownContainerName: (entry) => findOwnedContainerName(owner, entry, compat),
 		repair: true,
 		conditions: backend.conditions !== undefined,
 	});
@@ -81,7 +81,7 @@ async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 		reconciler,
 		repair: true,
 		conditions: false,
-		onNews: () => {},
+		onStateChanged: () => {},
 		onListed: () => {},
 		onFatal: (error) => logger.error(errorMessage(error)),
 	});
@@ -89,7 +89,7 @@ async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 	return reconciler;
 }
 
-function countUndecided(reconciler: Reconciler): number {
+function countUninspected(reconciler: Reconciler): number {
 	return reconciler.overview().containers.filter(({ phase }) => phase === "inspecting").length;
 }
 

@@ -11,12 +11,12 @@ import { guarded } from "./guarded.ts";
 
 /** Maximum number of concurrent writes. */
 const operationsMax = 16;
-const pauseMsFirst = 250;
+const reconnectDelayMsFirst = 250;
 /**
  * The longest wait between attempts to reach the registry. It is short because a restarted agent does not serve a
  * container's services until they are registered again.
  */
-const pauseMsMax = 1_000;
+const reconnectDelayMsMax = 1_000;
 
 /** The log wording and the counter for each kind of operation. */
 const successMessages = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
@@ -60,18 +60,18 @@ export interface RegistryWriter {
 export function createRegistryWriter(options: RegistryWriterOptions): RegistryWriter {
 	const { backend, reconciler, clock, logger, repair, status, dry } = options;
 	/** Logs each error once. The subject is a service ID, or "" for listings of the registry. */
-	const news = createDeduplicatedLog(logger);
+	const problemLog = createDeduplicatedLog(logger);
 	let inProgress = 0;
 	let closed = false;
 	/**
 	 * The timer for the next attempt to reach the registry. It is set while the registry is unreachable, and nothing is
 	 * written during that time.
 	 */
-	let probe: Timer | undefined;
-	let waiting: (() => void)[] = [];
+	let reconnectTimer: Timer | undefined;
+	let idleWaiters: (() => void)[] = [];
 
 	const wake = () => {
-		if (!closed && probe === undefined && inProgress < operationsMax) {
+		if (!closed && reconnectTimer === undefined && inProgress < operationsMax) {
 			for (const operation of reconciler.plan(operationsMax - inProgress)) {
 				inProgress++;
 				guarded(logger, `writing ${operation.entry.id}`, () => perform(operation));
@@ -79,8 +79,8 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		}
 
 		if (inProgress > 0) return;
-		for (const resolve of waiting) resolve();
-		waiting = [];
+		for (const resolve of idleWaiters) resolve();
+		idleWaiters = [];
 	};
 
 	const perform = async (operation: Operation) => {
@@ -95,10 +95,10 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const { id, name } = operation.entry;
 		const message = `${dry ? "would be " : ""}${successMessages[operation.kind]}`;
 		// A write that repeats what the registry already has is not timed, and is logged only at debug level.
-		const isRepeated = operation.kind !== "deregister" && operation.again;
+		const isRepeated = operation.kind !== "deregister" && operation.isRepeat;
 		const recordWriteTime = isRepeated
 			? undefined
-			: options.times?.writing(operation.entry, operation.kind === "deregister");
+			: options.times?.beginWrite(operation.entry, operation.kind === "deregister");
 
 		try {
 			if (operation.kind === "register") await backend.register(operation.service);
@@ -109,13 +109,13 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 			status.counts[counterNames[operation.kind]]++;
 			const level = isRepeated ? "debug" : "info";
 			logger[level](message, { id, service: name, ...logFields(operation) });
-			news.say(id, []);
-			if (operation.kind !== "condition") status.refusals.delete(id);
+			problemLog.report(id, []);
+			if (operation.kind !== "condition") status.rejections.delete(id);
 			return "done";
 		} catch (error) {
 			status.counts.writeFailures++;
 			// Rejected writes are retried after each comparison, so log each error only once.
-			news.say(id, [
+			problemLog.report(id, [
 				{
 					level: "error",
 					text: `failed to ${verbs[operation.kind]}: ${errorMessage(error)}`,
@@ -124,25 +124,25 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 			]);
 
 			if (isUnreachable(error)) return "unreachable";
-			if (operation.kind === "register") status.refusals.set(id, errorMessage(error));
+			if (operation.kind === "register") status.rejections.set(id, errorMessage(error));
 			return "refused";
 		}
 	};
 
 	// Suspends writes, and probes the registry with backoff until it is reachable again.
 	const suspendWrites = () => {
-		if (probe !== undefined || closed) return;
+		if (reconnectTimer !== undefined || closed) return;
 		status.registryReachable = false;
 		logger.warn(`cannot reach ${backend.name}; retrying`);
 
-		const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
+		const backoff = new Backoff({ firstMs: reconnectDelayMsFirst, maxMs: reconnectDelayMsMax });
 		const schedule = () => {
-			probe = clock.after(backoff.nextMs(), () => {
+			reconnectTimer = clock.after(backoff.nextMs(), () => {
 				guarded(logger, "reconnecting to the registry", async () => {
 					const isReachable = await tryReconnect();
 					if (closed) return;
 					if (isReachable) {
-						probe = undefined;
+						reconnectTimer = undefined;
 						status.registryReachable = true;
 						logger.info(`reached ${backend.name} again`);
 						wake();
@@ -172,7 +172,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	};
 
 	const listRegistry = async () => {
-		const generation = reconciler.listingBegins();
+		const generation = reconciler.beginListing();
 		const [entries, draining] = await Promise.all([backend.list(), backend.conditions?.draining()]);
 		status.counts.registryListings++;
 
@@ -188,31 +188,31 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		}
 
 		// Retry rejected writes after each listing, in case the cause has been fixed.
-		reconciler.forgetRefusals();
+		reconciler.clearRejections();
 	};
 
 	return {
 		wake,
 		compare: listRegistry,
 		async reconcile() {
-			if (closed || probe !== undefined) return;
+			if (closed || reconnectTimer !== undefined) return;
 			try {
 				await listRegistry();
-				news.say("", []);
+				problemLog.report("", []);
 			} catch (error) {
-				news.say("", [{ level: "error", text: errorMessage(error) }]);
+				problemLog.report("", [{ level: "error", text: errorMessage(error) }]);
 				if (isUnreachable(error)) suspendWrites();
 			}
 			wake();
 		},
 		idle: () =>
 			new Promise((resolve) => {
-				waiting.push(resolve);
+				idleWaiters.push(resolve);
 				wake();
 			}),
 		close() {
 			closed = true;
-			probe?.cancel();
+			reconnectTimer?.cancel();
 		},
 	};
 }

@@ -6,7 +6,7 @@ import { createServiceSource } from "../mapping/service-source.ts";
 import { tagsTemplate } from "../mapping/tags/template.ts";
 import { entryOf, registration } from "../reconcile/testing/registrations.ts";
 import type { Overview } from "../reconcile/types.ts";
-import { announcedState } from "../report/announcement.ts";
+import { buildAnnouncedState } from "../report/announcement.ts";
 import { createStatus } from "../report/status.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
@@ -32,7 +32,7 @@ function setUp(options: Partial<SyncOptions> = {}) {
 				backend,
 				clock,
 				logger: silentLogger,
-				servicesOf: createServiceSource(noTags, mapping),
+				mapServices: createServiceSource(noTags, mapping),
 				owner: "host",
 				deregistration: "always",
 				resyncMs: 0,
@@ -388,7 +388,7 @@ describe("following only", () => {
 		const fails = { render: () => Promise.reject(new Error("no such field")) };
 		const { docker, start, state } = setUp({
 			...followOnly,
-			servicesOf: createServiceSource(fails, { ...mapping, compat: true }),
+			mapServices: createServiceSource(fails, { ...mapping, compat: true }),
 		});
 		docker.start("a");
 		await start();
@@ -398,7 +398,7 @@ describe("following only", () => {
 
 test("by default a failing -tags template is a warning", async () => {
 	const fails = { render: () => Promise.reject(new Error("no such field")) };
-	const { docker, start, entries } = setUp({ servicesOf: createServiceSource(fails, mapping) });
+	const { docker, start, entries } = setUp({ mapServices: createServiceSource(fails, mapping) });
 	docker.start("a");
 	await start();
 	expect(entries()).toHaveLength(1);
@@ -414,13 +414,13 @@ test("if a document for -tags cannot be fetched, known tags stay and missing one
 	const source = createServiceSource(tagsTemplate('{{jsonParse (httpGet "http://x") "tag"}}', get), mapping);
 	const tags: (readonly string[])[] = [];
 
-	const servicesOf: SyncOptions["servicesOf"] = async (container, peer) => {
+	const mapServices: SyncOptions["mapServices"] = async (container, peer) => {
 		const result = await source(container, peer);
 		tags.push(result.services.flatMap((service) => service.tags));
 		return result;
 	};
 
-	const { docker, clock, start } = setUp({ servicesOf });
+	const { docker, clock, start } = setUp({ mapServices });
 	docker.start("a");
 	await start();
 	expect(tags).toEqual([[]]);
@@ -449,8 +449,8 @@ test("reports containers before the registry is ready, and registers them afterw
 	const { docker, clock, start, entries } = setUp({
 		embedding: {
 			registryReady,
-			onChange({ wanted }) {
-				ports = wanted().map(({ service }) => service.port);
+			onChange({ claimedServices }) {
+				ports = claimedServices().map(({ service }) => service.port);
 			},
 		},
 	});
@@ -477,7 +477,7 @@ test("announces that Docker is missing, also at the start, and that the registry
 	const after = async (change: () => void) => {
 		change();
 		await clock.advanceAsync(11_000);
-		const { Ready, Problems = [] } = announcedState([{ status, overview }]);
+		const { Ready, Problems = [] } = buildAnnouncedState([{ status, overview }]);
 		return [Ready, ...Problems.map(({ Code, Text }) => `${Code}: ${Text}`)];
 	};
 
@@ -503,7 +503,7 @@ test("announces that Docker is missing, also at the start, and that the registry
 
 describe("a container in the network of another one", () => {
 	async function startBehindVpn() {
-		const world = setUp({ servicesOf: createServiceSource(noTags, { ...mapping, internal: true }) });
+		const world = setUp({ mapServices: createServiceSource(noTags, { ...mapping, internal: true }) });
 		world.docker.start("vpn");
 		world.docker.start("app", { draft: { networkMode: "container:vpn" } });
 		world.docker.start("sidecar", { draft: { networkMode: "container:app" } });

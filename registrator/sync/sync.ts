@@ -10,7 +10,7 @@ import type { Overview, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
 import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
-import { containerOfOwn } from "./container-mark.ts";
+import { findOwnedContainerName } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
 import type { DeregistrationPolicy } from "./deregistration.ts";
 import { guarded } from "./guarded.ts";
@@ -24,7 +24,7 @@ export interface Embedding {
 	/** The registrator follows Docker immediately, but does not contact the registry until this resolves. */
 	readonly registryReady: Promise<void>;
 	/** Called whenever the services may have changed, before the registry is written. */
-	readonly onChange: (known: Pick<Reconciler, "wanted" | "overview">) => void;
+	readonly onChange: (known: Pick<Reconciler, "claimedServices" | "overview">) => void;
 	/** Restarts the container in which the embedding program runs. */
 	readonly selfRestart?: SelfRestart;
 	/** Whether balancers can reach unpublished ports over the mTLS link. */
@@ -48,7 +48,7 @@ export interface SyncOptions {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	/** Maps an inspected container to its services. */
-	readonly servicesOf: ServiceSource;
+	readonly mapServices: ServiceSource;
 	/** The owner name, which is the first part of our service IDs. */
 	readonly owner: string;
 	readonly deregistration: DeregistrationPolicy;
@@ -92,9 +92,9 @@ export interface SyncOptions {
  * Interval at which container health is written again, because the registry's checks expire after ten minutes without
  * an update.
  */
-const conditionsMs = 60_000;
+const conditionRefreshMs = 60_000;
 /** A container that is still running this long after its drain time has evidently ignored its stop signal. */
-const overdueMs = 60_000;
+const drainGraceMs = 60_000;
 
 /**
  * Minimum pause between the long-running requests with which `watchRegistry` detects that the registry has gone down.
@@ -118,9 +118,9 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 
 	// With both `repair` and `waitsForDocker`, skip this wait. The container watch then retries the connection, so that
 	// the problem can be reported to the agent in the meantime.
-	if (!(repair && options.waitsForDocker)) await reachDocker(options, signal);
+	if (!(repair && options.waitsForDocker)) await waitUntilDockerResponds(options, signal);
 	// An embedded registrator reaches the registry later, in `startWriting`.
-	if (embedding === undefined) await reachRegistry(options, signal);
+	if (embedding === undefined) await waitUntilRegistryResponds(options, signal);
 	if (signal.aborted) return;
 
 	// A condition is the draining state and the health of a service, which not every registry supports.
@@ -128,7 +128,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	const compat = !repair;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		ownContainerName: (entry) => containerOfOwn(options.owner, entry, compat),
+		ownContainerName: (entry) => findOwnedContainerName(options.owner, entry, compat),
 		repair,
 		conditions,
 	});
@@ -140,7 +140,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		embedding?.onChange(reconciler);
 		writer?.wake();
 	};
-	const compare = async () => writer?.reconcile();
+	const reconcileRegistry = async () => writer?.reconcile();
 	const removeDangling = async () => {
 		reconciler.removeDangling(await backend.list());
 		wake();
@@ -159,30 +159,30 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		reconciler,
 		repair,
 		conditions,
-		onNews: wake,
+		onStateChanged: wake,
 		onExisting: embedding?.onExisting,
 		onListed: () => {
 			embedding?.onListed?.();
-			if (repair) guarded(logger, "comparing with the registry", compare);
+			if (repair) guarded(logger, "comparing with the registry", reconcileRegistry);
 			else if (options.cleanup) removeDangling().catch((error) => logger.error(errorMessage(error)));
 		},
 		onFatal,
 	});
 
 	const startWriting = async () => {
-		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, stopSignal));
+		if (embedding !== undefined) await embedding.registryReady.then(() => waitUntilRegistryResponds(options, stopSignal));
 		if (stopSignal.aborted) return;
 
 		options.status.registryReachable = true;
 		writer = createRegistryWriter({ ...options, reconciler, repair });
 		// An embedded registrator may have listed the containers before the writer existed, so catch up now.
-		if (embedding !== undefined) await compare();
-		if (repair) await watchRegistry(options, reconciler, compare, stopSignal);
+		if (embedding !== undefined) await reconcileRegistry();
+		if (repair) await watchRegistry(options, reconciler, reconcileRegistry, stopSignal);
 	};
 
 	const resync = async () => {
 		await watch.list({ missedEvents: false });
-		reconciler.forgetRefusals();
+		reconciler.clearRejections();
 		reconciler.registerAgain();
 		wake();
 		if (options.cleanup && !repair) await removeDangling();
@@ -194,12 +194,12 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	};
 
 	const reconcile = async () => {
-		for (const container of reconciler.endOverdueDrains(clock.nowMs(), overdueMs)) {
+		for (const container of reconciler.endOverdueDrains(clock.nowMs(), drainGraceMs)) {
 			logger.warn("container is still running long after its stop signal; taking its services out of maintenance", {
 				container,
 			});
 		}
-		await watch.list({ missedEvents: false }).finally(compare);
+		await watch.list({ missedEvents: false }).finally(reconcileRegistry);
 	};
 
 	const refreshConditions = async () => {
@@ -209,10 +209,10 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 
 	const loops = [
 		startWriting().catch(onFatal),
-		every(options.resyncMs, resync, options, stopSignal),
-		every(options.refreshMs, refresh, options, stopSignal),
-		every(options.reconcileMs, reconcile, options, stopSignal),
-		every(conditions ? conditionsMs : 0, refreshConditions, options, stopSignal),
+		runPeriodically(options.resyncMs, resync, options, stopSignal),
+		runPeriodically(options.refreshMs, refresh, options, stopSignal),
+		runPeriodically(options.reconcileMs, reconcile, options, stopSignal),
+		runPeriodically(conditions ? conditionRefreshMs : 0, refreshConditions, options, stopSignal),
 	];
 
 	try {
@@ -221,9 +221,9 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		stop.abort();
 		writer?.close();
 		// Wait for the loops and the writes in progress, but not longer than `closeMsMax`.
-		const closed = new AbortController();
-		await Promise.race([Promise.all([...loops, writer?.idle()]), pause(closeMsMax, clock, closed.signal)]);
-		closed.abort();
+		const cancelTimeout = new AbortController();
+		await Promise.race([Promise.all([...loops, writer?.idle()]), pause(closeMsMax, clock, cancelTimeout.signal)]);
+		cancelTimeout.abort();
 	}
 
 	if (fatalErrors.length > 0) throw fatalErrors[0];
@@ -236,7 +236,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 async function watchRegistry(
 	{ backend, clock, logger, status, activity }: SyncOptions,
 	reconciler: Reconciler,
-	compare: () => Promise<void>,
+	reconcileRegistry: () => Promise<void>,
 	signal: AbortSignal,
 ): Promise<void> {
 	while (backend.watch !== undefined && !signal.aborted) {
@@ -247,18 +247,18 @@ async function watchRegistry(
 				logger.debug(errorMessage(error));
 				activity?.notify();
 			});
-			if (!signal.aborted) await compare();
+			if (!signal.aborted) await reconcileRegistry();
 		}
 		await pause(watchPauseMs, clock, signal);
 	}
 }
 
 /** Resolves when Docker responds. Error: `DOCKER_UNREACHABLE`, unless `waitsForDocker` is set. */
-export async function reachDocker(
+export async function waitUntilDockerResponds(
 	{ docker, clock, logger, retry, waitsForDocker, status }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
-	const news = createDeduplicatedLog(logger);
+	const problemLog = createDeduplicatedLog(logger);
 
 	while (!signal.aborted) {
 		try {
@@ -267,18 +267,18 @@ export async function reachDocker(
 		} catch (error) {
 			if (!waitsForDocker) throw error;
 			status.dockerProblem = errorMessage(error);
-			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying` }]);
+			problemLog.report("", [{ level: "warn", text: `${errorMessage(error)}; retrying` }]);
 			await pause(retry.intervalMs, clock, signal);
 		}
 	}
 }
 
 /** Resolves when the registry responds. Errors: see `runSync`. */
-export async function reachRegistry(
+export async function waitUntilRegistryResponds(
 	{ backend, clock, logger, retry }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
-	const news = createDeduplicatedLog(logger);
+	const problemLog = createDeduplicatedLog(logger);
 
 	for (let attempt = 0; !signal.aborted; attempt++) {
 		try {
@@ -289,7 +289,7 @@ export async function reachRegistry(
 			const shouldRetry =
 				retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
 			if (!shouldRetry) throw error;
-			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying every ${retry.intervalMs} ms` }]);
+			problemLog.report("", [{ level: "warn", text: `${errorMessage(error)}; retrying every ${retry.intervalMs} ms` }]);
 			await pause(retry.intervalMs, clock, signal);
 		}
 	}
@@ -299,7 +299,7 @@ export async function reachRegistry(
  * Runs `job` every `intervalMs` (0: never), one run at a time. A repeated failure is logged only once, and the next run
  * tries again.
  */
-async function every(
+async function runPeriodically(
 	intervalMs: number,
 	job: () => Promise<void>,
 	{ clock, logger }: SyncOptions,
@@ -307,13 +307,13 @@ async function every(
 ): Promise<void> {
 	if (intervalMs === 0) return;
 
-	const news = createDeduplicatedLog(logger);
+	const problemLog = createDeduplicatedLog(logger);
 	for (;;) {
 		await pause(intervalMs, clock, signal);
 		if (signal.aborted) return;
 		await job().then(
-			() => news.say("", []),
-			(error: unknown) => news.say("", [{ level: "error", text: errorMessage(error) }]),
+			() => problemLog.report("", []),
+			(error: unknown) => problemLog.report("", [{ level: "error", text: errorMessage(error) }]),
 		);
 	}
 }

@@ -39,7 +39,7 @@ interface FakeContainer {
 export function fakeDocker(): FakeDocker {
 	const containers = new Map<string, FakeContainer>();
 	let listener: ((event: DockerEvent) => void) | undefined;
-	let end = () => {};
+	let endCurrentStream = () => {};
 	// The time of the last event. It must be later than the start times from `inspectResponse`, or the reconciler would
 	// ignore events as belonging to an earlier run.
 	let timeMs = Date.UTC(2026, 10, 21, 15);
@@ -76,7 +76,7 @@ export function fakeDocker(): FakeDocker {
 			Object.assign(container, { running: false, exitCode });
 			if (!silent) emit("die", name, exitCode);
 		},
-		endStream: () => end(),
+		endStream: () => endCurrentStream(),
 		async ping() {
 			if (docker.failing === "everything") throw unreachableError();
 		},
@@ -113,7 +113,7 @@ export function fakeDocker(): FakeDocker {
 			onOpen();
 
 			await new Promise<void>((resolve) => {
-				end = resolve;
+				endCurrentStream = resolve;
 				signal.addEventListener("abort", () => resolve(), { once: true });
 			});
 			listener = undefined;

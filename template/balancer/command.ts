@@ -85,7 +85,7 @@ export async function balancerCommand(
 	args: readonly string[],
 	{ variables, print, render }: Dependencies,
 ): Promise<number> {
-	const { values: given, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...balancerFlags });
+	const { values: commandLineValues, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...balancerFlags });
 	if (wantsHelp) {
 		print(helpText());
 		return 0;
@@ -94,10 +94,10 @@ export async function balancerCommand(
 		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${rest[0]}"; options are written as -name value`);
 
 	// Flags on the command line take precedence over environment variables.
-	const values = { ...parseFlags(flagsFromVariables(variables), balancerFlags).values, ...given };
-	const routesBlock = routesKeys(values);
+	const values = { ...parseFlags(flagsFromVariables(variables), balancerFlags).values, ...commandLineValues };
+	const routesBlock = buildRoutesBlock(values);
 	const config = validateSettings(routesBlock);
-	const { kind, partialsFolder } = config;
+	const { kind, partialsDir } = config;
 	const builtIn = builtIns[kind];
 
 	const files = new RouteFiles(config);
@@ -109,14 +109,14 @@ export async function balancerCommand(
 	// Generate the configuration for disco-template.
 	const program = values.program ?? findProgram(kind);
 	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
-	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
+	const partials = partialsDir === undefined ? undefined : [join(partialsDir, "*.tpl")];
 	// The built-in template for `-by-name` relies on the `haproxy` block to change servers without a reload.
 	const needsHaproxyBlock = config.byName && !values.source;
 	const text = [
-		hclBlock("routes", { ...routesBlock, program, config: file }),
-		hclBlock("template", { source, destination: file, perms: "0600", partials, ...blocks.template }),
-		...(needsHaproxyBlock ? [hclBlock("haproxy", { socket: files.paths.socket, config: file })] : []),
-		hclBlock("exec", blocks.exec),
+		formatHclBlock("routes", { ...routesBlock, program, config: file }),
+		formatHclBlock("template", { source, destination: file, perms: "0600", partials, ...blocks.template }),
+		...(needsHaproxyBlock ? [formatHclBlock("haproxy", { socket: files.paths.socket, config: file })] : []),
+		formatHclBlock("exec", blocks.exec),
 		partials === undefined ? "" : "watch_templates = true\n",
 	].join("\n");
 
@@ -159,7 +159,7 @@ function flagsFromVariables(variables: Dependencies["variables"]): readonly stri
 /**
  * Converts flag values to the settings of the `routes` block, and fills in the defaults that depend on this machine.
  */
-function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
+function buildRoutesBlock(values: Readonly<Record<string, unknown>>): RoutesLayer {
 	const isRoot = process.getuid?.() === 0;
 	const users = values["kind"] === "nginx" ? ["nginx", "www-data"] : ["haproxy"];
 	const defaults: Readonly<Record<string, unknown>> = {
@@ -202,7 +202,7 @@ function findProgram(kind: string): string {
 }
 
 /** Formats an HCL block. Dollar signs are escaped, because HCL treats `${` in a string specially. */
-function hclBlock(name: string, keys: Readonly<Record<string, unknown>>): string {
+function formatHclBlock(name: string, keys: Readonly<Record<string, unknown>>): string {
 	const lines = Object.entries(keys)
 		.filter(([, value]) => value !== undefined)
 		.map(([key, value]) => `\t${key.replaceAll("-", "_")} = ${JSON.stringify(value).replaceAll("$", "\\u0024")}\n`);

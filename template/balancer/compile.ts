@@ -7,7 +7,7 @@ import { withSchemes } from "./routes/schemes.ts";
 import { type TableState, type UpdateInput, updateTable } from "./routes/table-updates.ts";
 import { type HostRouters, indexRouters, withTraefikRouters } from "./routes/traefik-routers.ts";
 import type { RouteRecords, RouteTable } from "./routes/types.ts";
-import { withSets } from "./routes/with-sets.ts";
+import { createOptionSetApplier } from "./routes/with-sets.ts";
 import { type NginxProxyFiles, withNginxProxyFiles } from "./sources/nginx-proxy-files.ts";
 
 /**
@@ -57,12 +57,12 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
 	const rules = prepareRules(input, previous?.rules);
 	// If the settings have changed, every host must be compiled again.
 	const cache = rules === previous?.rules ? previous.hosts : undefined;
-	const routersAt = indexRouters(input.claims, input.records.reserved);
+	const findTraefikRouters = indexRouters(input.claims, input.records.reserved);
 
 	const hosts = new Map<string | undefined, CompiledHost>();
 	const claims: Claim[] = [];
 	for (const [name, declared] of groupBy(input.claims, ({ address }) => address?.host)) {
-		const routers = routersAt(name ?? "");
+		const routers = findTraefikRouters(name ?? "");
 		const cached = cache?.get(name);
 		const isCurrent =
 			cached !== undefined && haveEqualItems(cached.declared, declared) && haveEqualItems(cached.routers, routers);
@@ -98,7 +98,7 @@ function prepareRules(input: CompileInput, previous: Rules | undefined): Rules {
 	return {
 		source,
 		applyNginxProxyFiles: (claim) => withNginxProxyFiles(claim, nginxProxyFiles),
-		applyOptionSets: withSets(records.sets, settings.partials),
+		applyOptionSets: createOptionSetApplier(records.sets, settings.partials),
 		fitToTemplate: adaptClaimsToTemplate(template.text, template.builtIn),
 	};
 }

@@ -24,10 +24,10 @@ export interface BalancerDependencies {
 	/** The environment variables for HAProxy or nginx. */
 	readonly environment: Readonly<Record<string, string>>;
 	/** Called when a file in the partials directory has changed. */
-	readonly onPartials: () => void;
+	readonly onPartialsChanged: () => void;
 	/** Called when the proxy has loaded its configuration file, at startup or on a reload. */
 	readonly onLoaded: (file: string) => void;
 }
 
 /** The dependencies of the balancer's components. The signal is aborted when the balancer closes. */
-export type PartDependencies = BalancerDependencies & { readonly signal: AbortSignal };
+export type ComponentDependencies = BalancerDependencies & { readonly signal: AbortSignal };

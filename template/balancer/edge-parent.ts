@@ -1,15 +1,15 @@
 import type { RouteReport } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { type EdgeStart, messageFromParent, sendToParent } from "../../lib/process/edge-start.ts";
+import { type EdgeStart, waitForParentMessage, sendToParent } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../config/index.ts";
-import type { PartDependencies } from "./dependencies.ts";
+import type { ComponentDependencies } from "./dependencies.ts";
 import { haproxyCommand } from "./proxy/built-in.ts";
 import { routePaths } from "./proxy/files.ts";
 import type { ProxyProcess } from "./proxy/managed-proxy.ts";
 import type { PartialFailure } from "./proxy/partial-check.ts";
 import { describePorts, routeLines } from "./report/start-lines.ts";
 
-const routesPoll = { activeMs: 1_000, idleMs: 60_000 };
+const routePollIntervals = { activeMs: 1_000, idleMs: 60_000 };
 
 /**
  * In the disco-edge image, the container's PID 1 runs HAProxy, so that HAProxy can outlive the balancer. This class is
@@ -23,21 +23,21 @@ export class EdgeParent implements ProxyProcess {
 	readonly exitRequest: Promise<"release" | "stop" | undefined>;
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
-	readonly #dependencies: PartDependencies;
+	readonly #dependencies: ComponentDependencies;
 	readonly #partialErrors: () => readonly PartialFailure[];
 	#isStarted = false;
 
 	constructor(
 		start: EdgeStart,
 		config: RoutesConfig,
-		dependencies: PartDependencies,
+		dependencies: ComponentDependencies,
 		partialErrors: () => readonly PartialFailure[],
 	) {
 		this.#start = start;
 		this.#config = config;
 		this.#dependencies = dependencies;
 		this.#partialErrors = partialErrors;
-		this.exitRequest = messageFromParent("exit", dependencies.signal).then((message) => message?.reason);
+		this.exitRequest = waitForParentMessage("exit", dependencies.signal).then((message) => message?.reason);
 	}
 
 	started(): boolean {
@@ -60,26 +60,26 @@ export class EdgeParent implements ProxyProcess {
 
 		const argv = haproxyCommand({ program, file, master: routePaths(dataDir).master });
 		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: describePorts(this.#config) });
-		await Promise.race([messageFromParent("haproxy-started", signal), this.exitRequest]);
+		await Promise.race([waitForParentMessage("haproxy-started", signal), this.exitRequest]);
 		this.#isStarted = true;
 		return undefined;
 	}
 
 	/** Sends new routes to the container's log until the signal is aborted. */
 	async reportRoutes(reports: () => readonly RouteReport[], signal: AbortSignal): Promise<void> {
-		let known: ReadonlySet<string> | undefined;
+		let reported: ReadonlySet<string> | undefined;
 
 		while (!signal.aborted) {
 			// Send no report until HAProxy has been running for at least one interval.
 			const wasStarted = this.#isStarted;
-			await this.#dependencies.activity.pause(routesPoll, signal);
+			await this.#dependencies.activity.pause(routePollIntervals, signal);
 			if (!wasStarted || signal.aborted) continue;
 
 			const all = routeLines(reports());
-			const lines = all.filter((line) => !known?.has(line));
+			const lines = all.filter((line) => !reported?.has(line));
 			// The first report is sent even if it is empty.
-			if (known === undefined || lines.length > 0) sendToParent({ kind: "routes", lines });
-			known = new Set(all);
+			if (reported === undefined || lines.length > 0) sendToParent({ kind: "routes", lines });
+			reported = new Set(all);
 		}
 	}
 }

@@ -33,7 +33,7 @@ it("the inputs and side jobs wake an idle balancer at most 45 times a minute", a
 	const activity = new Activity(clock);
 	const balancer = new Balancer(routesConfig({ config: join(directory, "haproxy.cfg"), "data-dir": directory }), {
 		...{ client, clock, activity, random: nodeRandom, log: silentLogger },
-		...{ waitMs: 300_000, passive: false, environment: {}, onPartials() {}, onLoaded() {} },
+		...{ waitMs: 300_000, passive: false, environment: {}, onPartialsChanged() {}, onLoaded() {} },
 	});
 	await balancer.prepare();
 	const running = balancer.run();

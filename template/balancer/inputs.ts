@@ -1,7 +1,7 @@
 import type { RoutesConfig } from "../config/index.ts";
 import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
-import type { PartDependencies } from "./dependencies.ts";
+import type { ComponentDependencies } from "./dependencies.ts";
 import { InternalNames } from "./inside/inside.ts";
 import { linkPemPaths } from "./link/files.ts";
 import { Link } from "./link/link.ts";
@@ -21,7 +21,7 @@ interface CompiledRoutes {
 }
 
 /** The resources that a route table needs: certificates, the mTLS link, and the ports for internal names. */
-type Needs = Pick<SnapshotInput, "certificates" | "link" | "inside">;
+type RouteResources = Pick<SnapshotInput, "certificates" | "link" | "inside">;
 
 /**
  * Watches everything that the routes depend on (the catalog, KV records, local files, certificates and so on), and
@@ -38,15 +38,15 @@ export class Inputs {
 	 * side job, because routing works without it.
 	 */
 	readonly traffic: TrafficWatch;
-	readonly #inside: InternalNames | undefined;
+	readonly #internalNames: InternalNames | undefined;
 	readonly #config: RoutesConfig;
-	readonly #dependencies: PartDependencies & { readonly onChange: () => void };
+	readonly #dependencies: ComponentDependencies & { readonly onChange: () => void };
 	readonly #proxy: ManagedProxy;
 	#compiled: Compiled | undefined;
 	#snapshot: Snapshot | undefined;
 
 	/** Creates the inputs without starting them. Error: `CONFIG_UNREADABLE`. */
-	constructor(config: RoutesConfig, proxy: ManagedProxy, baseDependencies: PartDependencies, onChange: () => void) {
+	constructor(config: RoutesConfig, proxy: ManagedProxy, baseDependencies: ComponentDependencies, onChange: () => void) {
 		const dependencies = { ...baseDependencies, onChange };
 		const { driver, files } = proxy;
 		this.#config = config;
@@ -60,12 +60,12 @@ export class Inputs {
 		this.machine = new Machine(config, config.waitsForPorts && !dependencies.passive, {
 			...dependencies,
 			onChange() {
-				dependencies.onPartials();
+				dependencies.onPartialsChanged();
 				onChange();
 			},
 		});
 
-		const { dataDir, keyFile, certificatesFolder: dir, acme, byName: waitsForHosts } = config;
+		const { dataDir, keyFile, certificatesDir: dir, acme, byName: waitsForHosts } = config;
 		this.certificates = createCertificates({ dataDir, keyFile, dir, acme, waitsForHosts }, dependencies);
 
 		this.traffic = new TrafficWatch({
@@ -77,7 +77,7 @@ export class Inputs {
 		});
 
 		// Internal names and the mTLS link need HAProxy's Runtime API, so they are not available without a driver.
-		this.#inside = driver && new InternalNames(driver);
+		this.#internalNames = driver && new InternalNames(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
 			...dependencies,
@@ -102,7 +102,7 @@ export class Inputs {
 			this.sources.run(),
 			this.machine.run(signal),
 			this.link?.run(),
-			this.#inside?.run(activity, signal, onChange),
+			this.#internalNames?.run(activity, signal, onChange),
 		]);
 	}
 
@@ -127,29 +127,29 @@ export class Inputs {
 	 * whatever is available now, or undefined if the first render has to wait. The rest arrives later and triggers
 	 * `onChange`.
 	 */
-	requestNeeds(table: RouteTable): Needs | undefined {
+	requestResources(table: RouteTable): RouteResources | undefined {
 		const { passive } = this.#dependencies;
 
 		// A CA cannot validate a host until the proxy can listen on its ports, so do not order certificates before that.
-		if (!passive && this.machine.hasPorts) this.certificates.want(httpsHosts(table));
+		if (!passive && this.machine.hasPorts) this.certificates.setHosts(httpsHosts(table));
 
-		const inside = this.#inside?.stateOf(table, this.sources.local);
+		const inside = this.#internalNames?.computeState(table, this.sources.local);
 		// Delay the first render until the ports for internal names have been tested. A file without them would close ports
 		// that the previous HAProxy still serves.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
 
 		const mayWrite = !passive;
-		this.sources.decided(table, mayWrite);
+		this.sources.onTableBuilt(table, mayWrite);
 		return { certificates: this.certificates.state(), link: this.link?.state, inside };
 	}
 
 	/** Combines the results of `compileRoutes` and `requestResources` into the desired state. It starts no work. */
-	desiredState({ input, table }: CompiledRoutes, needs: Needs): DesiredState {
+	desiredState({ input, table }: CompiledRoutes, resources: RouteResources): DesiredState {
 		const { state: machine, hasPorts } = this.machine;
 		const { records, instancesOf } = input;
 
 		const ejectedOf = (key: string) => this.traffic.ejected(key);
-		const snapshot = buildSnapshot({ table, users: records.users, instancesOf, ejectedOf, ...needs }, this.#snapshot);
+		const snapshot = buildSnapshot({ table, users: records.users, instancesOf, ejectedOf, ...resources }, this.#snapshot);
 		this.#snapshot = snapshot;
 
 		// The state to save on disk for the next start. It is saved only if it comes from the catalog (`isLive`), not from

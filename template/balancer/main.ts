@@ -7,7 +7,7 @@ import type { FunctionContext } from "../functions/index.ts";
 import type { BalancerStatus } from "../report/status.ts";
 import type { Template } from "../runner/index.ts";
 import { BanKeeper } from "./bans/ban-keeper.ts";
-import type { BalancerDependencies, PartDependencies } from "./dependencies.ts";
+import type { BalancerDependencies, ComponentDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
 import { Inputs } from "./inputs.ts";
 import { releaseRemovedPrimaries } from "./inside/removed-primaries.ts";
@@ -17,15 +17,15 @@ import { type DesiredState, ManagedProxy, type ProxyProcess } from "./proxy/mana
 import { templateFunctions } from "./proxy/template-functions.ts";
 import { Reconciler } from "./reconcile.ts";
 import type { RecordKeeper } from "./records/keeper.ts";
-import { keepLocalView } from "./report/local-view.ts";
+import { maintainLocalRoutesFile } from "./report/local-view.ts";
 import { RouteObserver } from "./report/observer.ts";
 import { createSelfRegistration } from "./report/own-service.ts";
 import { RequestLog } from "./requests/request-log.ts";
 import { type SideJob, SideJobs } from "./side-jobs.ts";
-import { balancerStatus } from "./status.ts";
+import { buildBalancerStatus } from "./status.ts";
 
 /** A template with its configuration. A unit is a group of members that are rendered together. */
-interface Member {
+interface UnitMember {
 	readonly template: Template;
 	readonly config: TemplateConfig;
 }
@@ -37,7 +37,7 @@ interface Member {
  */
 export class Balancer {
 	readonly #config: RoutesConfig;
-	readonly #dependencies: PartDependencies;
+	readonly #dependencies: ComponentDependencies;
 	readonly #closing = new AbortController();
 	readonly #inputs: Inputs;
 	readonly #reconciler: Reconciler<DesiredState>;
@@ -59,10 +59,10 @@ export class Balancer {
 		this.#dependencies = dependencies;
 
 		// With `-by-name`, the balancer registers itself as a service each time the proxy has loaded its configuration.
-		const register = config.byName && !passive ? createSelfRegistration(config, dependencies) : undefined;
+		const registerSelf = config.byName && !passive ? createSelfRegistration(config, dependencies) : undefined;
 		const onLoaded = (file: string) => {
 			baseDependencies.onLoaded(file);
-			register?.();
+			registerSelf?.();
 		};
 		this.#proxy = new ManagedProxy(config, nodeProxyDependencies(config, { ...dependencies, onLoaded }));
 
@@ -96,16 +96,16 @@ export class Balancer {
 		});
 
 		// The start mode is set only in the disco-edge image, where PID 1 runs HAProxy.
-		const start = passive ? undefined : readEdgeStart(environment);
-		this.#edge = start && new EdgeParent(start, config, dependencies, () => this.#proxy.partialFailures);
+		const edgeStart = passive ? undefined : readEdgeStart(environment);
+		this.#edge = edgeStart && new EdgeParent(edgeStart, config, dependencies, () => this.#proxy.partialFailures);
 	}
 
 	#desiredState(): DesiredState | undefined {
 		const routes = this.#inputs.compileRoutes();
 		if (routes === undefined) return undefined;
 
-		const needs = this.#inputs.requestNeeds(routes.table);
-		return needs && this.#inputs.desiredState(routes, needs);
+		const resources = this.#inputs.requestResources(routes.table);
+		return resources && this.#inputs.desiredState(routes, resources);
 	}
 
 	readonly #snapshot = () => this.#reconciler.desired?.snapshot;
@@ -129,7 +129,7 @@ export class Balancer {
 		this.#loops = [
 			this.#inputs.follow(),
 			this.#reconciler.run(signal),
-			...[...this.#sideJobs()].map(([name, job]) => this.#jobs.run(name, job, signal)),
+			...[...this.#createSideJobs()].map(([name, job]) => this.#jobs.run(name, job, signal)),
 		];
 
 		const running = Promise.all(this.#loops).catch((cause: unknown) => {
@@ -142,7 +142,7 @@ export class Balancer {
 	}
 
 	/** Returns the side jobs that this configuration needs, by name. */
-	#sideJobs(): ReadonlyMap<string, SideJob> {
+	#createSideJobs(): ReadonlyMap<string, SideJob> {
 		const config = this.#config;
 		const edge = this.#edge;
 		const { driver, files } = this.#proxy;
@@ -160,18 +160,18 @@ export class Balancer {
 
 		// Without a quorum, the status cannot be reported to the cluster, so it is written to a local file instead.
 		const localStatus = () => (sources.lacksQuorum ? this.status() : undefined);
-		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, jobDependencies(signal)));
+		if (link) jobs.set("local status", (signal) => maintainLocalRoutesFile(config.dataDir, localStatus, jobDependencies(signal)));
 		if (edge) jobs.set("route log", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
 		jobs.set("DNS records", (signal) => this.#keepDnsRecords(signal));
 		if (config.namesOnly) return jobs;
 
-		const abilities = () => ({
+		const templateFeatures = () => ({
 			Logs: this.#proxy.template.text.includes("ring@requests"),
 			Bans: this.#bans?.isActive === true,
 		});
 		jobs.set("certificates", (signal) => certificates.run(signal));
 		jobs.set("request log", (signal) =>
-			new RequestLog(config, { ...jobDependencies(signal), abilities, traffic, reachability }).run(),
+			new RequestLog(config, { ...jobDependencies(signal), templateFeatures, traffic, reachability }).run(),
 		);
 		if (driver === undefined) return jobs;
 
@@ -213,7 +213,7 @@ export class Balancer {
 	 * Returns a copy of the unit in which the template for the proxy's configuration file is wrapped, so that it skips
 	 * invalid partials.
 	 */
-	withPartialCheck<Unit extends { readonly members: readonly Member[] }>(unit: Unit): Unit {
+	withPartialCheck<Unit extends { readonly members: readonly UnitMember[] }>(unit: Unit): Unit {
 		const members = unit.members.map(({ template, config }) => {
 			const isProxyFile = config.destination === this.#config.file && !this.#dependencies.passive;
 			return { template: isProxyFile ? this.#proxy.useTemplate(template) : template, config };
@@ -236,7 +236,7 @@ export class Balancer {
 	status(): BalancerStatus | undefined {
 		if (this.#config.namesOnly) return undefined;
 
-		return balancerStatus({
+		return buildBalancerStatus({
 			inputs: this.#inputs,
 			proxy: this.#proxy,
 			reconciler: this.#reconciler,

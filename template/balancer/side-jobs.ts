@@ -10,7 +10,7 @@ const restartDelay = { firstMs: 1_000, maxMs: 30_000 };
  * A job counts as recovered only after running this long. Otherwise a job that fails after every restart would keep
  * disappearing from the reported problems.
  */
-const recoveredMs = 10_000;
+const recoveredAfterMs = 10_000;
 
 /** Work that routing does not depend on. It runs until its signal is aborted. */
 export type SideJob = (signal: AbortSignal) => Promise<unknown>;
@@ -46,11 +46,11 @@ export class SideJobs {
 			this.#failures.set(name, text);
 			activity.notify();
 		};
-		const recovery = { afterMs: recoveredMs, onRecovered: () => this.#failures.delete(name) };
+		const recovery = { afterMs: recoveredAfterMs, onRecovered: () => this.#failures.delete(name) };
 		const backoff = new Backoff(restartDelay);
 
 		const run = () => runJobOnce(job, signal);
-		await keepRunning({ run, onFailure, backoff, stableMs: recoveredMs, recovery }, clock, signal);
+		await keepRunning({ run, onFailure, backoff, stableMs: recoveredAfterMs, recovery }, clock, signal);
 		this.#failures.delete(name);
 	}
 

@@ -16,7 +16,7 @@ interface StatusInputs {
 }
 
 /** Builds the balancer's status from the problems of its components. */
-export function balancerStatus({
+export function buildBalancerStatus({
 	inputs,
 	proxy,
 	reconciler,
@@ -26,7 +26,7 @@ export function balancerStatus({
 }: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
-	const refusal = haproxy?.error && proxy.driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;
+	const rejectedCommand = haproxy?.error && proxy.driver?.hasRejectedCommand ? `HAProxy: ${haproxy.error}` : undefined;
 
 	// These problems make the balancer not ready.
 	const blocking = [
@@ -35,7 +35,7 @@ export function balancerStatus({
 		// Do not list the machine's problem twice if it is also the cause of the outage.
 		outage === machine.problem ? undefined : outage,
 		toProblem("reload-failed", proxy.reloadError),
-		toProblem("reload-failed", refusal),
+		toProblem("reload-failed", rejectedCommand),
 		machine.quicProblem,
 		...sharedPartialProblems(proxy.partialFailures),
 	].filter((each) => each !== undefined);

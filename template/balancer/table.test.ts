@@ -4,7 +4,7 @@ import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
 import { buildSnapshot } from "./proxy/snapshot.ts";
 import { bypassWarnings } from "./report/bypasses.ts";
-import { inUse } from "./routes/in-use.ts";
+import { inUsePredicate } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
 import { parseClaims } from "./routes/labels.ts";
 import { backendNumbersByKey, buildTable } from "./routes/table.ts";
@@ -126,7 +126,7 @@ describe("the primary of an internal TCP name", () => {
 	const database = (container: string, labels = {}, service = "db") =>
 		instance(service, { route: "tcp://db.internal:5432", disco_container: `n1:${container}`, ...labels });
 	const used = ({ routes }: RouteTable) =>
-		[...routes.values()].flatMap((route) => route.claims.map((claim) => claim.instance).filter(inUse(route)));
+		[...routes.values()].flatMap((route) => route.claims.map((claim) => claim.instance).filter(inUsePredicate(route)));
 
 	test.each(["db", "other"])(
 		"keeps it while it is stopped, also after its route has expired, against a stray %s",

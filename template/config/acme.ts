@@ -92,16 +92,16 @@ export function wildcardDomains({ "acme-wildcards": explicit = [], "dns-records"
 }
 
 /** Parses a domain that can exist in public DNS, and removes a leading `*.`. `key` names the setting in the error. */
-export function parsePublicDomain(given: string, key: string): string {
+export function parsePublicDomain(text: string, key: string): string {
 	let domain: string;
 	try {
-		domain = parseRouteHost(given).replace("*.", "");
+		domain = parseRouteHost(text).replace("*.", "");
 	} catch (error) {
 		throw invalidRoutesSetting(key, errorMessage(error));
 	}
 
 	if (!domain.includes(".") || /_|\.(?:\d+|localhost|test|internal)$/.test(domain))
-		throw invalidRoutesSetting(key, `"${given}" is not a public domain, such as example.com`);
+		throw invalidRoutesSetting(key, `"${text}" is not a public domain, such as example.com`);
 	return domain;
 }
 

@@ -35,14 +35,14 @@ export function dnsRecordsConfig(layer: AcmeLayer & { readonly "public-address"?
 	} as const;
 }
 
-function parsePublicAddress(given: string): string {
+function parsePublicAddress(text: string): string {
 	// An IPv6 address with a zone, such as `%eth0`, is only valid on the local link.
-	const parsed = given.includes("%") ? undefined : parseIpAddress(given);
+	const parsed = text.includes("%") ? undefined : parseIpAddress(text);
 	const address = parsed && formatIpAddress(parsed);
 	if (address === undefined || address === "0.0.0.0" || address === "::")
 		throw invalidRoutesSetting(
 			"public_address",
-			`"${given}" is not the IP address of a machine; specify such an address, or "none"`,
+			`"${text}" is not the IP address of a machine; specify such an address, or "none"`,
 		);
 	return address;
 }

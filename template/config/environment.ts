@@ -6,7 +6,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Returns the settings from environment variables. Flags and files override them (RUNNER.md "Configuration"). */
 export function environmentLayer(variables: Variables): ConfigLayer {
-	const first = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
+	const firstNonEmpty = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
 	// Returns an object to spread, which is empty if the value is not set.
 	const setting = <Name extends string>(name: Name, value: string | undefined) =>
 		value === undefined ? {} : ({ [name]: value } as Record<Name, string>);
@@ -14,26 +14,26 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 	const ssl: SslLayer = {
 		...booleanSetting("enabled", variables["CONSUL_HTTP_SSL"]),
 		...booleanSetting("verify", variables["CONSUL_HTTP_SSL_VERIFY"]),
-		...setting("caCert", first("CONSUL_CACERT")),
-		...setting("caPath", first("CONSUL_CAPATH")),
-		...setting("cert", first("CONSUL_CLIENT_CERT")),
-		...setting("key", first("CONSUL_CLIENT_KEY")),
-		...setting("serverName", first("CONSUL_TLS_SERVER_NAME")),
+		...setting("caCert", firstNonEmpty("CONSUL_CACERT")),
+		...setting("caPath", firstNonEmpty("CONSUL_CAPATH")),
+		...setting("cert", firstNonEmpty("CONSUL_CLIENT_CERT")),
+		...setting("key", firstNonEmpty("CONSUL_CLIENT_KEY")),
+		...setting("serverName", firstNonEmpty("CONSUL_TLS_SERVER_NAME")),
 	};
 
-	const auth = first("CONSUL_HTTP_AUTH");
+	const auth = firstNonEmpty("CONSUL_HTTP_AUTH");
 	const consul: ConsulLayer = {
-		...setting("address", first("CONSUL_HTTP_ADDR")),
-		...setting("token", first("CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
-		...setting("tokenFile", first("CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE")),
-		...setting("namespace", first("CONSUL_NAMESPACE")),
+		...setting("address", firstNonEmpty("CONSUL_HTTP_ADDR")),
+		...setting("token", firstNonEmpty("CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
+		...setting("tokenFile", firstNonEmpty("CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE")),
+		...setting("namespace", firstNonEmpty("CONSUL_NAMESPACE")),
 		...(auth === undefined ? {} : { auth: parseAuth(auth) }),
 		...(Object.keys(ssl).length === 0 ? {} : { ssl }),
 	};
 
 	return {
 		...(Object.keys(consul).length === 0 ? {} : { consul }),
-		...setting("logLevel", first("CT_LOG", "CONSUL_TEMPLATE_LOG", "CONSUL_TEMPLATE_LOG_LEVEL")),
+		...setting("logLevel", firstNonEmpty("CT_LOG", "CONSUL_TEMPLATE_LOG", "CONSUL_TEMPLATE_LOG_LEVEL")),
 	};
 }
 

@@ -97,7 +97,7 @@ const command: Field<Command> = {
 };
 
 /** Reads permissions: a string of octal digits, or a number in the file's syntax (HCL reads `0644` as octal). */
-const mode = field.custom((node, path): number => {
+const fileMode = field.custom((node, path): number => {
 	let bits = Number.NaN;
 	if (node.kind === "number") bits = node.value;
 	else if (node.kind === "string" && /^[0-7]{1,5}$/.test(node.value)) bits = Number.parseInt(node.value, 8);
@@ -149,7 +149,7 @@ const template: Rows<TemplateLayer> = {
 	command: to("command", command),
 	command_timeout: to("commandTimeoutMs", durationMs),
 	exec: to("exec", block(execFields)),
-	perms: to("mode", mode),
+	perms: to("mode", fileMode),
 	user: to("user", text),
 	group: to("group", text),
 	uid: to("uid", int),

@@ -35,10 +35,10 @@ import type {
 	TemplateConfig,
 	TlsConfig,
 } from "./types.ts";
-import { parseListenAddress, parseSignal, waitConfig } from "./values.ts";
+import { parseListenAddress, parseSignal, resolveWaitConfig } from "./values.ts";
 
 /** The settings that exist only on the command line. They determine how the program runs. */
-type Mode = Pick<
+type RunMode = Pick<
 	CommandLine,
 	"once" | "dry" | "diff" | "showSecrets" | "noCommands" | "timeoutMs" | "parseOnly" | "compat"
 >;
@@ -48,7 +48,7 @@ type Mode = Pick<
  * "Configuration"). `mode.compat` selects consul-template's behavior and defaults. Errors: `LOG_LEVEL_UNKNOWN`,
  * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
  */
-export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
+export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig {
 	const logLevel = parseLogLevel(layer.logLevel ?? (mode.compat ? "WARN" : "INFO"));
 	if (logLevel === undefined) {
 		throw new DiscoError(
@@ -60,7 +60,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const killSignal = parseSignal(layer.killSignal ?? "SIGINT", "kill_signal");
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "SIGHUP", "reload_signal");
 	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
-	const wait = mode.once ? undefined : waitConfig(layer.wait);
+	const wait = mode.once ? undefined : resolveWaitConfig(layer.wait);
 
 	// A preview often uses the configuration of a running daemon, so it must not touch that daemon's log file, PID file,
 	// port or shared data.
@@ -97,7 +97,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			vault: layer.vault ?? {},
 			autoAuth: layer.autoAuth,
 			once: mode.once,
-			lasts: keepsRunning,
+			keepsRunning,
 			dry: mode.dry,
 			compat: mode.compat,
 		},
@@ -154,7 +154,7 @@ function parseEtcdSource(source: string | undefined): string | undefined {
 	return address;
 }
 
-function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
+function consulConfig(layer: ConsulLayer, mode: RunMode): ConsulConfig {
 	if (layer.namespace !== undefined && layer.namespace !== "") {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
@@ -168,7 +168,7 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 
 	return {
 		address: layer.address ?? "127.0.0.1:8500",
-		...(layer.address === undefined ? {} : { isAddressGiven: true }),
+		...(layer.address === undefined ? {} : { isAddressExplicit: true }),
 		...optional("token", layer.token),
 		...optional("tokenFile", layer.tokenFile),
 		...optional("auth", auth),
@@ -181,7 +181,7 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
  * Returns the retry settings. consul-template gives up after 12 retries (about five minutes). Our daemon retries
  * indefinitely unless a number is configured, because it must survive an outage of the agent.
  */
-function retryConfig(layer: RetryLayer | undefined, mode: Mode): RetryConfig | undefined {
+function retryConfig(layer: RetryLayer | undefined, mode: RunMode): RetryConfig | undefined {
 	if (layer?.enabled === false) return undefined;
 	const retriesForever = !mode.compat && !mode.once && !mode.parseOnly;
 	return {
@@ -227,7 +227,7 @@ function nonEmptyCommand(command: Command | undefined): Command | undefined {
 	return words.some((word) => word.trim() !== "") ? command : undefined;
 }
 
-function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecConfig | undefined {
+function execConfig(layer: ExecLayer | undefined, { once, compat }: RunMode): ExecConfig | undefined {
 	const command = nonEmptyCommand(layer?.command);
 	if (layer === undefined || command === undefined || layer.enabled === false) return undefined;
 
@@ -243,8 +243,8 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 
 	// These commands may start a daemon on purpose. The scope `descendants` leaves daemons running when the command is
 	// stopped, whereas `tree` stops them too.
-	const stopsDescendants = once || mode === "reload-word";
-	const defaultScope = stopsDescendants ? "descendants" : "tree";
+	const sparesDaemons = once || mode === "reload-word";
+	const defaultScope = sparesDaemons ? "descendants" : "tree";
 	return {
 		command,
 		mode,
@@ -274,9 +274,9 @@ function dedupConfig(layer: DedupLayer | undefined): DedupConfig | undefined {
 	return { prefix: layer.prefix ?? "consul-template/dedup/", ttlMs: layer.ttlMs ?? 15_000 };
 }
 
-function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): TemplateConfig {
+function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: RunMode): TemplateConfig {
 	const command = nonEmptyCommand(layer.exec?.enabled === false ? undefined : (layer.exec?.command ?? layer.command));
-	const wait = mode.once ? undefined : waitConfig(layer.wait);
+	const wait = mode.once ? undefined : resolveWaitConfig(layer.wait);
 
 	// `-template-error-fatal` overrides the setting of every template. In compatibility mode, errors are fatal by
 	// default, as in consul-template (RUNNER.md).
@@ -318,7 +318,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		verifyTimeoutMs: layer.verifyTimeoutMs ?? 30_000,
 		onFail: resolveOnFail(layer, "template"),
 		...optional("maxAgeMs", layer.maxAgeMs),
-		onStale: onStale(layer, layer.forEach === undefined ? undefined : "template with for_each"),
+		onStale: resolveOnStale(layer, layer.forEach === undefined ? undefined : "template with for_each"),
 		...optional("forEach", layer.forEach),
 		prune: layer.prune ?? false,
 	};
@@ -355,30 +355,30 @@ function limitsConfig(layer: TemplateLayer): LimitsConfig {
  * is kept, because a failing command alone does not prove that the file is wrong (RUNNER.md "Commands").
  */
 function resolveOnFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): OnFail {
-	const given = layer.onFail ?? (layer.verify === undefined ? "keep" : "rollback");
-	if (given === "keep" || given === "rollback") return given;
-	throw new DiscoError("CONFIG_VALUE_INVALID", `${path}.on_fail: unknown value "${given}"; use "keep" or "rollback"`);
+	const action = layer.onFail ?? (layer.verify === undefined ? "keep" : "rollback");
+	if (action === "keep" || action === "rollback") return action;
+	throw new DiscoError("CONFIG_VALUE_INVALID", `${path}.on_fail: unknown value "${action}"; use "keep" or "rollback"`);
 }
 
 /**
  * Returns what to do with data that is too old. `multiFileKind` is set for a group or a template that writes several
  * files. These cannot use `empty`, because the number of files also depends on the data.
  */
-function onStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, multiFileKind: string | undefined): OnStale {
-	const given = layer.onStale ?? "keep";
-	if (given !== "keep" && given !== "empty" && given !== "fail") {
-		throw new DiscoError("CONFIG_VALUE_INVALID", `on_stale: unknown value "${given}"; use "keep", "empty" or "fail"`);
+function resolveOnStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, multiFileKind: string | undefined): OnStale {
+	const action = layer.onStale ?? "keep";
+	if (action !== "keep" && action !== "empty" && action !== "fail") {
+		throw new DiscoError("CONFIG_VALUE_INVALID", `on_stale: unknown value "${action}"; use "keep", "empty" or "fail"`);
 	}
 	if (layer.onStale !== undefined && layer.maxAgeMs === undefined) {
 		throw new DiscoError("CONFIG_VALUE_INVALID", 'on_stale needs max_age, as in max_age = "5m"');
 	}
-	if (given === "empty" && multiFileKind !== undefined) {
+	if (action === "empty" && multiFileKind !== undefined) {
 		throw new DiscoError("CONFIG_UNSUPPORTED", `on_stale = "empty" is not supported for a ${multiFileKind}`);
 	}
-	return given;
+	return action;
 }
 
-function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConfig {
+function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: RunMode): GroupConfig {
 	const name = layer.name ?? "";
 	const templates = (layer.templates ?? []).map((template) => {
 		for (const key of ["command", "exec", "verify", "onFail", "maxAgeMs", "onStale", "wait", "errorFatal"] as const) {
@@ -410,7 +410,7 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConf
 			onFail,
 			...optional("errorFatal", errorFatal),
 			...optional("maxAgeMs", maxAgeMs),
-			onStale: onStale(layer, "group"),
+			onStale: resolveOnStale(layer, "group"),
 		},
 		...optional("wait", wait),
 	};

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups.ts";
 import { type FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
-import { ignoredOptions, noEffect } from "../../lib/options/ignored-options.ts";
+import { ignoredOptionWarnings, noEffectUsage } from "../../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
 import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
 import { nearest } from "../../lib/text/nearest.ts";
@@ -83,12 +83,12 @@ export const optionSpecs = {
 	"consul-ssl-ca-cert": string("CA certificate (PEM)", "path"),
 	"consul-ssl-ca-path": string("Directory of CA certificates", "path"),
 	"consul-ssl-server-name": string("Name to expect in the agent's certificate", "name"),
-	"consul-transport-dial-keep-alive": { ...duration(noEffect), hidden: true },
-	"consul-transport-dial-timeout": { ...duration(noEffect), hidden: true },
-	"consul-transport-disable-keep-alives": { ...bool(noEffect), hidden: true },
-	"consul-transport-max-conns-per-host": { ...int(noEffect), hidden: true },
-	"consul-transport-max-idle-conns-per-host": { ...int(noEffect), hidden: true },
-	"consul-transport-tls-handshake-timeout": { ...duration(noEffect), hidden: true },
+	"consul-transport-dial-keep-alive": { ...duration(noEffectUsage), hidden: true },
+	"consul-transport-dial-timeout": { ...duration(noEffectUsage), hidden: true },
+	"consul-transport-disable-keep-alives": { ...bool(noEffectUsage), hidden: true },
+	"consul-transport-max-conns-per-host": { ...int(noEffectUsage), hidden: true },
+	"consul-transport-max-idle-conns-per-host": { ...int(noEffectUsage), hidden: true },
+	"consul-transport-tls-handshake-timeout": { ...duration(noEffectUsage), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
 	"max-stale": duration(
@@ -172,7 +172,7 @@ export interface CommandLine {
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
 	const { values, inOrder, help } = parseOptions(args);
-	const signal = (name: "kill-signal" | "reload-signal" | "exec-kill-signal" | "exec-reload-signal") => {
+	const validatedSignal = (name: "kill-signal" | "reload-signal" | "exec-kill-signal" | "exec-reload-signal") => {
 		const text = values[name];
 		if (text !== undefined) parseSignal(text, `option -${name}`);
 		return text;
@@ -211,9 +211,9 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			denylist: values["exec-env-denylist"],
 		}),
 		mode: values["exec-mode"],
-		killSignal: signal("exec-kill-signal"),
+		killSignal: validatedSignal("exec-kill-signal"),
 		killTimeoutMs: values["exec-kill-timeout"],
-		reloadSignal: signal("exec-reload-signal"),
+		reloadSignal: validatedSignal("exec-reload-signal"),
 		splayMs: values["exec-splay"],
 	});
 
@@ -221,7 +221,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		consul: nonEmpty(consul),
 		vault: vaultFlagsToLayer(values),
 		exec: nonEmpty(exec),
-		templates: values.template === undefined ? undefined : templateLayers(inOrder),
+		templates: values.template === undefined ? undefined : parseTemplateLayers(inOrder),
 		source: values.source,
 		http: values.http,
 		announce: values.announce,
@@ -243,8 +243,8 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			left: values["default-left-delimiter"],
 			right: values["default-right-delimiter"],
 		}),
-		killSignal: signal("kill-signal"),
-		reloadSignal: signal("reload-signal"),
+		killSignal: validatedSignal("kill-signal"),
+		reloadSignal: validatedSignal("reload-signal"),
 		logLevel: values["log-level"],
 		logFormat: values["log-format"],
 		maxStaleMs: values["max-stale"],
@@ -254,7 +254,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	});
 
 	// Even without a `-template`, this call rejects a misplaced `-check` or `-verify`.
-	if (values.template === undefined) templateLayers(inOrder);
+	if (values.template === undefined) parseTemplateLayers(inOrder);
 	if (values.diff === true && values.dry !== true) {
 		throw new DiscoError("FLAG_COMBINATION", "option -diff needs -dry, because it only shows changes");
 	}
@@ -267,7 +267,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 	return {
 		layer,
-		warnings: [...ignoredOptions(inOrder, optionSpecs), ...replacedChecks(inOrder)],
+		warnings: [...ignoredOptionWarnings(inOrder, optionSpecs), ...overriddenCheckWarnings(inOrder)],
 		configPaths: values.config ?? [],
 		// `-diff` renders once, and its exit status reports whether there are changes.
 		once: values.once ?? values.diff ?? false,
@@ -302,7 +302,7 @@ function parseOptions(args: readonly string[]) {
  * Returns one layer for each `-template`. A `-check` or `-verify` belongs to the `-template` before it. Error:
  * `FLAG_MISPLACED`.
  */
-function templateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {
+function parseTemplateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {
 	const layers: TemplateLayer[] = [];
 	for (const { name, text } of flags) {
 		if (name === "template") layers.push(parseTemplateFlag(text));
@@ -318,7 +318,7 @@ function templateLayers(flags: readonly { readonly name: string; readonly text: 
 }
 
 /** Yields a warning for each `-check` or `-verify` that overrides an earlier one for the same template. */
-function* replacedChecks(flags: readonly { readonly name: string }[]): Iterable<string> {
+function* overriddenCheckWarnings(flags: readonly { readonly name: string }[]): Iterable<string> {
 	const seen = new Set<string>();
 	for (const { name } of flags) {
 		if (seen.has(name)) yield `only the last -${name} of a template has an effect; join the commands with &&`;

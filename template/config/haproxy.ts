@@ -11,7 +11,7 @@ const { durationMs, int, text, texts } = field;
 const slotsDefault = 20;
 const slotsMax = 10_000;
 
-const backend: Rows<HaproxyBackendLayer> = {
+const backendRows: Rows<HaproxyBackendLayer> = {
 	service: to("service", text),
 	mode: to("mode", text),
 	slots: to("slots", int),
@@ -23,9 +23,9 @@ const backend: Rows<HaproxyBackendLayer> = {
 const backendsField: Field<readonly HaproxyBackendLayer[]> = {
 	decode: (entries, path) =>
 		field
-			.labelled(toFields(backend))
+			.labelled(toFields(backendRows))
 			.decode(entries, path)
-			.map(({ label, content }) => ({ ...toLayer(backend, content), name: label })),
+			.map(({ label, content }) => ({ ...toLayer(backendRows, content), name: label })),
 };
 
 /** Returns the field that decodes any number of `haproxy { }` blocks. */
@@ -152,9 +152,9 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 			`${path}.server_line: ${JSON.stringify(forbidden)} is not allowed; specify only options, as on a server line`,
 		);
 	}
-	const word = /(?:^|\s)(weight|disabled|enabled)(?=\s|$)/.exec(line)?.[1];
-	if (word !== undefined) {
-		throw invalid(`${path}.server_line: "${word}" is set from the catalog; remove it`);
+	const managedOption = /(?:^|\s)(weight|disabled|enabled)(?=\s|$)/.exec(line)?.[1];
+	if (managedOption !== undefined) {
+		throw invalid(`${path}.server_line: "${managedOption}" is set from the catalog; remove it`);
 	}
 
 	const hasSlowStart = layer.slowStartMs !== undefined && layer.slowStartMs !== 0;

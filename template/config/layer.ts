@@ -196,12 +196,12 @@ export function mergeLayers(earlier: ConfigLayer, later: ConfigLayer): ConfigLay
 		...mergeSetting("vault", earlier.vault, later.vault, mergeServer),
 		...mergeSetting("nomad", earlier.nomad, later.nomad, mergeServer),
 		...mergeSetting("exec", earlier.exec, later.exec, mergeExec),
-		...mergeSetting("wait", earlier.wait, later.wait, spread),
-		...mergeSetting("dedup", earlier.dedup, later.dedup, spread),
-		...mergeSetting("routes", earlier.routes, later.routes, spread),
-		...mergeSetting("syslog", earlier.syslog, later.syslog, spread),
-		...mergeSetting("logFile", earlier.logFile, later.logFile, spread),
-		...mergeSetting("delimiters", earlier.delimiters, later.delimiters, spread),
+		...mergeSetting("wait", earlier.wait, later.wait, mergeShallow),
+		...mergeSetting("dedup", earlier.dedup, later.dedup, mergeShallow),
+		...mergeSetting("routes", earlier.routes, later.routes, mergeShallow),
+		...mergeSetting("syslog", earlier.syslog, later.syslog, mergeShallow),
+		...mergeSetting("logFile", earlier.logFile, later.logFile, mergeShallow),
+		...mergeSetting("delimiters", earlier.delimiters, later.delimiters, mergeShallow),
 		...mergeSetting("templates", earlier.templates, later.templates, (a, b) => [...a, ...b]),
 		...mergeSetting("groups", earlier.groups, later.groups, (a, b) => [...a, ...b]),
 		...mergeSetting("partials", earlier.partials, later.partials, concatenate),
@@ -213,9 +213,9 @@ function mergeConsul(earlier: ConsulLayer, later: ConsulLayer): ConsulLayer {
 	return {
 		...earlier,
 		...later,
-		...mergeSetting("auth", earlier.auth, later.auth, spread),
-		...mergeSetting("retry", earlier.retry, later.retry, spread),
-		...mergeSetting("ssl", earlier.ssl, later.ssl, spread),
+		...mergeSetting("auth", earlier.auth, later.auth, mergeShallow),
+		...mergeSetting("retry", earlier.retry, later.retry, mergeShallow),
+		...mergeSetting("ssl", earlier.ssl, later.ssl, mergeShallow),
 	};
 }
 
@@ -224,9 +224,9 @@ function mergeServer<T extends ServerLayer>(earlier: T, later: T): T {
 	return {
 		...earlier,
 		...later,
-		...mergeSetting("retry", earlier.retry, later.retry, spread),
-		...mergeSetting("ssl", earlier.ssl, later.ssl, spread),
-		...mergeSetting("transport", earlier.transport, later.transport, spread),
+		...mergeSetting("retry", earlier.retry, later.retry, mergeShallow),
+		...mergeSetting("ssl", earlier.ssl, later.ssl, mergeShallow),
+		...mergeSetting("transport", earlier.transport, later.transport, mergeShallow),
 	};
 }
 
@@ -246,7 +246,7 @@ function mergeExec(earlier: ExecLayer, later: ExecLayer): ExecLayer {
 
 const concatenate = (a: readonly string[], b: readonly string[]) => [...a, ...b];
 
-function spread<T extends object>(earlier: T, later: T): T {
+function mergeShallow<T extends object>(earlier: T, later: T): T {
 	return { ...earlier, ...later };
 }
 

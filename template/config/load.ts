@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { configNames } from "../../lib/node/config-directory.ts";
+import { listConfigNames } from "../../lib/node/config-directory.ts";
 import { readTextFileSync } from "../../lib/node/read-text.ts";
 import { environmentLayer } from "./environment.ts";
 import { parseConfigLayer } from "./file-schema.ts";
@@ -65,7 +65,7 @@ function listConfigFiles(path: string): string[] {
 		throw new DiscoError("CONFIG_UNREADABLE", `config: ${path}: ${describeError(error)}`, { cause: error });
 	}
 	if (!isDirectory) return [path];
-	return configNames(path).flatMap((name) => listConfigFiles(join(path, name)));
+	return listConfigNames(path).flatMap((name) => listConfigFiles(join(path, name)));
 }
 
 function readConfigFile(file: string): string {

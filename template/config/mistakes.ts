@@ -25,7 +25,7 @@ export function rejectOverwrittenSource(config: RuntimeConfig): void {
 /** Returns a warning for each mistake. */
 export function findMistakes(layer: ConfigLayer, config: RuntimeConfig): readonly string[] {
 	const templateLayers = [layer, ...(layer.groups ?? [])].flatMap(({ templates = [] }) => templates);
-	return [...sharedDestinations(config), ...templateLayers.flatMap(templateMistakes), ...unusedSettings(layer, config)];
+	return [...sharedDestinationWarnings(config), ...templateLayers.flatMap(templateMistakes), ...unusedSettingWarnings(layer, config)];
 }
 
 function allTemplates(config: RuntimeConfig): readonly TemplateConfig[] {
@@ -36,7 +36,7 @@ function canonicalPath(path: string): string {
 	return existsSync(path) && statSync(path).isFile() ? realpathSync(path) : resolve(path);
 }
 
-function* sharedDestinations(config: RuntimeConfig): Iterable<string> {
+function* sharedDestinationWarnings(config: RuntimeConfig): Iterable<string> {
 	const writers = allTemplates(config).filter(
 		({ destination, forEach }) => destination !== "" && forEach === undefined,
 	);
@@ -66,7 +66,7 @@ function templateMistakes(template: TemplateLayer): readonly string[] {
 	return mistakes.map((mistake) => `template for ${template.destination ?? "no file"}: ${mistake}`);
 }
 
-function* unusedSettings({ exec, logFile }: ConfigLayer, config: RuntimeConfig): Iterable<string> {
+function* unusedSettingWarnings({ exec, logFile }: ConfigLayer, config: RuntimeConfig): Iterable<string> {
 	if (exec !== undefined && exec.command === undefined && exec.enabled !== false) {
 		yield "the exec block and the -exec-* options have no effect without -exec or exec.command";
 	}

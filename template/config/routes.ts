@@ -4,7 +4,7 @@ import { field } from "../../lib/hcl/index.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/options/flags.ts";
 import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
-import { allCiphers, ciphersNamed, knownCiphers } from "../../lib/tls/index.ts";
+import { allCiphers, resolveCipherName, knownCiphers } from "../../lib/tls/index.ts";
 import { acmeConfig } from "./acme.ts";
 import { dnsRecordsConfig } from "./dns-records.ts";
 import { block, to } from "./rows.ts";
@@ -93,10 +93,10 @@ export type RoutesLayer = ParsedFlags<typeof routeSettings>["values"] & { readon
  */
 export type RoutesConfig = Readonly<ReturnType<typeof routesConfig>>;
 
-const fields = { string: field.text, int: field.int, list: field.texts, bool: field.bool };
+const fieldByKind = { string: field.text, int: field.int, list: field.texts, bool: field.bool };
 const rows = Object.entries(routeSettings).map(([name, { kind }]) => [
 	name.replaceAll("-", "_"),
-	{ name, field: fields[kind] },
+	{ name, field: fieldByKind[kind] },
 ]);
 
 export const routesBlock = block<RoutesLayer>({
@@ -147,7 +147,7 @@ export function routesConfig(layer: RoutesLayer) {
 		httpsPort,
 		http3: layer.http3 === true && !namesOnly,
 		tlsCiphers: (layer["tls-ciphers"] ?? []).flatMap((name) => {
-			const ciphers = ciphersNamed(name);
+			const ciphers = resolveCipherName(name);
 			if (ciphers === undefined)
 				throw invalid(
 					"tls_ciphers",
@@ -157,19 +157,19 @@ export function routesConfig(layer: RoutesLayer) {
 		}),
 		tcpPorts,
 		linkPort: layer["link-port"] ? validatePort(layer["link-port"], "link_port") : 0,
-		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap((given) => {
-			const network = namedNetworks.get(given.toLowerCase()) ?? parseNetwork(given);
+		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap((value) => {
+			const network = namedNetworks.get(value.toLowerCase()) ?? parseNetwork(value);
 			if (network === undefined)
 				throw invalid(
 					"trusted_proxies",
-					`"${given}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
+					`"${value}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
 				);
 			return network;
 		}),
 		user: layer.user,
 		accessLog: parseAccessLogFormat(layer["access-log"] || "false", kind),
-		partialsFolder: layer.partials && resolve(layer.partials),
-		certificatesFolder: layer.certificates && resolve(layer.certificates),
+		partialsDir: layer.partials && resolve(layer.partials),
+		certificatesDir: layer.certificates && resolve(layer.certificates),
 		keyFile: layer["key-file"] ?? join(dataDir, "routes.key"),
 		dnsRecords: namesOnly ? undefined : dnsRecordsConfig(layer),
 		acme: acmeConfig(layer, httpPort),
@@ -178,20 +178,20 @@ export function routesConfig(layer: RoutesLayer) {
 }
 
 /** Returns the format of the access log; empty if it is off. */
-function parseAccessLogFormat(given: string, kind: string): "" | "short" | "json" | "haproxy" {
-	const isOn = parseBool(given);
+function parseAccessLogFormat(value: string, kind: string): "" | "short" | "json" | "haproxy" {
+	const isOn = parseBool(value);
 	if (isOn !== undefined) return isOn ? "short" : "";
 
-	const format = given.toLowerCase();
+	const format = value.toLowerCase();
 	if (format !== "json" && format !== "haproxy")
-		throw invalid("access_log", `invalid value "${given}"; expected true, false, json or haproxy`);
+		throw invalid("access_log", `invalid value "${value}"; expected true, false, json or haproxy`);
 	if (kind === "nginx") throw invalid("access_log", `the format ${format} needs HAProxy, but the balancer is nginx`);
 	return format;
 }
 
-function resolveDataDir(given: string | undefined): string {
-	if (given === undefined) throw invalid("data_dir", "is missing");
-	const dir = resolve(given);
+function resolveDataDir(value: string | undefined): string {
+	if (value === undefined) throw invalid("data_dir", "is missing");
+	const dir = resolve(value);
 
 	// The path is used in HAProxy's certificate lists and arguments, which do not support quoting, so it must not contain
 	// special characters.

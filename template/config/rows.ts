@@ -20,8 +20,8 @@ export function to<Layer, Name extends keyof Layer>(name: Name, as: Field<NonNul
  * consul-template.
  */
 export function block<Layer>(rows: Rows<Layer>): Field<Layer> {
-	const whole = field.object(toFields(rows));
-	return { decode: (entries, path) => toLayer(rows, whole.decode(entries, path)) };
+	const objectField = field.object(toFields(rows));
+	return { decode: (entries, path) => toLayer(rows, objectField.decode(entries, path)) };
 }
 
 /** Returns the fields of the table, indexed by their keys in the file. */

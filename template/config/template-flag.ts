@@ -20,11 +20,11 @@ export function parseTemplateFlag(text: string): TemplateLayer {
 	};
 }
 
-const drive = process.platform === "win32" ? /^[a-zA-Z]:[\\/]/ : /^[a-zA-Z]:\\/;
+const drivePrefixPattern = process.platform === "win32" ? /^[a-zA-Z]:[\\/]/ : /^[a-zA-Z]:\\/;
 
 /** Returns the path before the next separating colon, and the text after it. */
 function takePath(text: string): [path: string, rest: string | undefined] {
-	const from = drive.test(text) ? 2 : 0;
-	const colon = text.indexOf(":", from);
+	const searchStart = drivePrefixPattern.test(text) ? 2 : 0;
+	const colon = text.indexOf(":", searchStart);
 	return colon < 0 ? [text, undefined] : [text.slice(0, colon), text.slice(colon + 1)];
 }

@@ -127,7 +127,7 @@ export interface ConsulConfig {
 	/** `host:port`, with or without a scheme, or `unix://PATH`. */
 	readonly address: string;
 	/** Set if `address` was configured explicitly. Otherwise it is the default, which the user's profile may override. */
-	readonly isAddressGiven?: true;
+	readonly isAddressExplicit?: true;
 	readonly token?: string;
 	readonly tokenFile?: string;
 	/** `user` or `user:password`. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseWait, waitConfig } from "./values.ts";
+import { parseWait, resolveWaitConfig } from "./values.ts";
 
 describe("-wait MIN[:MAX]", () => {
 	it.each([
@@ -16,8 +16,8 @@ describe("-wait MIN[:MAX]", () => {
 	])("%j is an error", (text, message) => expect(() => parseWait(text, "-wait")).toThrow(message));
 
 	it("fills in four times the minimum", () => {
-		expect(waitConfig({ minMs: 100 })).toEqual({ minMs: 100, maxMs: 400 });
-		expect(waitConfig({ enabled: false, minMs: 100 })).toBeUndefined();
-		expect(waitConfig({})).toBeUndefined();
+		expect(resolveWaitConfig({ minMs: 100 })).toEqual({ minMs: 100, maxMs: 400 });
+		expect(resolveWaitConfig({ enabled: false, minMs: 100 })).toBeUndefined();
+		expect(resolveWaitConfig({})).toBeUndefined();
 	});
 });

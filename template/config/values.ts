@@ -16,24 +16,24 @@ export function parseListenAddress(text: string): { readonly host: string; reado
  * Returns the signal with this name, or undefined for an empty string, which disables the signal. Error:
  * `SIGNAL_UNKNOWN`.
  */
-export function parseSignal(text: string, what: string): NodeJS.Signals | undefined {
+export function parseSignal(text: string, settingName: string): NodeJS.Signals | undefined {
 	if (isNoSignal(text)) return undefined;
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
-	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; use a name such as SIGHUP`);
+	throw new DiscoError("SIGNAL_UNKNOWN", `${settingName}: "${text}" is not a signal; use a name such as SIGHUP`);
 }
 
 /** Parses the `MIN` or `MIN:MAX` value of `-wait`; an empty string disables waiting. Error: `WAIT_INVALID`. */
-export function parseWait(text: string, what: string): WaitLayer {
+export function parseWait(text: string, settingName: string): WaitLayer {
 	if (text.trim() === "") return { enabled: false };
 	const range = tryParseWait(text);
 	if (range === undefined)
-		throw invalid(what, text, "expected MIN or MIN:MAX, such as 5s:20s, where MAX is at least MIN");
+		throw invalid(settingName, text, "expected MIN or MIN:MAX, such as 5s:20s, where MAX is at least MIN");
 	return { enabled: true, ...range };
 }
 
 /** Returns a layer's wait settings, or undefined if waiting is disabled. MAX defaults to four times MIN. */
-export function waitConfig(layer: WaitLayer | undefined): WaitConfig | undefined {
+export function resolveWaitConfig(layer: WaitLayer | undefined): WaitConfig | undefined {
 	const minMs = layer?.minMs ?? 0;
 	if (layer === undefined || layer.enabled === false || minMs <= 0) return undefined;
 	const maxMs = layer.maxMs ?? 4 * minMs;
@@ -41,6 +41,6 @@ export function waitConfig(layer: WaitLayer | undefined): WaitConfig | undefined
 	return { minMs, maxMs };
 }
 
-function invalid(what: string, text: string, reason: string): DiscoError {
-	return new DiscoError("WAIT_INVALID", `${what}: "${text}": ${reason}`);
+function invalid(settingName: string, text: string, reason: string): DiscoError {
+	return new DiscoError("WAIT_INVALID", `${settingName}: "${text}": ${reason}`);
 }

@@ -3,7 +3,7 @@ import { tryParseDurationMs } from "../../lib/duration.ts";
 import type { CheckDefinitionRecord, HealthCheckRecord } from "./records.ts";
 
 /** Converts a check from the health API to the record that templates see. */
-export function checkRecord(check: HealthCheck): HealthCheckRecord {
+export function toCheckRecord(check: HealthCheck): HealthCheckRecord {
 	return {
 		Node: check.Node,
 		CheckID: check.CheckID,
@@ -19,14 +19,14 @@ export function checkRecord(check: HealthCheck): HealthCheckRecord {
 		Partition: "",
 		ExposedPort: check.ExposedPort ?? 0,
 		PeerName: "",
-		Definition: definitionRecord(check.Definition ?? {}),
+		Definition: toDefinitionRecord(check.Definition ?? {}),
 		CreateIndex: check.CreateIndex,
 		ModifyIndex: check.ModifyIndex,
 	};
 }
 
 /** Converts a check's definition, and fills in the empty fields that the agent omits. */
-function definitionRecord(definition: Readonly<Record<string, unknown>>): CheckDefinitionRecord {
+function toDefinitionRecord(definition: Readonly<Record<string, unknown>>): CheckDefinitionRecord {
 	const text = (name: string) => String(definition[name] ?? "");
 	const flag = (name: string) => definition[name] === true;
 	const nanoseconds = (name: string) => (tryParseDurationMs(text(name)) ?? 0) * 1e6;

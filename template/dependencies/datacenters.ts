@@ -8,11 +8,11 @@ const pollMs = 15_000;
 
 /** Reads the sorted names of all datacenters or, with `ignoreFailing`, only of those that respond. */
 export function datacentersDependency(ignoreFailing: boolean): Dependency {
-	const previous = {};
+	const pollState = {};
 	return {
 		id: ignoreFailing ? "catalog.datacenters(reachable)" : "catalog.datacenters",
 		fetch: ({ client, clock }, options) =>
-			pollingFetch(clock, options, pollMs, () => listDatacenters(client, ignoreFailing, options.signal), previous),
+			pollingFetch(clock, options, pollMs, () => listDatacenters(client, ignoreFailing, options.signal), pollState),
 	};
 }
 

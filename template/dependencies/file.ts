@@ -5,7 +5,7 @@ import { readBytes } from "../../lib/node/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import type { Dependency } from "./dependency.ts";
 import { pollingFetch } from "./poll.ts";
-import { insideSandbox } from "./sandbox.ts";
+import { resolveInsideSandbox } from "./sandbox.ts";
 
 /** How often to check the file (RUNNER.md "Queries"). */
 const pollMs = 2_000;
@@ -16,12 +16,12 @@ const pollMs = 2_000;
  */
 export function fileDependency(text: string, sandbox?: string): Dependency {
 	const path = normalize(text.trim());
-	const previous = {};
+	const pollState = {};
 	let cached: { readonly stamp: string; readonly content: string } | undefined;
 
 	const read = async () => {
 		const resolvedPath = sandbox === undefined ? path : resolveInSandbox(sandbox, path);
-		const info = await stat(resolvedPath).catch((error: unknown) => fail("stat", path, error));
+		const info = await stat(resolvedPath).catch((error: unknown) => throwUnreadable("stat", path, error));
 		if (info.isDirectory()) throw new DiscoError("FILE_UNREADABLE", `read ${path}: is a directory`);
 
 		// The contents are only read again if the file's metadata has changed.
@@ -29,7 +29,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		if (cached?.stamp !== stamp) {
 			const content = await readBytes(resolvedPath)
 				.then(textOfBytes)
-				.catch((error: unknown) => fail("open", path, error));
+				.catch((error: unknown) => throwUnreadable("open", path, error));
 			cached = { stamp, content };
 		}
 		return cached.content;
@@ -40,19 +40,19 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		id: sandbox === undefined ? `file(${path})` : `file(${path}|${sandbox})`,
 		noRetry: true,
 		local: true,
-		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, previous),
+		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, pollState),
 	};
 }
 
 function resolveInSandbox(sandbox: string, path: string): string {
 	try {
-		return insideSandbox(sandbox, path);
+		return resolveInsideSandbox(sandbox, path);
 	} catch (error) {
 		throw new DiscoError("FILE_UNREADABLE", errorMessage(error), { cause: error });
 	}
 }
 
-function fail(call: string, path: string, error: unknown): never {
+function throwUnreadable(operation: string, path: string, error: unknown): never {
 	const reason = errorCode(error) === "ENOENT" ? "no such file or directory" : errorMessage(error);
-	throw new DiscoError("FILE_UNREADABLE", `${call} ${path}: ${reason}`, { cause: error });
+	throw new DiscoError("FILE_UNREADABLE", `${operation} ${path}: ${reason}`, { cause: error });
 }

@@ -21,24 +21,24 @@ let running = 0;
  * of a name server's answers. The last result is also kept while no name server responds.
  */
 export function hostAddressDependency(host: string): Dependency {
-	const previous = {};
-	const read = hostAddressReader(host);
+	const pollState = {};
+	const read = createHostAddressReader(host);
 	return {
 		id: `dns.lookup(${host})`,
 		local: true,
-		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, previous),
+		fetch: ({ clock }, options) => pollingFetch(clock, options, pollMs, read, pollState),
 	};
 }
 
 /** Returns a function that looks up the host as described for `hostAddressDependency`, and never throws. */
-export function hostAddressReader(host: string): () => Promise<string> {
+export function createHostAddressReader(host: string): () => Promise<string> {
 	let latest = "";
 	return async () => {
 		try {
-			const found = (await withLookupLimit(() => lookup(host, { all: true })))
+			const addresses = (await withLookupLimit(() => lookup(host, { all: true })))
 				.sort((a, b) => a.family - b.family || compareUtf8(a.address, b.address))
 				.map(({ address }) => address);
-			if (!found.includes(latest)) latest = found[0] ?? "";
+			if (!addresses.includes(latest)) latest = addresses[0] ?? "";
 		} catch (error) {
 			// EAI_AGAIN means that no name server responded, so the last result is kept. Any other error clears it.
 			if (errorCode(error) !== "EAI_AGAIN") latest = "";

@@ -2,17 +2,17 @@ import { kvBytes } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
 
-const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);
+const grammar = buildGrammar(argumentSyntax.key, argumentSyntax.query, argumentSyntax.datacenter);
 
 /**
  * Reads all pairs whose key starts with a prefix, for `ls` and `tree`. The prefix is matched as a plain string, not as
  * a directory. Error: `DEPENDENCY_FORMAT`.
  */
 export function keyListDependency(text: string): Dependency {
-	return keyList("kv.list", text, (pairs) => pairs);
+	return createKeyListDependency("kv.list", text, (pairs) => pairs);
 }
 
 /**
@@ -21,10 +21,10 @@ export function keyListDependency(text: string): Dependency {
  */
 export function safeKeyListDependency(text: string, part: "children" | "descendants"): Dependency {
 	const selectVisible = part === "children" ? directChildren : descendants;
-	return keyList(`kv.list.${part}`, text, (pairs) => (selectVisible(pairs).length === 0 ? undefined : pairs));
+	return createKeyListDependency(`kv.list.${part}`, text, (pairs) => (selectVisible(pairs).length === 0 ? undefined : pairs));
 }
 
-function keyList(
+function createKeyListDependency(
 	kind: string,
 	text: string,
 	toValue: (pairs: readonly KeyPairRecord[]) => readonly KeyPairRecord[] | undefined,
@@ -34,12 +34,12 @@ function keyList(
 		id: dependencyId(kind, prefix, withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
 			const response = await client.kv.list(prefix, withDatacenter(options, datacenter));
-			return toFetched(response, toValue(response.value.map((pair) => keyPairRecord(pair, prefix))));
+			return toFetched(response, toValue(response.value.map((pair) => toKeyPairRecord(pair, prefix))));
 		},
 	};
 }
 
-function keyPairRecord(pair: KvPair, prefix: string): KeyPairRecord {
+function toKeyPairRecord(pair: KvPair, prefix: string): KeyPairRecord {
 	return {
 		Path: pair.Key,
 		Key: pair.Key.slice(prefix.length).replace(/^\/+/, ""),

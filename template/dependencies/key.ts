@@ -1,16 +1,16 @@
 import { kvBytes } from "../../client/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 
-const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);
+const grammar = buildGrammar(argumentSyntax.key, argumentSyntax.query, argumentSyntax.datacenter);
 
 /**
  * Reads the value of a key as text. It has no value while the key is missing, so that the template function `key` waits
  * for it. Error: `DEPENDENCY_FORMAT`.
  */
 export function keyDependency(text: string): Dependency {
-	return keyValue("kv.block", text, undefined);
+	return createKeyDependency("kv.block", text, undefined);
 }
 
 /**
@@ -18,17 +18,17 @@ export function keyDependency(text: string): Dependency {
  * wait. Error: `DEPENDENCY_FORMAT`.
  */
 export function optionalKeyDependency(text: string): Dependency {
-	return keyValue("kv.get", text, null);
+	return createKeyDependency("kv.get", text, null);
 }
 
-function keyValue(kind: string, text: string, missing: null | undefined): Dependency {
+function createKeyDependency(kind: string, text: string, valueIfMissing: null | undefined): Dependency {
 	const { key = "", datacenter } = matchArgument(grammar, text, "kv.get");
 	return {
 		id: dependencyId(kind, key, withPrefix("@", datacenter)),
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
 			const response = await client.kv.get(key, withDatacenter(options, datacenter));
-			return toFetched(response, response.value === undefined ? missing : textOfBytes(kvBytes(response.value)));
+			return toFetched(response, response.value === undefined ? valueIfMissing : textOfBytes(kvBytes(response.value)));
 		},
 	};
 }

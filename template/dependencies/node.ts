@@ -1,11 +1,11 @@
 import type { CatalogNode } from "../../client/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
-import { nodeRecord } from "./nodes.ts";
+import { toNodeRecord } from "./nodes.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 import type { NodeDetailRecord } from "./records.ts";
 
-const grammar = buildGrammar("(?:", pieces.nodeName, pieces.query, pieces.datacenter, ")?");
+const grammar = buildGrammar("(?:", argumentSyntax.nodeName, argumentSyntax.query, argumentSyntax.datacenter, ")?");
 
 /**
  * Reads a node and its services, by default the agent's own node. For an unknown node, it returns a record without
@@ -18,12 +18,12 @@ export function nodeDependency(text: string): Dependency {
 		async fetch({ client }, options) {
 			const nodeName = name ?? (await client.agent.self({ signal: options.signal })).Config.NodeName;
 			const response = await client.catalog.node(nodeName, withDatacenter(options, datacenter));
-			return toFetched(response, nodeDetail(response.value));
+			return toFetched(response, toNodeDetail(response.value));
 		},
 	};
 }
 
-function nodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
+function toNodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 	if (node === undefined) return { Node: undefined, Services: [] };
 
 	const services = Object.values(node.Services).map((service) => ({
@@ -43,5 +43,5 @@ function nodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 		),
 	);
 
-	return { Node: nodeRecord(node.Node), Services: services };
+	return { Node: toNodeRecord(node.Node), Services: services };
 }

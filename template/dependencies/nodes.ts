@@ -1,10 +1,10 @@
 import type { NodeRecord } from "../../lib/api/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 import type { CatalogNodeRecord } from "./records.ts";
 
-const grammar = buildGrammar(pieces.query, pieces.datacenter, pieces.near);
+const grammar = buildGrammar(argumentSyntax.query, argumentSyntax.datacenter, argumentSyntax.near);
 
 /** Reads all nodes, sorted by name and address, or by round-trip time with `~NEAR`. Error: `DEPENDENCY_FORMAT`. */
 export function nodesDependency(text: string): Dependency {
@@ -17,7 +17,7 @@ export function nodesDependency(text: string): Dependency {
 				...(near === undefined ? {} : { near }),
 			});
 
-			const records = response.value.map(nodeRecord);
+			const records = response.value.map(toNodeRecord);
 			// With `near`, the agent has already sorted the nodes by round-trip time.
 			if (near === undefined) {
 				records.sort(
@@ -34,7 +34,7 @@ export function nodesDependency(text: string): Dependency {
 }
 
 /** Returns the fields of a node that templates see. */
-export function nodeRecord(node: NodeRecord): CatalogNodeRecord {
+export function toNodeRecord(node: NodeRecord): CatalogNodeRecord {
 	return {
 		ID: node.ID,
 		Node: node.Node,

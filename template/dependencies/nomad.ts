@@ -1,14 +1,14 @@
 import { encodePath } from "../../lib/secrets/connection.ts";
 import type { Dependency } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 
 const namespaceAndRegion = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
 const variableGrammar = buildGrammar("/?(?<path>[^@]+)", namespaceAndRegion);
 const listGrammar = buildGrammar("/?(?<path>[^@]*)", namespaceAndRegion);
 /** A region has the same syntax as a datacenter. */
-const servicesGrammar = buildGrammar(pieces.datacenter);
-const serviceGrammar = buildGrammar(pieces.tag, pieces.serviceName, pieces.datacenter);
+const servicesGrammar = buildGrammar(argumentSyntax.datacenter);
+const serviceGrammar = buildGrammar(argumentSyntax.tag, argumentSyntax.serviceName, argumentSyntax.datacenter);
 
 /** The metadata of a Nomad variable, which is all that a list of variables contains. Times are in nanoseconds. */
 export interface VariableMeta {
@@ -38,7 +38,7 @@ interface Registration {
 }
 
 /** Returns a dependency on a blocking query. `convert` receives undefined if Nomad has nothing at the path. */
-function query<Body>(
+function nomadDependency<Body>(
 	id: string,
 	path: string,
 	parameters: Readonly<Record<string, string | undefined>>,
@@ -58,7 +58,7 @@ function query<Body>(
 function variableQuery(kind: string, text: string, convert: (variable: Variable | undefined) => unknown): Dependency {
 	const { path = "", namespace, region } = matchArgument(variableGrammar, text.trim().replace(/^\/+|\/+$/g, ""), kind);
 	const id = dependencyId(kind, path, withPrefix("@", namespace), withPrefix(".", region));
-	return { ...query(id, `var/${path}`, { namespace, region }, convert), local: true };
+	return { ...nomadDependency(id, `var/${path}`, { namespace, region }, convert), local: true };
 }
 
 /**
@@ -78,25 +78,25 @@ export function variableExistsDependency(text: string): Dependency {
  * Lists the variables with a prefix. If `waitsUntilNonEmpty` is set, it has no value while the list is empty, so the
  * template waits. Error: `DEPENDENCY_FORMAT`.
  */
-export function variableListDependency(text: string, waits: boolean): Dependency {
+export function variableListDependency(text: string, waitsUntilNonEmpty: boolean): Dependency {
 	const { path = "", namespace, region } = matchArgument(listGrammar, text, "nomad.var.list");
 	const prefix = /^\/*$/.test(path) ? "" : path;
 	const id = dependencyId(
-		waits ? "nomad.var.safelist" : "nomad.var.list",
+		waitsUntilNonEmpty ? "nomad.var.safelist" : "nomad.var.list",
 		prefix,
 		withPrefix("@", namespace),
 		withPrefix(".", region),
 	);
 
-	const convert = (list: readonly VariableMeta[] = []) => (waits && list.length === 0 ? undefined : list);
-	return { ...query(id, "vars", { prefix, namespace, region }, convert), local: true };
+	const convert = (list: readonly VariableMeta[] = []) => (waitsUntilNonEmpty && list.length === 0 ? undefined : list);
+	return { ...nomadDependency(id, "vars", { prefix, namespace, region }, convert), local: true };
 }
 
 /** Lists the names and tags of all services. The argument has the form `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */
 export function nomadServicesDependency(text: string): Dependency {
 	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
 	type Body = readonly { readonly Services: readonly Registration[] | null }[];
-	return query<Body>(dependencyId("nomad.services", withPrefix("@", region)), "services", { region }, (namespaces) =>
+	return nomadDependency<Body>(dependencyId("nomad.services", withPrefix("@", region)), "services", { region }, (namespaces) =>
 		(namespaces?.[0]?.Services ?? [])
 			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
 			.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
@@ -110,7 +110,7 @@ export function nomadServicesDependency(text: string): Dependency {
 export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
 	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");
 	const id = dependencyId("nomad.service", text, withPrefix(":", choose));
-	return query<readonly Registration[]>(id, `service/${name}`, { region, choose }, (entries = []) =>
+	return nomadDependency<readonly Registration[]>(id, `service/${name}`, { region, choose }, (entries = []) =>
 		entries
 			.filter(({ Tags }) => tag === undefined || Tags?.includes(tag))
 			.map(({ ID, ServiceName: Name, NodeID: Node, Address, Port, Datacenter, Tags, JobID, AllocID }) => ({

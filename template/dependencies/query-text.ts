@@ -5,7 +5,7 @@ import { DiscoError } from "../../lib/errors.ts";
  * expressions with one named group each. For example, `blue.web@dc2|passing` consists of a tag, a service name, a
  * datacenter and a filter.
  */
-export const pieces = {
+export const argumentSyntax = {
 	query: String.raw`(?:\?(?<query>[\w\-=&]+))?`,
 	datacenter: String.raw`(?:@(?<datacenter>[\w.\-]+))?`,
 	near: String.raw`(?:~(?<near>[\w.\-]+))?`,

@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve, sep } from "node:path";
  * `... is outside of sandbox` with the original path. For a file that does not exist yet, the links in its directory's
  * path are resolved.
  */
-export function insideSandbox(sandbox: string, path: string): string {
+export function resolveInsideSandbox(sandbox: string, path: string): string {
 	const base = resolveLinks(resolve(sandbox));
 	const target = resolveLinks(resolve(path.trim()));
 	const dir = base.endsWith(sep) ? base : base + sep;

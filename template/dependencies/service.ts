@@ -1,22 +1,22 @@
 import { isMaintenanceCheck, type ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { checkRecord } from "./check.ts";
+import { toCheckRecord } from "./check.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 import type { ServiceInstanceRecord, ServiceStatus } from "./records.ts";
 
 const grammar = buildGrammar(
-	pieces.tag,
-	pieces.serviceName,
-	pieces.query,
-	pieces.datacenter,
-	pieces.near,
-	pieces.filter,
+	argumentSyntax.tag,
+	argumentSyntax.serviceName,
+	argumentSyntax.query,
+	argumentSyntax.datacenter,
+	argumentSyntax.near,
+	argumentSyntax.filter,
 );
 
-const statuses: readonly string[] = ["any", "passing", "warning", "critical", "maintenance"];
+const validStatuses: readonly string[] = ["any", "passing", "warning", "critical", "maintenance"];
 
 /**
  * Reads the instances of a service in the requested states (passing, unless the filter says otherwise), sorted by node
@@ -39,8 +39,8 @@ export function connectDependency(text: string): Dependency {
  * form `STATUSES|NAME`, such as `passing,warning|shop.api`.
  */
 export function namedServiceDependency(text: string): Dependency {
-	const bar = text.indexOf("|");
-	return queryDependency("service", { name: text.slice(bar + 1), wanted: parseFilter(text.slice(0, bar), text) });
+	const separatorAt = text.indexOf("|");
+	return queryDependency("service", { name: text.slice(separatorAt + 1), statuses: parseFilter(text.slice(0, separatorAt), text) });
 }
 
 /** Returns whether the text has consul-template's form `[TAG.]NAME...`. */
@@ -59,21 +59,21 @@ export function listedServiceDependency(
 ): Dependency | undefined {
 	const isListed = (datacenter: string | undefined, name: string) =>
 		servicesIn(datacenter)?.some(({ Name }) => Name === name) === true;
-	if (isListed(undefined, text)) return queryDependency("service", { name: text, wanted: ["passing"] });
+	if (isListed(undefined, text)) return queryDependency("service", { name: text, statuses: ["passing"] });
 
 	const parts = /^(.*?)(?:@([\w.-]+))?(?:~([\w.-]+))?(?:\|([\w,]+))?$/s.exec(text);
 	if (parts === null) return undefined;
-	const [, whole = "", datacenter, near, filter] = parts;
+	const [, tagAndName = "", datacenter, near, filter] = parts;
 
 	// Tries the longest name first, then moves one dot-separated part at a time from the name to the tag. For `a.b.c`, it
 	// tries the name `a.b.c`, then `b.c` with the tag `a`, then `c` with the tag `a.b`.
 	for (let start = 0; ; ) {
-		const name = whole.slice(start);
+		const name = tagAndName.slice(start);
 		if (isListed(datacenter, name)) {
-			const tag = start === 0 ? undefined : whole.slice(0, start - 1);
-			return queryDependency("service", { tag, name, datacenter, near, wanted: parseFilter(filter, text) });
+			const tag = start === 0 ? undefined : tagAndName.slice(0, start - 1);
+			return queryDependency("service", { tag, name, datacenter, near, statuses: parseFilter(filter, text) });
 		}
-		const dot = whole.indexOf(".", start);
+		const dot = tagAndName.indexOf(".", start);
 		if (dot < 0) return undefined;
 		start = dot + 1;
 	}
@@ -85,13 +85,13 @@ function healthDependency(kind: "service" | "connect", text: string): Dependency
 
 function queryDependency(kind: "service" | "connect", query: ServiceQuery): Dependency {
 	return {
-		id: dependencyId(`health.${kind}`, queryText(query)),
+		id: dependencyId(`health.${kind}`, formatQuery(query)),
 		...(query.datacenter === undefined ? { service: query.name } : {}),
 		async fetch({ client }, options) {
 			const readOptions = {
 				// The API can only filter for passing instances, and it treats maintenance as critical. All other filters are
 				// therefore applied in `toInstanceRecords`.
-				passing: query.wanted.length === 1 && query.wanted[0] === "passing",
+				passing: query.statuses.length === 1 && query.statuses[0] === "passing",
 				...withDatacenter(options, query.datacenter),
 				...(query.tag === undefined ? {} : { tags: [query.tag] }),
 				...(query.near === undefined ? {} : { near: query.near }),
@@ -112,37 +112,37 @@ interface ServiceQuery {
 	readonly datacenter?: string | undefined;
 	readonly near?: string | undefined;
 	/** The requested states, sorted and without duplicates. */
-	readonly wanted: readonly string[];
+	readonly statuses: readonly string[];
 }
 
 function parseServiceQuery(text: string): ServiceQuery {
 	const { tag, name = "", datacenter, near, filter } = matchArgument(grammar, text, "health.service");
-	return { tag, name, datacenter, near, wanted: parseFilter(filter, text) };
+	return { tag, name, datacenter, near, statuses: parseFilter(filter, text) };
 }
 
 function parseFilter(filter: string | undefined, text: string): readonly string[] {
 	if (filter === undefined) return ["passing"];
 
-	const wanted = filter.split(",").filter((status) => status !== "");
-	for (const status of wanted) {
-		if (!statuses.includes(status)) {
+	const statuses = filter.split(",").filter((status) => status !== "");
+	for (const status of statuses) {
+		if (!validStatuses.includes(status)) {
 			throw new DiscoError("DEPENDENCY_FORMAT", `health.service: invalid filter: "${status}" in "${text}"`);
 		}
 	}
-	return [...new Set(wanted)].sort();
+	return [...new Set(statuses)].sort();
 }
 
-function queryText({ tag, name, datacenter, near, wanted }: ServiceQuery): string {
-	const before = tag === undefined ? "" : `${tag}.`;
+function formatQuery({ tag, name, datacenter, near, statuses }: ServiceQuery): string {
+	const tagPrefix = tag === undefined ? "" : `${tag}.`;
 	// Quotes distinguish the service "shop.api" from the service `api` with the tag `shop`.
 	const displayName = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
-	return `${before}${displayName}${withPrefix("@", datacenter)}${withPrefix("~", near)}|${wanted.join(",")}`;
+	return `${tagPrefix}${displayName}${withPrefix("@", datacenter)}${withPrefix("~", near)}|${statuses.join(",")}`;
 }
 
 /** Converts the API's entries to filtered and sorted records. */
-function toInstanceRecords(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "wanted">) {
-	const all = entries.map(instanceRecord);
-	const records = query.wanted.includes("any") ? all : all.filter(({ Status }) => query.wanted.includes(Status));
+function toInstanceRecords(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "statuses">) {
+	const all = entries.map(toInstanceRecord);
+	const records = query.statuses.includes("any") ? all : all.filter(({ Status }) => query.statuses.includes(Status));
 	return query.near === undefined ? records.sort(byNodeAndId) : records;
 }
 
@@ -150,7 +150,7 @@ function byNodeAndId(a: ServiceInstanceRecord, b: ServiceInstanceRecord): number
 	return compareUtf8(a.Node, b.Node) || compareUtf8(a.ID, b.ID);
 }
 
-function instanceRecord({ Node: node, Service: service, Checks: checks }: ServiceEntry): ServiceInstanceRecord {
+function toInstanceRecord({ Node: node, Service: service, Checks: checks }: ServiceEntry): ServiceInstanceRecord {
 	return {
 		Node: node.Node,
 		NodeID: node.ID,
@@ -163,7 +163,7 @@ function instanceRecord({ Node: node, Service: service, Checks: checks }: Servic
 		ID: service.ID,
 		Name: service.Service,
 		Tags: sortedStrings(service.Tags),
-		Checks: checks.map(checkRecord),
+		Checks: checks.map(toCheckRecord),
 		Status: worstStatus(checks),
 		Port: service.Port,
 		Weights: { Passing: service.Weights.Passing, Warning: service.Weights.Warning },

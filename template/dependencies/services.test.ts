@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { serviceRecords } from "./services.ts";
+import { updateServiceRecords } from "./services.ts";
 
 const list = (...names: readonly string[]) => names.map((name) => ({ Name: name, Tags: [name, "t"] }));
 const answerWith = (records: ReturnType<typeof list>) =>
@@ -8,7 +8,7 @@ const answerWith = (records: ReturnType<typeof list>) =>
 describe("a list of services that is read again", () => {
 	it("is the same object when nothing has changed", () => {
 		const before = list("a", "b");
-		expect(serviceRecords(answerWith(list("a", "b")), before)).toBe(before);
+		expect(updateServiceRecords(answerWith(list("a", "b")), before)).toBe(before);
 	});
 
 	it.each([
@@ -18,7 +18,7 @@ describe("a list of services that is read again", () => {
 		["other tags", [...list("a"), { Name: "b", Tags: ["t"] }], [0]],
 	])("keeps the records that have not changed: %s", (_what, now, kept) => {
 		const before = list("a", "b");
-		const merged = serviceRecords(answerWith(now), before);
+		const merged = updateServiceRecords(answerWith(now), before);
 		expect(merged).toEqual(now);
 		expect(before.flatMap((record, at) => (merged.includes(record) ? [at] : []))).toEqual(kept);
 	});

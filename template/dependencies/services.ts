@@ -1,9 +1,9 @@
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
 import type { ServiceNameRecord } from "./records.ts";
 
-const grammar = buildGrammar(pieces.query, pieces.datacenter);
+const grammar = buildGrammar(argumentSyntax.query, argumentSyntax.datacenter);
 
 /** Reads the names and tags of all services, sorted by name. Error: `DEPENDENCY_FORMAT`. */
 export function servicesDependency(text: string): Dependency {
@@ -17,7 +17,7 @@ export function servicesDependency(text: string): Dependency {
 		id: dependencyId("catalog.services", withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
 			const response = await client.catalog.services(withDatacenter(options, datacenter));
-			previous = serviceRecords(response.value, previous);
+			previous = updateServiceRecords(response.value, previous);
 			return toFetched(response, previous);
 		},
 	};
@@ -27,21 +27,21 @@ export function servicesDependency(text: string): Dependency {
  * Returns the sorted records for a response. It reuses the records in `previous` that are still up to date, or returns
  * `previous` itself if nothing has changed.
  */
-export function serviceRecords(
+export function updateServiceRecords(
 	services: Readonly<Record<string, readonly string[]>>,
-	before: readonly ServiceNameRecord[],
+	previous: readonly ServiceNameRecord[],
 ): readonly ServiceNameRecord[] {
-	const kept = before.filter(
+	const unchanged = previous.filter(
 		({ Name, Tags }) => Object.hasOwn(services, Name) && sameTags(Tags, sortedStrings(services[Name])),
 	);
 	const names = Object.keys(services);
-	if (kept.length === before.length && kept.length === names.length) return before;
+	if (unchanged.length === previous.length && unchanged.length === names.length) return previous;
 
-	const keptNames = new Set(kept.map(({ Name }) => Name));
+	const unchangedNames = new Set(unchanged.map(({ Name }) => Name));
 	const added = names
-		.filter((name) => !keptNames.has(name))
+		.filter((name) => !unchangedNames.has(name))
 		.map((Name) => ({ Name, Tags: sortedStrings(services[Name]) }));
-	return [...kept, ...added].sort(byFields(({ Name }) => Name));
+	return [...unchanged, ...added].sort(byFields(({ Name }) => Name));
 }
 
 function sameTags(left: readonly string[], right: readonly string[]): boolean {

@@ -2,10 +2,10 @@ import { createHash } from "node:crypto";
 import { assert } from "../../lib/errors.ts";
 import {
 	type CertificateFile,
-	readRequest,
+	parseReadRequest,
 	type SecretRequest,
 	secretMembers,
-	secretPath,
+	parseSecretPath,
 } from "../../lib/secrets/request.ts";
 import type { Dependency } from "./dependency.ts";
 
@@ -22,12 +22,12 @@ function vaultDependency(request: SecretRequest, secret?: readonly string[]): De
 
 /** Reads a secret. If it is `optional`, a missing one has the value null. Error: `DEPENDENCY_FORMAT`. */
 export function secretDependency(text: string, optional: boolean): Dependency {
-	return vaultDependency(readRequest(text, optional), secretMembers);
+	return vaultDependency(parseReadRequest(text, optional), secretMembers);
 }
 
 /** Lists the names in a Vault directory. Error: `DEPENDENCY_FORMAT`. */
 export function secretListDependency(text: string): Dependency {
-	const path = secretPath(text, "vault.list");
+	const path = parseSecretPath(text, "vault.list");
 	return vaultDependency({ id: `vault.list(${path})`, kind: "list", path });
 }
 
@@ -50,7 +50,7 @@ function buildWriteRequest(
 	text: string,
 	args: readonly string[],
 ): Pick<SecretRequest, "id" | "path" | "data"> {
-	const path = secretPath(text, kind);
+	const path = parseSecretPath(text, kind);
 	const pairs = args.flatMap((argument, position) => {
 		if (argument === "") return [];
 		const equals = argument.indexOf("=");

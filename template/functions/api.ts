@@ -21,7 +21,7 @@ import {
 	serviceDependency,
 	servicesDependency,
 } from "../dependencies/index.ts";
-import { insideSandbox } from "../dependencies/sandbox.ts";
+import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { goFunc, goPointer } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { catalogNodeType, recordTypes } from "./record-types.ts";
@@ -45,7 +45,7 @@ function withCache(make: (text: string) => Dependency): (text: string) => Depend
 }
 
 /** Functions that return the cached dependency for the argument of a template function. */
-const byText = {
+const dependencyFor = {
 	key: withCache(keyDependency),
 	optionalKey: withCache(optionalKeyDependency),
 	keyList: withCache(keyListDependency),
@@ -63,42 +63,42 @@ const byText = {
  * The functions whose results depend only on their arguments and on the data that they read. `file` is not one of them,
  * because it must check its path against `sandbox_path` on every call, in case a symbolic link has changed.
  */
-const reads: ReadonlySet<string> = new Set([
+const readFunctionNames: ReadonlySet<string> = new Set([
 	...["key", "keyExists", "keyOrDefault", "ls", "safeLs", "tree", "safeTree"],
 	...["service", "connect", "instances", "services", "nodes", "node", "datacenters", "entriesFor", "endpointFor"],
 ]);
 
 /** Returns whether the function's result depends only on its arguments and on the data from `FunctionContext.data`. */
-export function isRead(name: string): boolean {
-	return reads.has(name) || name === "haproxyServers";
+export function isReadFunction(name: string): boolean {
+	return readFunctionNames.has(name) || name === "haproxyServers";
 }
 
 /** Matches arguments that are unambiguous in consul-template's syntax, because the name has no dots. */
-const plainService = /^[\w-]+(?:@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]+)?$/;
+const plainServicePattern = /^[\w-]+(?:@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]+)?$/;
 
 /**
  * Returns the dependency for `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`. A name that came from `services` is taken
  * literally, including its dots and all other characters. A string literal in the template keeps its usual meaning, so
  * `service "blue.web"` is still the service `web` with the tag `blue`.
  */
-function anyService(text: string, context: FunctionContext): Dependency {
-	if (plainService.test(text)) return byText.service(text);
+function resolveServiceDependency(text: string, context: FunctionContext): Dependency {
+	if (plainServicePattern.test(text)) return dependencyFor.service(text);
 
-	const named = listedServiceDependency(text, (datacenter) => {
-		const list = context.dataInUse(byText.services(datacenter === undefined ? "" : `@${datacenter}`));
+	const listedDependency = listedServiceDependency(text, (datacenter) => {
+		const list = context.dataInUse(dependencyFor.services(datacenter === undefined ? "" : `@${datacenter}`));
 		return list as readonly { readonly Name: string }[] | undefined;
 	});
-	if (named === undefined) return byText.service(text);
+	if (listedDependency === undefined) return dependencyFor.service(text);
 
-	const isStandardLiteral = isServiceText(text) && context.isWritten(text);
-	return isStandardLiteral ? byText.service(text) : named;
+	const isStandardLiteral = isServiceText(text) && context.isTemplateLiteral(text);
+	return isStandardLiteral ? dependencyFor.service(text) : listedDependency;
 }
 
 /**
  * Matches strings for which Go's `unicode.IsPrint` is true. Agents reject requests whose path contains other
  * characters.
  */
-const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
+const printablePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
  * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return
@@ -109,16 +109,16 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	 * Returns the data of a dependency, or `placeholder` if it has not arrived. If the argument is empty, nothing is
 	 * read.
 	 */
-	const read = <T>(argument: string, dependency: (text: string) => Dependency, neutral: T): T =>
-		argument === "" ? neutral : ((context.data(dependency(argument)) as T | undefined) ?? neutral);
+	const read = <T>(argument: string, dependency: (text: string) => Dependency, placeholder: T): T =>
+		argument === "" ? placeholder : ((context.data(dependency(argument)) as T | undefined) ?? placeholder);
 
 	/** Like `read`, but for functions whose argument is optional, so it also reads if the argument is empty. */
-	const readAny = <T>(parts: readonly string[], dependency: (text: string) => Dependency, neutral: T): T =>
-		(context.data(dependency(parts.join(""))) as T | undefined) ?? neutral;
+	const readWithOptionalArgument = <T>(parts: readonly string[], dependency: (text: string) => Dependency, placeholder: T): T =>
+		(context.data(dependency(parts.join(""))) as T | undefined) ?? placeholder;
 
 	const fn = (signature: string, call: (...raw: never[]) => unknown) => goFunc(signature, call, recordTypes);
 	const noPairs: readonly KeyPairRecord[] = [];
-	const serviceByText = (text: string) => (context.compat ? byText.service(text) : anyService(text, context));
+	const serviceByText = (text: string) => (context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context));
 	const noRecords: readonly unknown[] = [];
 
 	/**
@@ -126,7 +126,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	 * and the others are still rendered.
 	 */
 	const isReadable = (text: string) => {
-		if (context.compat || printable.test(text)) return true;
+		if (context.compat || printablePattern.test(text)) return true;
 		context.warnOnce(
 			`service ${quoteText(text)} is left out: its name has invisible characters, and agents reject lookups of such names; register it under another name`,
 		);
@@ -134,52 +134,52 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	};
 
 	return {
-		key: fn("func(string) (string, error)", (key: string) => read(key, byText.key, "")),
+		key: fn("func(string) (string, error)", (key: string) => read(key, dependencyFor.key, "")),
 		keyExists: fn("func(string) (bool, error)", (key: string) => {
 			if (key === "") return false;
-			const value = context.data(byText.optionalKey(key));
+			const value = context.data(dependencyFor.optionalKey(key));
 			return value !== undefined && value !== null;
 		}),
 		keyOrDefault: fn("func(string, string) (string, error)", (key: string, fallback: string) => {
 			if (key === "") return fallback;
-			return (context.data(byText.optionalKey(key)) as string | null | undefined) || fallback;
+			return (context.data(dependencyFor.optionalKey(key)) as string | null | undefined) || fallback;
 		}),
 		ls: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			directChildren(read(prefix, byText.keyList, noPairs)),
+			directChildren(read(prefix, dependencyFor.keyList, noPairs)),
 		),
 		safeLs: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			directChildren(read(prefix, byText.children, noPairs)),
+			directChildren(read(prefix, dependencyFor.children, noPairs)),
 		),
 		tree: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			descendants(read(prefix, byText.keyList, noPairs)),
+			descendants(read(prefix, dependencyFor.keyList, noPairs)),
 		),
 		safeTree: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			descendants(read(prefix, byText.descendants, noPairs)),
+			descendants(read(prefix, dependencyFor.descendants, noPairs)),
 		),
 		service: fn("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) => {
 			const text = parts.join("|");
 			return isReadable(text) ? read(text, serviceByText, noRecords) : noRecords;
 		}),
 		connect: fn("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) =>
-			read(parts.join("|"), byText.connect, noRecords),
+			read(parts.join("|"), dependencyFor.connect, noRecords),
 		),
 		instances: fn(
 			"func(string, ...string) ([]*dependency.HealthService, error)",
 			(name: string, ...statuses: string[]) => {
-				const wanted = statuses.length === 0 ? "passing" : statuses.join(",");
+				const filter = statuses.length === 0 ? "passing" : statuses.join(",");
 				if (!isReadable(name)) return noRecords;
-				return read(name, () => byText.instances(`${wanted}|${name}`), noRecords);
+				return read(name, () => dependencyFor.instances(`${filter}|${name}`), noRecords);
 			},
 		),
 		services: fn("func(...string) ([]*dependency.CatalogSnippet, error)", (...parts: string[]) =>
-			readAny(parts, byText.services, noRecords),
+			readWithOptionalArgument(parts, dependencyFor.services, noRecords),
 		),
 		nodes: fn("func(...string) ([]*dependency.Node, error)", (...parts: string[]) =>
-			readAny(parts, byText.nodes, noRecords),
+			readWithOptionalArgument(parts, dependencyFor.nodes, noRecords),
 		),
 		// Returns an untyped nil until the data has arrived, so that `(node).Node.Node` does not fail in the first pass.
 		node: fn("func(...string) (any, error)", (...parts: string[]) => {
-			const record = readAny<NodeDetailRecord | undefined>(parts, byText.node, undefined);
+			const record = readWithOptionalArgument<NodeDetailRecord | undefined>(parts, dependencyFor.node, undefined);
 			return record === undefined ? null : goPointer(catalogNodeType, record);
 		}),
 		datacenters: fn("func(...bool) ([]string, error)", (...ignoreFailing: boolean[]) => {
@@ -190,7 +190,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 		}),
 		file: fn("func(string) (string, error)", (path: string) => {
 			if (path === "") return "";
-			if (context.sandboxPath !== undefined) insideSandbox(context.sandboxPath, path);
+			if (context.sandboxPath !== undefined) resolveInsideSandbox(context.sandboxPath, path);
 			const text = (context.data(fileDependency(path, context.sandboxPath)) as string | undefined) ?? "";
 			return context.compat ? text : stripByteOrderMark(text);
 		}),

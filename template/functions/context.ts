@@ -48,7 +48,7 @@ export interface FunctionContext {
 	 * Returns whether this text appears as a string literal in the template, which means that it comes from the author
 	 * and not from data.
 	 */
-	readonly isWritten: (text: string) => boolean;
+	readonly isTemplateLiteral: (text: string) => boolean;
 	/** If set, functions must not write files. */
 	readonly dry?: boolean;
 	/** Makes functions behave like consul-template's, even where our default is better. */

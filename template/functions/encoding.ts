@@ -5,11 +5,11 @@ import type { FunctionFamily } from "./context.ts";
 /** Functions that compute the base64 encoding or a checksum of a string's bytes. */
 export const encodingFunctions: FunctionFamily = {
 	base64Encode: goFunc("func(string) (string, error)", (text: string) => base64(text)),
-	base64Decode: goFunc("func(string) (string, error)", (text: string) => decode("base64Decode", standard, text)),
+	base64Decode: goFunc("func(string) (string, error)", (text: string) => decodeWithErrorPrefix("base64Decode", standardAlphabet, text)),
 	base64URLEncode: goFunc("func(string) (string, error)", (text: string) =>
 		base64(text).replaceAll("+", "-").replaceAll("/", "_"),
 	),
-	base64URLDecode: goFunc("func(string) (string, error)", (text: string) => decode("base64URLDecode", urlSafe, text)),
+	base64URLDecode: goFunc("func(string) (string, error)", (text: string) => decodeWithErrorPrefix("base64URLDecode", urlSafeAlphabet, text)),
 	md5sum: goFunc("func(string) (string, error)", (text: string) => hashHex("md5", text)),
 	sha256Hex: goFunc("func(string) (string, error)", (text: string) => hashHex("sha256", text)),
 	hmacSHA256Hex: goFunc("func(string, string) (string, error)", (message: string, key: string) =>
@@ -17,8 +17,8 @@ export const encodingFunctions: FunctionFamily = {
 	),
 };
 
-const standard = /[A-Za-z0-9+/]/;
-const urlSafe = /[A-Za-z0-9_-]/;
+const standardAlphabet = /[A-Za-z0-9+/]/;
+const urlSafeAlphabet = /[A-Za-z0-9_-]/;
 
 /** Encodes a string's bytes as standard base64 with padding. */
 export function base64(text: string): string {
@@ -34,7 +34,7 @@ export function hashHex(algorithm: "md5" | "sha1" | "sha256" | "sha512", text: s
  * Decodes base64 as Go's `encoding/base64` does with padding: newlines are skipped, and errors contain the position of
  * the invalid byte.
  */
-export function decodeBase64(text: string, alphabet: RegExp = standard): string {
+export function decodeBase64(text: string, alphabet: RegExp = standardAlphabet): string {
 	const characters = [...text]
 		.map((character, at) => ({ character, at }))
 		.filter(({ character }) => !/[\r\n]/.test(character));
@@ -51,7 +51,7 @@ export function decodeBase64(text: string, alphabet: RegExp = standard): string 
 	return textOfBytes(Buffer.from(plain.replaceAll("-", "+").replaceAll("_", "/"), "base64"));
 }
 
-function decode(name: string, alphabet: RegExp, text: string): string {
+function decodeWithErrorPrefix(name: string, alphabet: RegExp, text: string): string {
 	try {
 		return decodeBase64(text, alphabet);
 	} catch (error) {

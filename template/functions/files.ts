@@ -1,7 +1,7 @@
 import { appendFileSync, chmodSync, chownSync, existsSync, lstatSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { makeDirs } from "../../lib/node/index.ts";
-import { insideSandbox } from "../dependencies/sandbox.ts";
+import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { bytesOfText, goFunc } from "../gotmpl/index.ts";
 import { groupId, userId } from "../publish/owner.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
@@ -17,7 +17,7 @@ export function fileFunctions(context: FunctionContext): FunctionFamily {
 			if (rest.length === 0 || rest.length > 2) {
 				throw new Error(`writeToFile: wrong number of arguments, expected 5 or 6, but got ${rest.length + 4}`);
 			}
-			if (sandboxPath !== undefined && sandboxesEffects) insideSandbox(sandboxPath, path);
+			if (sandboxPath !== undefined && sandboxesEffects) resolveInsideSandbox(sandboxPath, path);
 
 			if (context.dry === true) {
 				context.warnOnce(`writeToFile would write ${path}, which this preview does not show`);

@@ -27,7 +27,7 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 			compat: false,
 			warnOnce: (warning) => warnings.push(warning),
 			dataInUse: ({ id }) => data[id],
-			isWritten: (written) => text.includes(`"${written}"`),
+			isTemplateLiteral: (written) => text.includes(`"${written}"`),
 		},
 		denylist,
 	);

@@ -18,7 +18,7 @@ const days = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", 
  * Matches the elements of a layout, longest first. A Go layout describes a format by showing how the reference time,
  * `Mon Jan 2 15:04:05 MST 2006`, would look in it. For example, `01` stands for the month and `15` for the hour.
  */
-const pieces =
+const layoutElementPattern =
 	/January|Jan|Monday|Mon|MST|2006|Z07:00:00|Z070000|Z07:00|Z0700|Z07|-07:00:00|-070000|-07:00|-0700|-07|[.,](?:0+|9+)(?!\d)|002|__2|_2006|_2|01|02|03|04|05|06|15|PM|pm|1|2|3|4|5/g;
 
 /** Formats a time in UTC with a layout of Go's `time` package (`2006-01-02 15:04:05`). */
@@ -62,26 +62,26 @@ export function formatTime(timeMs: number, layout: string): string {
 		"-07": "+00",
 	};
 
-	return layout.replace(pieces, (piece) => {
-		if (piece.startsWith("Z")) return "Z";
-		if (/^[.,]/.test(piece)) return fraction(piece, time.getUTCMilliseconds());
-		return values[piece] ?? piece;
+	return layout.replace(layoutElementPattern, (element) => {
+		if (element.startsWith("Z")) return "Z";
+		if (/^[.,]/.test(element)) return formatFraction(element, time.getUTCMilliseconds());
+		return values[element] ?? element;
 	});
 }
 
 /** Formats a fraction of a second: `.000` keeps trailing zeros, `.999` removes them. */
-function fraction(piece: string, milliseconds: number): string {
+function formatFraction(element: string, milliseconds: number): string {
 	const digits = String(milliseconds)
 		.padStart(3, "0")
 		.padEnd(9, "0")
-		.slice(0, piece.length - 1);
-	if (piece[1] === "0") return piece[0] + digits;
+		.slice(0, element.length - 1);
+	if (element[1] === "0") return element[0] + digits;
 	const trimmed = digits.replace(/0+$/, "");
-	return trimmed === "" ? "" : piece[0] + trimmed;
+	return trimmed === "" ? "" : element[0] + trimmed;
 }
 
 /** The regular expression for the text that each element of a layout can match. */
-const piecePatterns: Readonly<Record<string, string>> = {
+const elementPatterns: Readonly<Record<string, string>> = {
 	January: `(?<monthName>${months.join("|")})`,
 	Jan: `(?<monthShort>${months.map((month) => month.slice(0, 3)).join("|")})`,
 	Monday: `(?:${days.join("|")})`,
@@ -116,14 +116,14 @@ const piecePatterns: Readonly<Record<string, string>> = {
 export function parseTime(layout: string, text: string): number | undefined {
 	let pattern = "";
 	let at = 0;
-	for (const match of layout.matchAll(pieces)) {
-		const piecePattern = piecePatterns[match[0]];
-		pattern += escapeRegex(layout.slice(at, match.index)) + (piecePattern ?? escapeRegex(match[0]));
+	for (const match of layout.matchAll(layoutElementPattern)) {
+		const elementPattern = elementPatterns[match[0]];
+		pattern += escapeRegex(layout.slice(at, match.index)) + (elementPattern ?? escapeRegex(match[0]));
 		at = match.index + match[0].length;
 	}
 
 	const match = new RegExp(`^${pattern}${escapeRegex(layout.slice(at))}$`).exec(text);
-	return match === null ? undefined : epochMs(match.groups ?? {});
+	return match === null ? undefined : groupsToEpochMs(match.groups ?? {});
 }
 
 function escapeRegex(literal: string): string {
@@ -134,7 +134,7 @@ function escapeRegex(literal: string): string {
  * Converts the named groups of a matched time to milliseconds since the epoch. Returns undefined if the date does not
  * exist.
  */
-function epochMs(groups: Readonly<Record<string, string | undefined>>): number | undefined {
+function groupsToEpochMs(groups: Readonly<Record<string, string | undefined>>): number | undefined {
 	const number = (name: string, fallback: number) => Number(groups[name] ?? fallback);
 	const shortYear = groups["shortYear"];
 	// As in Go, two-digit years range from 1969 to 2068.
@@ -147,18 +147,18 @@ function epochMs(groups: Readonly<Record<string, string | undefined>>): number |
 			: months.indexOf(groups["monthName"]);
 	const month = namedMonth >= 0 ? namedMonth : number("month", 1) - 1;
 
-	const half = groups["half"]?.toLowerCase();
-	const hour = half === undefined ? number("hour", 0) : (number("hour", 0) % 12) + (half === "pm" ? 12 : 0);
+	const meridiem = groups["half"]?.toLowerCase();
+	const hour = meridiem === undefined ? number("hour", 0) : (number("hour", 0) % 12) + (meridiem === "pm" ? 12 : 0);
 
 	const time = new Date(0);
 	time.setUTCFullYear(year, month, number("day", 1));
 	// `Date` rolls an invalid date such as February 30 over into another month.
 	if (time.getUTCMonth() !== month) return undefined;
 	time.setUTCHours(hour, number("minute", 0), number("second", 0), number("fraction", 0) * 1000);
-	return time.getTime() - zoneMs(groups["zone"]);
+	return time.getTime() - zoneOffsetMs(groups["zone"]);
 }
 
-function zoneMs(zone: string | undefined): number {
+function zoneOffsetMs(zone: string | undefined): number {
 	if (zone === undefined || zone === "Z") return 0;
 	const [, sign, hours, minutes] = /^([+-])(\d{2}):?(\d{2})$/.exec(zone) ?? [];
 	return (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;

@@ -50,7 +50,7 @@ export const groupingFunctions: FunctionFamily = {
 			const meta = new Map(Object.entries(item.ServiceMeta ?? {}));
 			const name = keys
 				.split(",")
-				.map((key) => metaPart(key, meta))
+				.map((key) => metaGroupName(key, meta))
 				.join("_");
 			getOrCreateGroup(groups, name, () => []).push(item);
 		}
@@ -80,7 +80,7 @@ function getOrCreateGroup<Key, Group>(groups: Map<Key, Group>, key: Key, make: (
  * Returns the part of a group's name that comes from one metadata key, which has the form `KEY` or `KEY|int`. Numbers
  * are padded with zeros, so that the groups sort numerically.
  */
-function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
+function metaGroupName(key: string, meta: ReadonlyMap<string, string>): string {
 	const [name = "", kind] = key.split("|");
 	const value = meta.get(name) ?? "";
 

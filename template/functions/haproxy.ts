@@ -8,10 +8,10 @@ import { fieldValue, stringValue } from "./values.ts";
  */
 export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
 	return {
-		haproxyServers: goFunc("func(any) (string, error)", (given: GoValue) => {
-			const backend = stringValue(given);
+		haproxyServers: goFunc("func(any) (string, error)", (backendOrRoute: GoValue) => {
+			const backend = stringValue(backendOrRoute);
 			if (backend === undefined) {
-				const lines = stringValue(fieldValue(given, "HaproxyServers"));
+				const lines = stringValue(fieldValue(backendOrRoute, "HaproxyServers"));
 				if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend name or a route");
 				return lines;
 			}

@@ -3,7 +3,7 @@
  * a context.
  */
 
-export { isRead } from "./api.ts";
+export { isReadFunction } from "./api.ts";
 export type { FunctionContext } from "./context.ts";
 export { countMatches, loadRegex } from "./regex.ts";
 export { createFunctions, functionNames, isPure, preloadFunctions } from "./registry.ts";

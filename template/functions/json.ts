@@ -9,7 +9,7 @@ import {
 	Typed,
 	typeOf,
 	uint8Type,
-	wellFormed,
+	toWellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { jsonMembers } from "./record-types.ts";
@@ -49,18 +49,18 @@ function withErrorPrefix(name: string, convert: () => string): string {
 
 /** Parses a JSON document into template values; every number becomes a float64. Throws if the document is invalid. */
 export function parseJson(text: string): GoValue {
-	return fromPlain(JSON.parse(text));
+	return jsonToGoValue(JSON.parse(text));
 }
 
-function fromPlain(value: unknown): GoValue {
-	if (typeof value === "string") return wellFormed(value);
+function jsonToGoValue(value: unknown): GoValue {
+	if (typeof value === "string") return toWellFormed(value);
 	if (typeof value === "number") {
 		if (Number.isFinite(value)) return goFloat(value);
 		throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
 	}
 	if (typeof value !== "object" || value === null) return value as boolean | null;
-	if (Array.isArray(value)) return value.map(fromPlain);
-	return new Map(Object.entries(value).map(([key, item]) => [wellFormed(key), fromPlain(item)]));
+	if (Array.isArray(value)) return value.map(jsonToGoValue);
+	return new Map(Object.entries(value).map(([key, item]) => [toWellFormed(key), jsonToGoValue(item)]));
 }
 
 interface JsonStyle {
@@ -85,14 +85,14 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 	if (text !== undefined) return jsonString(text, style.html !== false);
 	if (kindOf(value) === "bool") return String(value instanceof Typed ? value.raw : value);
 	const number = numberValue(value);
-	if (number !== undefined) return kindOf(value) === "float64" ? jsonFloat(Number(number)) : String(number);
+	if (number !== undefined) return kindOf(value) === "float64" ? formatJsonFloat(Number(number)) : String(number);
 
 	const slice = sliceTypeOf(value);
 	if (slice?.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
 	const elements = sliceElements(value);
 	if (elements !== undefined) {
 		if (value instanceof Typed && value.raw === undefined) return "null";
-		return layOut(
+		return formatContainer(
 			"[",
 			"]",
 			elements.map((element) => toJson(element, style, level + 1)),
@@ -102,7 +102,7 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 	}
 
 	if (value instanceof Typed && value.type.kind === "map" && value.raw === undefined) return "null";
-	return layOut("{", "}", formatMembers(value, style, level), style, level);
+	return formatContainer("{", "}", formatMembers(value, style, level), style, level);
 }
 
 function rawBytes(value: GoValue): Uint8Array {
@@ -142,10 +142,10 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 /**
  * Joins the items of an array or object and encloses them in brackets. With indentation, each item gets its own line.
  */
-function layOut(open: string, close: string, pieces: readonly string[], style: JsonStyle, level: number): string {
-	if (style.indent === undefined || pieces.length === 0) return open + pieces.join(",") + close;
+function formatContainer(open: string, close: string, items: readonly string[], style: JsonStyle, level: number): string {
+	if (style.indent === undefined || items.length === 0) return open + items.join(",") + close;
 	const outer = `\n${style.indent.repeat(level)}`;
-	return `${open}${outer}${style.indent}${pieces.join(`,${outer}${style.indent}`)}${outer}${close}`;
+	return `${open}${outer}${style.indent}${items.join(`,${outer}${style.indent}`)}${outer}${close}`;
 }
 
 const jsonEscapes: Readonly<Record<string, string>> = {
@@ -175,7 +175,7 @@ export function jsonString(text: string, html = true): string {
 }
 
 /** Formats a float for JSON. Go writes floats like JavaScript does, except for -0. */
-function jsonFloat(value: number): string {
+function formatJsonFloat(value: number): string {
 	if (!Number.isFinite(value)) throw new Error(`json: unsupported value: ${value}`);
 	return Object.is(value, -0) ? "-0" : String(value);
 }

@@ -4,21 +4,21 @@ import { numberValue, sliceElements, stringValue, typeName } from "./values.ts";
 
 /** Functions that test whether a list contains one or more values. */
 export const listFunctions: FunctionFamily = {
-	contains: goFunc("func(any, any) (bool, error)", (wanted: GoValue, list: GoValue) => isIn(list, wanted)),
-	in: goFunc("func(any, any) (bool, error)", (list: GoValue, wanted: GoValue) => isIn(list, wanted)),
-	containsAll: goFunc("func([]any, any) (bool, error)", (wanted: readonly GoValue[], list: GoValue) =>
-		(wanted ?? []).every((item) => isIn(list, item)),
+	contains: goFunc("func(any, any) (bool, error)", (needle: GoValue, list: GoValue) => isIn(list, needle)),
+	in: goFunc("func(any, any) (bool, error)", (list: GoValue, needle: GoValue) => isIn(list, needle)),
+	containsAll: goFunc("func([]any, any) (bool, error)", (needle: readonly GoValue[], list: GoValue) =>
+		(needle ?? []).every((item) => isIn(list, item)),
 	),
-	containsAny: goFunc("func([]any, any) (bool, error)", (wanted: readonly GoValue[], list: GoValue) =>
-		(wanted ?? []).some((item) => isIn(list, item)),
+	containsAny: goFunc("func([]any, any) (bool, error)", (needle: readonly GoValue[], list: GoValue) =>
+		(needle ?? []).some((item) => isIn(list, item)),
 	),
 	containsNone: goFunc(
 		"func([]any, any) (bool, error)",
-		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).some((item) => isIn(list, item)),
+		(needle: readonly GoValue[], list: GoValue) => !(needle ?? []).some((item) => isIn(list, item)),
 	),
 	containsNotAll: goFunc(
 		"func([]any, any) (bool, error)",
-		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).every((item) => isIn(list, item)),
+		(needle: readonly GoValue[], list: GoValue) => !(needle ?? []).every((item) => isIn(list, item)),
 	),
 };
 
@@ -26,17 +26,17 @@ export const listFunctions: FunctionFamily = {
  * Returns whether a list contains an element, or a string contains a substring. As in Go, an integer never equals a
  * float.
  */
-function isIn(list: GoValue, wanted: GoValue): boolean {
+function isIn(list: GoValue, needle: GoValue): boolean {
 	const text = stringValue(list);
 	if (text !== undefined) {
-		if (wanted === null || wanted === undefined) {
+		if (needle === null || needle === undefined) {
 			throw new Error("reflect: call of reflect.Value.Type on zero Value");
 		}
-		const part = stringValue(wanted);
+		const part = stringValue(needle);
 		return part !== undefined && text.includes(part);
 	}
 
-	return (sliceElements(list) ?? []).some((element) => sameValue(element, wanted));
+	return (sliceElements(list) ?? []).some((element) => sameValue(element, needle));
 }
 
 /**

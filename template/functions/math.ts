@@ -21,10 +21,10 @@ export const mathFunctions: FunctionFamily = {
 	add: arithmetic("add", { integer: (a, b) => a + b, float: (a, b) => a + b }),
 	subtract: arithmetic("subtract", { integer: (a, b) => a - b, float: (a, b) => a - b }),
 	multiply: arithmetic("multiply", { integer: (a, b) => a * b, float: (a, b) => a * b }),
-	divide: arithmetic("divide", { integer: (a, b) => a / notZero(b), float: (a, b) => a / b }),
-	modulo: arithmetic("modulo", { integer: (a, b) => a % notZero(b) }),
-	minimum: choice("minimum", (a, b) => a < b),
-	maximum: choice("maximum", (a, b) => a > b),
+	divide: arithmetic("divide", { integer: (a, b) => a / requireNonZero(b), float: (a, b) => a / b }),
+	modulo: arithmetic("modulo", { integer: (a, b) => a % requireNonZero(b) }),
+	minimum: numberSelector("minimum", (a, b) => a < b),
+	maximum: numberSelector("maximum", (a, b) => a > b),
 };
 
 interface Operation {
@@ -57,15 +57,15 @@ function arithmetic(name: string, operation: Operation) {
  * Returns a function that picks one of two numbers. The result is an int64, uint64 or float64, depending only on the
  * type of the number that was picked.
  */
-function choice(name: string, takesFirst: (a: number | bigint, b: number | bigint) => boolean) {
+function numberSelector(name: string, prefersFirst: (a: number | bigint, b: number | bigint) => boolean) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
 		// `operandKind` only checks whether an operation supports floats, so these functions are never called.
-		const either = { integer: () => 0n, float: () => 0 };
-		const kindA = operandKind(name, a, either);
-		const kindB = operandKind(name, b, either);
+		const acceptsFloats = { integer: () => 0n, float: () => 0 };
+		const kindA = operandKind(name, a, acceptsFloats);
+		const kindB = operandKind(name, b, acceptsFloats);
 
 		const [numberA, numberB] = [numberValue(a) ?? 0, numberValue(b) ?? 0];
-		const [kind, chosen] = takesFirst(numberA, numberB) ? [kindA, numberA] : [kindB, numberB];
+		const [kind, chosen] = prefersFirst(numberA, numberB) ? [kindA, numberA] : [kindB, numberB];
 		if (kind === "float") return goFloat(Number(chosen));
 		return goInteger(kind === "unsigned" ? uint64Type : int64Type, chosen);
 	});
@@ -85,7 +85,7 @@ function formatQuoted(value: GoValue): string {
 	return printf("%q", value);
 }
 
-function notZero(value: bigint): bigint {
+function requireNonZero(value: bigint): bigint {
 	if (value === 0n) throw new Error("runtime error: integer divide by zero");
 	return value;
 }

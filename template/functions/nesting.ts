@@ -24,12 +24,12 @@ export const nestingFunctions: FunctionFamily = {
 	mergeMap: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergeMaps(asMap(destination), asMap(source), (kept) => kept),
+			mergeMaps(asMap(destination), asMap(source), (existing) => existing),
 	),
 	mergeMapWithOverride: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergeMaps(asMap(destination), asMap(source), (_kept, taken) => taken),
+			mergeMaps(asMap(destination), asMap(source), (_existing, incoming) => incoming),
 	),
 };
 
@@ -72,7 +72,7 @@ function quoted(value: GoValue): string {
 export function mergeMaps(
 	destination: ReadonlyMap<string, GoValue>,
 	source: ReadonlyMap<string, GoValue>,
-	choose: (kept: GoValue, taken: GoValue) => GoValue,
+	choose: (existing: GoValue, incoming: GoValue) => GoValue,
 ): Map<string, GoValue> {
 	const merged = new Map(destination);
 	for (const [key, value] of source) {
@@ -81,10 +81,10 @@ export function mergeMaps(
 			continue;
 		}
 
-		const kept = merged.get(key);
-		const [existingMap, incomingMap] = [textMap(kept), textMap(value)];
+		const existing = merged.get(key);
+		const [existingMap, incomingMap] = [textMap(existing), textMap(value)];
 		const areBothMaps = existingMap !== undefined && incomingMap !== undefined;
-		merged.set(key, areBothMaps ? mergeMaps(existingMap, incomingMap, choose) : choose(kept, value));
+		merged.set(key, areBothMaps ? mergeMaps(existingMap, incomingMap, choose) : choose(existing, value));
 	}
 	return merged;
 }

@@ -149,11 +149,11 @@ export function nomadFunctions(context: FunctionContext): FunctionFamily {
 		nomadService: fn("func(...any) ([]*Service, error)", (...args: GoValue[]) => {
 			const [count, key] = args;
 			const name = args.at(-1);
-			const chooses = args.length === 3 && Number.isInteger(count) && typeof key === "string";
-			if (typeof name !== "string" || !(chooses || args.length === 1)) {
+			const selectsSubset = args.length === 3 && Number.isInteger(count) && typeof key === "string";
+			if (typeof name !== "string" || !(selectsSubset || args.length === 1)) {
 				throw new Error("expected arguments <service> or <count> <key> <service>");
 			}
-			return context.data(nomadServiceDependency(name, chooses ? `${count as number}|${key}` : undefined)) ?? [];
+			return context.data(nomadServiceDependency(name, selectsSubset ? `${count as number}|${key}` : undefined)) ?? [];
 		}),
 	};
 }

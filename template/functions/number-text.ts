@@ -4,7 +4,7 @@ import { type GoValue, goFloat, goMethod, namedType, normalizeInteger, stringTyp
  * Formats a float like Go's `strconv.FormatFloat(value, 'g', -1, 64)`. Exponent notation is used if the decimal
  * exponent is below -4 or at least `exponentFrom` (21 in Go).
  */
-export function floatText(value: number, exponentFrom: number): string {
+export function formatGoFloat(value: number, exponentFrom: number): string {
 	if (Number.isNaN(value)) return "NaN";
 	if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
 	if (value === 0) return Object.is(value, -0) ? "-0" : "0";
@@ -14,28 +14,28 @@ export function floatText(value: number, exponentFrom: number): string {
 	if (exponent < -4 || exponent >= exponentFrom) {
 		return `${mantissa}e${exponent < 0 ? "-" : "+"}${String(Math.abs(exponent)).padStart(2, "0")}`;
 	}
-	return plainDecimal(value);
+	return formatPlainDecimal(value);
 }
 
 /** Formats a float without an exponent, however long the result is. */
-export function plainDecimal(value: number): string {
+export function formatPlainDecimal(value: number): string {
 	const text = String(value);
 	const match = /^(-?)(\d+)(?:\.(\d+))?e([+-]\d+)$/.exec(text);
 	if (match === null) return text;
 
-	const [, sign = "", whole = "", fraction = "", exponentText = "0"] = match;
+	const [, sign = "", integerPart = "", fraction = "", exponentText = "0"] = match;
 	const exponent = Number(exponentText);
-	const digits = whole + fraction;
-	const point = whole.length + exponent;
+	const digits = integerPart + fraction;
+	const decimalPointAt = integerPart.length + exponent;
 
-	if (point <= 0) return `${sign}0.${"0".repeat(-point)}${digits}`;
-	return point >= digits.length
-		? sign + digits.padEnd(point, "0")
-		: `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
+	if (decimalPointAt <= 0) return `${sign}0.${"0".repeat(-decimalPointAt)}${digits}`;
+	return decimalPointAt >= digits.length
+		? sign + digits.padEnd(decimalPointAt, "0")
+		: `${sign}${digits.slice(0, decimalPointAt)}.${digits.slice(decimalPointAt)}`;
 }
 
 /** Parses a decimal integer. Returns undefined if the text is not an integer or does not fit in an int64. */
-function wholeNumber(text: string): number | bigint | undefined {
+function tryParseInt64(text: string): number | bigint | undefined {
 	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
 		? normalizeInteger(BigInt(text))
 		: undefined;
@@ -50,7 +50,7 @@ export const jsonNumberType = namedType("json.Number", stringType, {
 	MarshalJSON: goMethod("func() string", (text: string) => text),
 	Float64: goMethod("func() (float64, error)", Number),
 	Int64: goMethod("func() (int64, error)", (text: string) => {
-		const number = wholeNumber(text);
+		const number = tryParseInt64(text);
 		if (number === undefined) throw new Error(`strconv.ParseInt: parsing "${text}": invalid syntax`);
 		return number;
 	}),
@@ -59,5 +59,5 @@ export const jsonNumberType = namedType("json.Number", stringType, {
 /** Converts a `json.Number` to an int or a float64, for output as YAML or TOML. Other values are returned unchanged. */
 export function withoutJsonNumber(value: GoValue): GoValue {
 	if (!(value instanceof Typed) || value.type !== jsonNumberType) return value;
-	return wholeNumber(value.raw as string) ?? goFloat(Number(value.raw));
+	return tryParseInt64(value.raw as string) ?? goFloat(Number(value.raw));
 }

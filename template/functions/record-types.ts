@@ -67,12 +67,12 @@ export const catalogNodeType = structType("dependency.CatalogNode", {
 });
 
 /** Formats a duration in nanoseconds as Go does, such as `10s`. */
-const durationText = (nanoseconds: number) => formatDuration(Number(nanoseconds ?? 0) / 1e6);
-const durationStringMethod = goMethod("func() string", durationText);
+const formatNanoseconds = (nanoseconds: number) => formatDuration(Number(nanoseconds ?? 0) / 1e6);
+const durationStringMethod = goMethod("func() string", formatNanoseconds);
 const durationType = namedType("time.Duration", int64Type, { String: durationStringMethod });
 const readableDurationType = namedType("api.ReadableDuration", int64Type, {
 	String: durationStringMethod,
-	MarshalJSON: goMethod("func() string", (nanoseconds: number) => JSON.stringify(durationText(nanoseconds))),
+	MarshalJSON: goMethod("func() string", (nanoseconds: number) => JSON.stringify(formatNanoseconds(nanoseconds))),
 });
 
 const checkDefinitionType = structType("api.HealthCheckDefinition", {

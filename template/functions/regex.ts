@@ -1,6 +1,6 @@
 import type { RE2JS } from "re2js";
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { goFunc, wellFormed } from "../gotmpl/index.ts";
+import { goFunc, toWellFormed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
 /** The RE2 package, after `loadRegex` has loaded it. */
@@ -31,8 +31,8 @@ export function compileRegex(expression: string): RE2JS {
 	if (cached !== undefined) return cached;
 
 	if (engine === undefined) throw new Error("the regular expression engine was not loaded");
-	if (wellFormed(expression) !== expression) {
-		throw new Error(`error parsing regexp: invalid UTF-8: \`${wellFormed(expression)}\``);
+	if (toWellFormed(expression) !== expression) {
+		throw new Error(`error parsing regexp: invalid UTF-8: \`${toWellFormed(expression)}\``);
 	}
 
 	let regex: RE2JS;
@@ -92,8 +92,8 @@ export async function countMatches(
 	let count = 0;
 
 	// If no match can span lines, the text is searched in chunks, so that a large file does not block the event loop.
-	for (const part of mayCrossLines.test(expression) ? [text] : lineParts(text)) {
-		const matcher = regex.matcher(part);
+	for (const chunk of mayCrossLinesPattern.test(expression) ? [text] : splitIntoChunks(text)) {
+		const matcher = regex.matcher(chunk);
 		let previousEnd = -1;
 		for (let found = 1; count < limit && matcher.find(); found++) {
 			// As in Go's `FindAll`, an empty match directly after another match does not count.
@@ -114,16 +114,16 @@ export async function countMatches(
  * the text in chunks. It looks for escapes (except for escaped punctuation, `\d`, `\w` and `\b`), `[^`, `[:`, flags
  * other than `i`, and control characters.
  */
-const mayCrossLines = /\\[^.*+?()|{}[\]^$\-/dwb]|\[\^|\[:|\(\?(?!:|P?<|i\))|[^ -\uffff]/;
-const partLength = 65_536;
+const mayCrossLinesPattern = /\\[^.*+?()|{}[\]^$\-/dwb]|\[\^|\[:|\(\?(?!:|P?<|i\))|[^ -\uffff]/;
+const chunkLength = 65_536;
 
 /**
  * Splits a text into chunks of about `chunkLength` characters that consist of complete lines. The newline between two
  * chunks is dropped.
  */
-function* lineParts(text: string): Generator<string> {
+function* splitIntoChunks(text: string): Generator<string> {
 	for (let at = 0; at <= text.length; ) {
-		const lineEnd = text.indexOf("\n", at + partLength);
+		const lineEnd = text.indexOf("\n", at + chunkLength);
 		const end = lineEnd === -1 ? text.length : lineEnd;
 		yield text.slice(at, end);
 		at = end + 1;
@@ -136,23 +136,23 @@ function* lineParts(text: string): Generator<string> {
  */
 export function regexReplace(expression: string, text: string, replacement: string): string {
 	const names = compileRegex(expression).namedGroups() as Readonly<Record<string, number>>;
-	return replaceMatches(expression, text, (match) => expand(replacement, match, names));
+	return replaceMatches(expression, text, (match) => expandReplacement(replacement, match, names));
 }
 
-/** Replaces each match with the result of `make`. */
-export function replaceMatches(expression: string, text: string, make: (match: RegexMatch) => string): string {
+/** Replaces each match with the result of `replace`. */
+export function replaceMatches(expression: string, text: string, replace: (match: RegexMatch) => string): string {
 	let result = "";
 	let at = 0;
 	for (const match of regexMatches(expression, text)) {
-		result += text.slice(at, match.start) + make(match);
+		result += text.slice(at, match.start) + replace(match);
 		at = match.end;
 	}
 	return result + text.slice(at);
 }
 
-function expand(template: string, match: RegexMatch, names: Readonly<Record<string, number>>): string {
-	return template.replace(/\$(?:\$|\{(\w+)\}|(\w+))/g, (whole, braced?: string, bare?: string) => {
-		if (whole === "$$") return "$";
+function expandReplacement(template: string, match: RegexMatch, names: Readonly<Record<string, number>>): string {
+	return template.replace(/\$(?:\$|\{(\w+)\}|(\w+))/g, (reference, braced?: string, bare?: string) => {
+		if (reference === "$$") return "$";
 		const name = braced ?? bare ?? "";
 		const group = /^\d+$/.test(name) ? Number(name) : names[name];
 		return group === undefined ? "" : (match.groups[group] ?? "");

@@ -83,7 +83,7 @@ async function loadSprig() {
 }
 
 /** The modules that are loaded on demand. Each is loaded if its `usedBy` pattern matches the text of a template. */
-const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<unknown> }[] = [
+const lazyModules: readonly { readonly usedBy: RegExp; readonly load: () => Promise<unknown> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
 	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
 	// The Vault client must also be loaded up front, because V8 rejects the code cache of modules that are loaded after
@@ -128,9 +128,9 @@ export function isPure(name: string): boolean {
 
 /** Returns the names of all functions. */
 export async function functionNames(): Promise<readonly string[]> {
-	const makers = [...familyFactories, (await loadSprig()).functions];
+	const factories = [...familyFactories, (await loadSprig()).functions];
 	// None of these functions is called, so the context can be empty.
-	return [...contextFreeFamilies, ...makers.map((make) => make({} as FunctionContext))]
+	return [...contextFreeFamilies, ...factories.map((make) => make({} as FunctionContext))]
 		.flatMap(Object.keys)
 		.concat(secretNames);
 }
@@ -148,7 +148,7 @@ export function createFunctions(context: FunctionContext, denylist: readonly str
 
 	const patterns = denylist.map((glob) => globExpression(glob, "shell"));
 	for (const name of functions.keys()) {
-		if (patterns.some((pattern) => pattern.test(name))) functions.set(name, disabled);
+		if (patterns.some((pattern) => pattern.test(name))) functions.set(name, disabledFunction);
 	}
 	return functions;
 }
@@ -158,9 +158,9 @@ export function createFunctions(context: FunctionContext, denylist: readonly str
  * themselves are synchronous.
  */
 export async function preloadFunctions(text: string): Promise<void> {
-	await Promise.all(packages.filter(({ usedBy }) => usedBy.test(text)).map(({ load }) => load()));
+	await Promise.all(lazyModules.filter(({ usedBy }) => usedBy.test(text)).map(({ load }) => load()));
 }
 
-const disabled = goFunc("func(...any) (any, error)", () => {
+const disabledFunction = goFunc("func(...any) (any, error)", () => {
 	throw new Error("function is disabled");
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nodeClock } from "../../lib/node/index.ts";
 import { fileDependency } from "../dependencies/index.ts";
-import { insideSandbox } from "../dependencies/sandbox.ts";
+import { resolveInsideSandbox } from "../dependencies/sandbox.ts";
 import { parse } from "../gotmpl/index.ts";
 import { createFunctions, type FunctionContext } from "./index.ts";
 
@@ -35,7 +35,7 @@ describe("the sandbox", () => {
 		["box/up/secret", undefined],
 		["box/up/not-yet", undefined],
 	])("%s", (path, wanted) => {
-		const place = () => insideSandbox(join(dir, "box"), join(dir, path));
+		const place = () => resolveInsideSandbox(join(dir, "box"), join(dir, path));
 		if (wanted === undefined) expect(place).toThrow("is outside of sandbox");
 		else expect(place()).toBe(join(dir, wanted));
 	});

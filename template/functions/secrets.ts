@@ -29,12 +29,12 @@ import { nomadFunctions } from "./nomad.ts";
 import { jsonNumberType } from "./number-text.ts";
 import { timeType } from "./sprig/dates.ts";
 
-const texts = sliceOf(stringType);
+const stringListType = sliceOf(stringType);
 
 const authType = structType("dependency.SecretAuth", {
 	ClientToken: stringType,
 	Accessor: stringType,
-	Policies: texts,
+	Policies: stringListType,
 	Metadata: mapOf(stringType, stringType),
 	LeaseDuration: intType,
 	Renewable: boolType,
@@ -53,25 +53,25 @@ const secretType = structType("dependency.Secret", {
 	LeaseDuration: intType,
 	Renewable: boolType,
 	Data: mapOf(stringType, anyType),
-	Warnings: texts,
+	Warnings: stringListType,
 	Auth: pointerTo(authType),
 	WrapInfo: pointerTo(wrapType),
 });
 
 const pemType = structType(
 	"dependency.PemEncoded",
-	{ Cert: stringType, Key: stringType, CA: stringType, CAChain: texts },
+	{ Cert: stringType, Key: stringType, CA: stringType, CAChain: stringListType },
 	{ Data: goMethod("func() any", (pems: Record<string, unknown>): GoValue => goStruct(pemType, pems)) },
 );
 
-const indexes = { CreateIndex: uint64Type, ModifyIndex: uint64Type };
+const indexFields = { CreateIndex: uint64Type, ModifyIndex: uint64Type };
 
 const rootType = structType("api.CARoot", {
 	ID: stringType,
 	Name: stringType,
 	RootCertPEM: stringType,
 	Active: boolType,
-	...indexes,
+	...indexFields,
 });
 
 const leafType = structType("api.LeafCert", {
@@ -82,7 +82,7 @@ const leafType = structType("api.LeafCert", {
 	ServiceURI: stringType,
 	ValidAfter: timeType,
 	ValidBefore: timeType,
-	...indexes,
+	...indexFields,
 });
 
 /** The second argument of `secretDependency`, which says whether the secret may be missing. */
@@ -129,8 +129,8 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 		caLeaf: goFunc("func(...string) (any, error)", (service = "") => {
 			const leaf = service === "" ? undefined : (context.data(leafDependency(service)) as Record<string, string>);
 			if (leaf === undefined) return null;
-			const time = (name: string) => ({ [name]: { ms: Date.parse(leaf[name] ?? "") } });
-			return goPointer(leafType, { ...leaf, ...time("ValidAfter"), ...time("ValidBefore") });
+			const timeField = (name: string) => ({ [name]: { ms: Date.parse(leaf[name] ?? "") } });
+			return goPointer(leafType, { ...leaf, ...timeField("ValidAfter"), ...timeField("ValidBefore") });
 		}),
 	};
 }
@@ -151,7 +151,7 @@ function certificateFile({ template }: FunctionContext) {
  * if a template looks for one of them directly in `.Data`.
  */
 function secretData(secret: Secret, id: string, context: FunctionContext): GoValue {
-	const data = templateValue(secret.Data);
+	const data = toTemplateValue(secret.Data);
 	const inner = versionedData(secret)?.data;
 	if (!(data instanceof Map) || inner === undefined || context.compat) return data;
 
@@ -169,10 +169,10 @@ function secretData(secret: Secret, id: string, context: FunctionContext): GoVal
 	return Object.assign(data, { has: hasWithWarning });
 }
 
-function templateValue(value: unknown): GoValue {
+function toTemplateValue(value: unknown): GoValue {
 	if (typeof value === "number") return goValue(jsonNumberType, String(value));
 	if (value instanceof ExactNumber) return goValue(jsonNumberType, value.text);
-	if (Array.isArray(value)) return value.map(templateValue);
+	if (Array.isArray(value)) return value.map(toTemplateValue);
 	if (typeof value !== "object" || value === null) return value as GoValue;
-	return new Map(Object.entries(value).map(([name, member]) => [name, templateValue(member)]));
+	return new Map(Object.entries(value).map(([name, member]) => [name, toTemplateValue(member)]));
 }

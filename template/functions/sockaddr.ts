@@ -50,17 +50,17 @@ export const sockaddrFunctions: FunctionFamily = {
 };
 
 /**
- * The functions of go-sockaddr. Each takes `words` string arguments. A source starts from the machine's interfaces;
+ * The functions of go-sockaddr. Each takes `arity` string arguments. A source starts from the machine's interfaces;
  * every other function takes a list of addresses as an additional, last argument.
  */
 const functions: ReadonlyMap<string, GoFunction> = new Map(
-	Object.entries(addressFunctions).map(([name, { words, isSource, run }]) => {
-		const argumentCount = isSource === true ? words : words + 1;
+	Object.entries(addressFunctions).map(([name, { arity, isSource, run }]) => {
+		const argumentCount = isSource === true ? arity : arity + 1;
 		const call = (...raw: GoValue[]): GoValue => {
 			if (raw.length !== argumentCount)
 				throw new Error(`wrong number of args for ${name}: want ${argumentCount} got ${raw.length}`);
 			const addresses = isSource === true ? interfaceAddresses() : toAddresses(name, raw.at(-1));
-			return toTemplateValue(run(raw.slice(0, words).map(plainText), addresses));
+			return toTemplateValue(run(raw.slice(0, arity).map(plainText), addresses));
 		};
 		return [name, goFunc("func(...any) (any, error)", call)];
 	}),
@@ -75,18 +75,18 @@ function toAddresses(name: string, value: GoValue): readonly InterfaceAddress[] 
 }
 
 function toTemplateValue(value: PipeValue): GoValue {
-	return typeof value === "string" ? value : goValue(addressListType, value.map(addressRecord));
+	return typeof value === "string" ? value : goValue(addressListType, value.map(toAddressRecord));
 }
 
-function addressRecord(address: InterfaceAddress): AddressRecord {
-	const part = (name: string) => attributes[name]?.(address) ?? "";
+function toAddressRecord(address: InterfaceAddress): AddressRecord {
+	const attribute = (name: string) => attributes[name]?.(address) ?? "";
 	return {
 		...address,
 		Name: address.name,
-		Address: part("address"),
-		Type: part("type"),
-		Network: part("network"),
-		Size: part("size"),
-		Flags: part("flags"),
+		Address: attribute("address"),
+		Type: attribute("type"),
+		Network: attribute("network"),
+		Size: attribute("size"),
+		Flags: attribute("flags"),
 	};
 }

@@ -55,13 +55,13 @@ function dump(value: GoValue, indent: string): string {
 	if (elements !== undefined) {
 		const size = elements.length;
 		const lines = elements.map((element) => dump(element, inner));
-		return `${indent}(${type}) (len=${size} cap=${size}) ${braced(lines, indent)}`;
+		return `${indent}(${type}) (len=${size} cap=${size}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const entries = sortedMapEntries(value);
 	if (entries !== undefined) {
 		const lines = entries.map(([key, item]) => `${dump(key, inner)}: ${dump(item, inner).trimStart()}`);
-		return `${indent}(${type}) (len=${entries.length}) ${braced(lines, indent)}`;
+		return `${indent}(${type}) (len=${entries.length}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const struct = structTypeOf(value);
@@ -70,13 +70,13 @@ function dump(value: GoValue, indent: string): string {
 		const lines = [...struct.fields.keys()].map(
 			(name) => `${inner}${name}: ${dump(fieldValue(value, name), inner).trimStart()}`,
 		);
-		return `${indent}(${type}) ${braced(lines, indent)}`;
+		return `${indent}(${type}) ${encloseInBraces(lines, indent)}`;
 	}
 
 	const number = numberValue(value);
 	return `${indent}(${type}) ${number ?? String(value instanceof Typed ? value.raw : value)}`;
 }
 
-function braced(lines: readonly string[], indent: string): string {
+function encloseInBraces(lines: readonly string[], indent: string): string {
 	return lines.length === 0 ? "{\n".concat(indent, "}") : `{\n${lines.join(",\n")}\n${indent}}`;
 }

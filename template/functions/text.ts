@@ -1,12 +1,12 @@
 import { trimMatching } from "../../lib/text/index.ts";
-import { goFunc, wellFormed } from "../gotmpl/index.ts";
+import { goFunc, toWellFormed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
 /** Functions for strings. The string to work on is the last argument, so that it can come from a pipeline. */
 export const textFunctions: FunctionFamily = {
 	toLower: goFunc("func(string) (string, error)", (text: string) => mapRunes(text, (rune) => rune.toLowerCase())),
 	toUpper: goFunc("func(string) (string, error)", (text: string) => mapRunes(text, (rune) => rune.toUpperCase())),
-	toTitle: goFunc("func(string) (string, error)", wordTitle),
+	toTitle: goFunc("func(string) (string, error)", capitalizeWords),
 	trim: goFunc("func(string, string) (string, error)", (cutset: string, text: string) => trimSet(text, cutset)),
 	trimPrefix: goFunc("func(string, string) (string, error)", (prefix: string, text: string) =>
 		prefix !== "" && text.startsWith(prefix) ? text.slice(prefix.length) : text,
@@ -81,8 +81,8 @@ export function mapRunes(text: string, map: (rune: string) => string): string {
 	let mapped = "";
 	for (const rune of text) {
 		// JavaScript lowercases the dotted capital I to an `i` followed by a combining dot, which Go omits.
-		const other = map(wellFormed(rune)).replace("i\u0307", "i");
-		mapped += [...other].length === 1 ? other : wellFormed(rune);
+		const converted = map(toWellFormed(rune)).replace("i\u0307", "i");
+		mapped += [...converted].length === 1 ? converted : toWellFormed(rune);
 	}
 	return mapped;
 }
@@ -91,7 +91,7 @@ export function mapRunes(text: string, map: (rune: string) => string): string {
  * Capitalizes the first letter of each word and leaves the rest unchanged. Word boundaries follow Unicode (UAX 29), so
  * an apostrophe inside a word is not a boundary.
  */
-function wordTitle(text: string): string {
+function capitalizeWords(text: string): string {
 	return text.replace(/(?=\p{L})(?<![\p{L}\p{M}_]\p{Nd}*|[\p{L}\p{M}]['’.:·])\p{L}/gu, (letter) =>
 		mapRunes(letter, (rune) => rune.toUpperCase()),
 	);
@@ -102,7 +102,7 @@ export function titleCase(text: string): string {
 	let previous = " ";
 	let titled = "";
 	for (const rune of text) {
-		titled += isSeparator(previous) ? mapRunes(rune, (letter) => letter.toUpperCase()) : wellFormed(rune);
+		titled += isSeparator(previous) ? mapRunes(rune, (letter) => letter.toUpperCase()) : toWellFormed(rune);
 		previous = rune;
 	}
 	return titled;

@@ -1,7 +1,7 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { plainDecimal, withoutJsonNumber } from "./number-text.ts";
+import { formatPlainDecimal, withoutJsonNumber } from "./number-text.ts";
 import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
@@ -24,10 +24,10 @@ type Members = readonly (readonly [string, GoValue])[];
 function formatTable(members: Members, path: readonly string[], level: number): string {
 	const indent = "  ".repeat(level);
 	const plain = members.filter(([, value]) => !isTable(value) && !isTableList(value));
-	let text = plain.map(([key, value]) => `${indent}${keyText(key)} = ${formatInline(value)}\n`).join("");
+	let text = plain.map(([key, value]) => `${indent}${formatKey(key)} = ${formatInline(value)}\n`).join("");
 
 	for (const [key, value] of members) {
-		const name = [...path, keyText(key)];
+		const name = [...path, formatKey(key)];
 		// An empty line precedes tables at the top level and each table in a list.
 		if (isTable(value)) {
 			const emptyLine = level === 0 ? "\n" : "";
@@ -72,32 +72,32 @@ function isTableList(value: GoValue): boolean {
 	return elements !== undefined && elements.length > 0 && elements.every(isTable);
 }
 
-function formatInline(given: GoValue): string {
-	const value = withoutJsonNumber(given);
+function formatInline(original: GoValue): string {
+	const value = withoutJsonNumber(original);
 
 	const text = stringValue(value);
 	if (text !== undefined) return quoted(text);
 	const number = numberValue(value);
-	if (number !== undefined) return kindOf(value) === "float64" ? floatText(Number(number)) : String(number);
+	if (number !== undefined) return kindOf(value) === "float64" ? formatTomlFloat(Number(number)) : String(number);
 
 	const elements = sliceElements(value);
 	if (elements !== undefined) return `[${elements.map(formatInline).join(", ")}]`;
 	const members = tableMembers(value);
 	if (members !== undefined)
-		return `{${members.map(([key, item]) => `${keyText(key)} = ${formatInline(item)}`).join(", ")}}`;
+		return `{${members.map(([key, item]) => `${formatKey(key)} = ${formatInline(item)}`).join(", ")}}`;
 
 	if (value === null || value === undefined) throw new Error("toml: cannot encode a nil value");
 	return String(value instanceof Typed ? value.raw : value);
 }
 
-function floatText(value: number): string {
+function formatTomlFloat(value: number): string {
 	if (Number.isNaN(value)) return "nan";
 	if (!Number.isFinite(value)) return value > 0 ? "inf" : "-inf";
-	const text = plainDecimal(value);
+	const text = formatPlainDecimal(value);
 	return text.includes(".") ? text : `${text}.0`;
 }
 
-function keyText(key: string): string {
+function formatKey(key: string): string {
 	return /^[A-Za-z0-9_-]+$/.test(key) ? key : quoted(key);
 }
 

@@ -14,10 +14,10 @@ import {
 	normalizeInteger,
 	Typed,
 	uint64Type,
-	wellFormed,
+	toWellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { floatText, withoutJsonNumber } from "./number-text.ts";
+import { formatGoFloat, withoutJsonNumber } from "./number-text.ts";
 import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
 
 /** The YAML parser; undefined until `loadYaml` has loaded it. */
@@ -40,7 +40,7 @@ export const yamlFunctions: FunctionFamily = {
  */
 function parseYaml(text: string): GoValue {
 	if (yaml === undefined) throw new Error("the YAML parser was not loaded");
-	if (wellFormed(text) !== text) throw new Error("yaml: invalid leading UTF-8 octet");
+	if (toWellFormed(text) !== text) throw new Error("yaml: invalid leading UTF-8 octet");
 	return yamlToGoValue(yaml.readYaml(text, { rules: "v2" }));
 }
 
@@ -91,9 +91,9 @@ function numericSortKey(value: GoValue): number {
 }
 
 function toYamlScalar(value: GoValue): YamlOutput {
-	const text = stringValue(value) ?? durationText(value);
+	const text = stringValue(value) ?? tryFormatDuration(value);
 	// A string that is not valid UTF-8 is written as binary data.
-	if (text !== undefined) return wellFormed(text) === text ? text : bytesOfText(text);
+	if (text !== undefined) return toWellFormed(text) === text ? text : bytesOfText(text);
 
 	const number = numberValue(value);
 	if (number !== undefined)
@@ -104,7 +104,7 @@ function toYamlScalar(value: GoValue): YamlOutput {
 }
 
 /** Returns a duration as yaml.v2 writes it (`10s`); undefined for other values. */
-function durationText(value: GoValue): string | undefined {
+function tryFormatDuration(value: GoValue): string | undefined {
 	const isDuration = value instanceof Typed && value.type.text === "time.Duration";
 	return isDuration ? formatDuration(Number(value.raw ?? 0) / 1e6) : undefined;
 }
@@ -113,5 +113,5 @@ function formatYamlFloat(value: number): string {
 	if (Number.isNaN(value)) return ".nan";
 	if (!Number.isFinite(value)) return value > 0 ? ".inf" : "-.inf";
 	const exponentNotationFrom = 6;
-	return floatText(value, exponentNotationFrom);
+	return formatGoFloat(value, exponentNotationFrom);
 }

@@ -5,7 +5,7 @@ import { anyType, type GoType, stringType } from "./types.ts";
 import { type GoValue, goValue, Typed } from "./values.ts";
 
 /** Returns the raw elements of a slice. */
-export function itemsOf(value: GoValue): readonly unknown[] {
+export function sliceItems(value: GoValue): readonly unknown[] {
 	if (value instanceof Typed) return (value.raw as readonly unknown[] | undefined) ?? [];
 	return Array.isArray(value) ? value : [];
 }
@@ -25,19 +25,19 @@ export function keyType(value: GoValue): GoType {
 
 /** Returns an element of a slice; `index` must be within its bounds. */
 export function elementAt(value: GoValue, index: number): GoValue {
-	return goValue(elementType(value), itemsOf(value)[index]);
+	return goValue(elementType(value), sliceItems(value)[index]);
 }
 
 /** Returns what Go's `len` returns, for the kinds that have a length. */
-export function lengthOf(value: GoValue): number {
+export function goLength(value: GoValue): number {
 	if (typeof value === "string") return byteLength(value);
-	if (!(value instanceof Typed)) return value instanceof Map ? value.size : itemsOf(value).length;
+	if (!(value instanceof Typed)) return value instanceof Map ? value.size : sliceItems(value).length;
 
 	const { kind } = value.type;
 	if (kind === "string") return byteLength(value.raw as string);
 	if (kind === "map") return mapSize(value.raw as RawMap | undefined);
 	// Our channels have no buffer, so their length is always 0.
-	return kind === "slice" ? itemsOf(value).length : 0;
+	return kind === "slice" ? sliceItems(value).length : 0;
 }
 
 type RawMap = ReadonlyMap<unknown, unknown> | Readonly<Record<string, unknown>>;

@@ -77,15 +77,15 @@ function numberArgument(
 	state: State,
 	node: Operand,
 	type: GoType,
-	what: string,
+	expected: string,
 	form: bigint | number | readonly [number, number] | undefined,
 ): GoValue {
-	if (form === undefined) return failExpected(state, what, node);
+	if (form === undefined) return failExpected(state, expected, node);
 	return goValue(type, form);
 }
 
-function failExpected(state: State, what: string, node: Operand): never {
-	return fail(state, `expected ${what}; found ${describe(node)}`);
+function failExpected(state: State, expected: string, node: Operand): never {
+	return fail(state, `expected ${expected}; found ${describe(node)}`);
 }
 
 /** Returns the value of a literal where no type is expected. */

@@ -7,8 +7,8 @@
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** For input shorter than this, our own loops are faster than calling the platform's encoder and decoder. */
-const encodedLengthMin = 64;
-const decodedLengthMin = 256;
+const nativeEncodeLengthMin = 64;
+const nativeDecodeLengthMin = 256;
 
 /** Returns the length of a string in UTF-8 bytes. */
 export function byteLength(text: string): number {
@@ -31,7 +31,7 @@ export function byteLength(text: string): number {
 /** Encodes a string as it is written to a file: as UTF-8, with each escaped byte restored to its original value. */
 export function bytesOfText(text: string): Uint8Array {
 	// Most strings have no escaped bytes, so the platform's faster encoder can be used.
-	if (text.length >= encodedLengthMin && isWellFormed(text)) return encoder.encode(text);
+	if (text.length >= nativeEncodeLengthMin && isWellFormed(text)) return encoder.encode(text);
 
 	const bytes = new Uint8Array(byteLength(text));
 	let at = 0;
@@ -70,7 +70,7 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 export function textOfBytes(bytes: Uint8Array): string {
 	// Short input skips the platform's decoder, which throws for invalid UTF-8. That exception costs as much as decoding
 	// a thousand bytes with our own loop.
-	if (bytes.length < decodedLengthMin) return decodeWithEscapes(bytes);
+	if (bytes.length < nativeDecodeLengthMin) return decodeWithEscapes(bytes);
 	try {
 		return decoder.decode(bytes);
 	} catch {
@@ -163,7 +163,7 @@ function isWellFormed(text: string): boolean {
 }
 
 /** Replaces each byte that is not valid UTF-8 with U+FFFD, as Go's encoding/json does. */
-export function wellFormed(text: string): string {
+export function toWellFormed(text: string): string {
 	return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }
 

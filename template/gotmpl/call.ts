@@ -15,13 +15,13 @@ export function parameterType(type: FuncType, index: number): GoType {
  * Fails if the number of arguments is wrong. `count` includes the piped value, if any; `explicitCount` counts only the
  * arguments in the template's source. Go reports that number for variadic functions.
  */
-export function checkCount(state: State, name: string, type: FuncType, count: number, written: number): void {
-	const wanted = type.parameters.length;
+export function checkArity(state: State, name: string, type: FuncType, count: number, explicitCount: number): void {
+	const parameterCount = type.parameters.length;
 	if (type.variadic) {
-		if (count < wanted - 1) {
-			fail(state, `wrong number of args for ${name}: want at least ${wanted - 1} got ${written}`);
+		if (count < parameterCount - 1) {
+			fail(state, `wrong number of args for ${name}: want at least ${parameterCount - 1} got ${explicitCount}`);
 		}
-	} else if (count !== wanted) fail(state, `wrong number of args for ${name}: want ${wanted} got ${count}`);
+	} else if (count !== parameterCount) fail(state, `wrong number of args for ${name}: want ${parameterCount} got ${count}`);
 }
 
 /** Calls a function or method with checked arguments. An error that it throws is reported at `node`. */

@@ -43,7 +43,7 @@ function equals(left: GoValue, right: GoValue): boolean {
 		throw incompatibleTypesError(left, right);
 	}
 
-	if (leftKind === undefined) return equalsOther(left, right);
+	if (leftKind === undefined) return equalsNonBasic(left, right);
 	if (leftKind !== "complex") return rawOf(left) === rawOf(right);
 
 	const [leftReal, leftImaginary] = rawOf(left) as readonly [number, number];
@@ -52,7 +52,7 @@ function equals(left: GoValue, right: GoValue): boolean {
 }
 
 /** Compares slices, maps, structs, pointers and nil. */
-function equalsOther(left: GoValue, right: GoValue): boolean {
+function equalsNonBasic(left: GoValue, right: GoValue): boolean {
 	if (kindOf(left) !== kindOf(right) && !isAbsent(left) && !isAbsent(right)) {
 		throw new Error(
 			`non-comparable types ${formatForError(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`,
@@ -81,8 +81,8 @@ function identical(left: GoValue, right: GoValue): boolean {
 	// Unnamed struct types with the same fields are the same type.
 	if (leftType !== rightType && (leftType.named || leftType.text !== rightType.text)) return false;
 
-	const others = structFields(right);
-	return structFields(left).every(([, field], i) => identical(field, others[i]?.[1]));
+	const rightFields = structFields(right);
+	return structFields(left).every(([, field], i) => identical(field, rightFields[i]?.[1]));
 }
 
 function formatForError(value: GoValue): string {

@@ -22,14 +22,14 @@ type GoSpec = { readonly $go: string; readonly v: unknown };
 /**
  * Converts the `data` of a conformance case (a test case that is shared with Go's implementation) to a template value.
  */
-export function engineData(json: unknown): GoValue {
-	if (Array.isArray(json)) return json.map(engineData);
+export function parseCaseData(json: unknown): GoValue {
+	if (Array.isArray(json)) return json.map(parseCaseData);
 	if (typeof json !== "object" || json === null) return json as GoValue;
-	if ("$go" in json) return typedData(json as GoSpec);
-	return new Map(Object.entries(json).map(([key, value]) => [key, engineData(value)]));
+	if ("$go" in json) return parseTypedValue(json as GoSpec);
+	return new Map(Object.entries(json).map(([key, value]) => [key, parseCaseData(value)]));
 }
 
-function typedData({ $go, v }: GoSpec): GoValue {
+function parseTypedValue({ $go, v }: GoSpec): GoValue {
 	switch ($go) {
 		case "float64":
 			return goFloat(parseGoFloat(v));
@@ -47,9 +47,9 @@ function typedData({ $go, v }: GoSpec): GoValue {
 				new Map(Object.entries(v as object).map(([k, x]) => [Number(k), x])),
 			);
 		case "struct":
-			return structData(v, (type, fields) => goStruct(type, fields));
+			return parseStruct(v, (type, fields) => goStruct(type, fields));
 		case "ptr":
-			return structData(v, (type, fields) => goPointer(type, fields));
+			return parseStruct(v, (type, fields) => goPointer(type, fields));
 		default:
 			return goValue(goType($go), v);
 	}
@@ -60,11 +60,11 @@ function parseGoFloat(v: unknown): number {
 }
 
 /** Creates a struct with a new anonymous type, in which each field has the type of its value. */
-function structData(
+function parseStruct(
 	v: unknown,
 	make: (type: StructType, fields: Readonly<Record<string, unknown>>) => GoValue,
 ): GoValue {
-	const values = (v as readonly (readonly [string, unknown])[]).map(([name, x]) => [name, engineData(x)] as const);
+	const values = (v as readonly (readonly [string, unknown])[]).map(([name, x]) => [name, parseCaseData(x)] as const);
 	const types: (readonly [string, GoType])[] = values.map(([name, x]) => [name, typeOf(x) ?? anyType]);
 	const raw = values.map(([name, x]) => [name, rawOf(x)] as const);
 	return make(structType("", Object.fromEntries(types)), Object.fromEntries(raw));

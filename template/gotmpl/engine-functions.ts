@@ -36,7 +36,7 @@ export const engineFunctions: TemplateFunctions = new Map([
 	["t_fn", goFunc("func() any", () => combineDigits)],
 	["t_chan", goFunc("func(int) any", (n: number) => goChannel(intType, numbersBelow(n)))],
 	["t_iter1", goFunc("func(int) any", (n: number) => goIterator(intType, () => numbersBelow(n).map((i) => i * i)))],
-	["t_iter2", goFunc("func(int) any", (n: number) => goPairIterator(stringType, intType, () => letters(n)))],
+	["t_iter2", goFunc("func(int) any", (n: number) => goPairIterator(stringType, intType, () => letterIndexPairs(n)))],
 ]);
 
 /** Builds a map from alternating keys and values. */
@@ -51,6 +51,6 @@ function numbersBelow(n: number): number[] {
 }
 
 /** Returns the first `n` pairs of `["a", 0]`, `["b", 1]` and so on. */
-function letters(n: number): [string, number][] {
+function letterIndexPairs(n: number): [string, number][] {
 	return numbersBelow(n).map((i) => [String.fromCharCode(97 + i), i]);
 }

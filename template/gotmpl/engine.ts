@@ -1,6 +1,6 @@
 /** Runs one conformance case; see test/conformance/template/README.md for the formats. */
-import { wellFormed } from "./bytes.ts";
-import { engineData } from "./engine-data.ts";
+import { toWellFormed } from "./bytes.ts";
+import { parseCaseData } from "./engine-data.ts";
 import { engineFunctions } from "./engine-functions.ts";
 import { type MissingKey, parse, TemplateError } from "./index.ts";
 
@@ -33,11 +33,11 @@ export function runCase(request: EngineRequest): unknown {
 		});
 
 		const output = parsed.execute({
-			data: engineData(data),
+			data: parseCaseData(data),
 			functions: engineFunctions,
 			missingKey: options.missingkey ?? "default",
 		});
-		return { output: wellFormed(output) };
+		return { output: toWellFormed(output) };
 	} catch (thrown) {
 		if (!(thrown instanceof TemplateError)) throw thrown;
 

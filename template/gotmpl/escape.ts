@@ -30,8 +30,8 @@ const jsEscapes: Readonly<Record<string, string>> = {
 export function escapeJs(text: string): string {
 	return replaceCharacters(text, /[\\'"<>&=]|[^ -~]/gu, (character) => {
 		const code = character.codePointAt(0) ?? 0;
-		const isKept = isPrintable(character) || isEscapedByte(code);
-		return jsEscapes[character] ?? (isKept ? character : `\\u${upperHex(code, 4)}`);
+		const needsNoEscape = isPrintable(character) || isEscapedByte(code);
+		return jsEscapes[character] ?? (needsNoEscape ? character : `\\u${upperHex(code, 4)}`);
 	});
 }
 

@@ -10,7 +10,7 @@
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
 import { checkArgument, literalArgument, literalValue, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
-import { checkCount, invoke, parameterType } from "./call.ts";
+import { checkArity, invoke, parameterType } from "./call.ts";
 import { UnknownField } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import {
@@ -54,8 +54,8 @@ export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 		if (pipe.assigns) {
 			const binding = findBinding(state, name);
 			binding.value = result;
-			binding.seenAs = undefined;
-		} else state.bindings.push({ name, value: result, seenAs: undefined });
+			binding.staticType = undefined;
+		} else state.bindings.push({ name, value: result, staticType: undefined });
 	}
 
 	return result;
@@ -67,7 +67,7 @@ function evaluateCommand(state: State, dot: GoValue, command: Command, piped: Pi
 	switch (first.kind) {
 		case "field":
 			state.node = first;
-			return evaluatePath(state, dot, state.dotSeenAs, first, first.path, words, piped);
+			return evaluatePath(state, dot, state.dotStaticType, first, first.path, words, piped);
 		case "identifier":
 			return evaluateFunction(state, dot, first, command, words, piped);
 		case "variable":
@@ -111,8 +111,8 @@ function evaluateVariable(
 	dot: GoValue,
 ): GoValue {
 	state.node = node;
-	const { value, seenAs } = findBinding(state, node.name);
-	if (node.path.length > 0) return evaluatePath(state, value, seenAs, node, node.path, words, piped, dot);
+	const { value, staticType } = findBinding(state, node.name);
+	if (node.path.length > 0) return evaluatePath(state, value, staticType, node, node.path, words, piped, dot);
 	rejectArguments(state, words, piped);
 	return value;
 }
@@ -121,15 +121,15 @@ function evaluateChain(state: State, dot: GoValue, node: Chain, words: readonly 
 	state.node = node;
 	if (node.start.kind === "nil") fail(state, `indirection through explicit nil in ${describe(node)}`);
 	const value = evaluateOperand(state, dot, node.start);
-	const called = node.start.kind === "identifier" ? state.functions.get(node.start.name) : undefined;
-	return evaluatePath(state, value, interfaceType(called?.type.result), node, node.path, words, piped, dot);
+	const calledFunction = node.start.kind === "identifier" ? state.functions.get(node.start.name) : undefined;
+	return evaluatePath(state, value, asInterfaceType(calledFunction?.type.result), node, node.path, words, piped, dot);
 }
 
 /** Evaluates `.a.b.c` from `start`. Only the last name can be a method with arguments. */
 function evaluatePath(
 	state: State,
 	start: GoValue,
-	startSeenAs: GoType | undefined,
+	startStaticType: GoType | undefined,
 	node: Node,
 	path: readonly string[],
 	words: readonly Operand[],
@@ -137,31 +137,31 @@ function evaluatePath(
 	dot: GoValue = start,
 ): GoValue {
 	let value = start;
-	let seenAs = startSeenAs;
+	let staticType = startStaticType;
 	const last = path.length - 1;
 	for (let i = 0; i < last; i++) {
 		const receiver = indirect(value);
-		value = evaluateField(state, dot, value, receiver, seenAs, node, path[i] as string, noWords, notPiped);
-		seenAs = declaredType(receiver, path[i] as string);
+		value = evaluateField(state, dot, value, receiver, staticType, node, path[i] as string, noWords, notPiped);
+		staticType = declaredInterfaceType(receiver, path[i] as string);
 	}
 
-	return evaluateField(state, dot, value, indirect(value), seenAs, node, path[last] as string, words, piped);
+	return evaluateField(state, dot, value, indirect(value), staticType, node, path[last] as string, words, piped);
 }
 
 /**
  * Returns the type that a field, map element or method result is declared with, if that is an interface type; otherwise
  * undefined. Go's errors name this type rather than the value's dynamic type.
  */
-function declaredType(container: GoValue, name: string): GoType | undefined {
+function declaredInterfaceType(container: GoValue, name: string): GoType | undefined {
 	const type = typeOf(container);
 	let declared: GoType | undefined;
 	if (type?.kind === "struct") declared = type.fields.get(name)?.type;
 	else if (type?.kind === "map") declared = elementType(container);
 
-	return interfaceType(declared ?? type?.methods.get(name)?.type.result);
+	return asInterfaceType(declared ?? type?.methods.get(name)?.type.result);
 }
 
-function interfaceType(type: GoType | undefined): GoType | undefined {
+function asInterfaceType(type: GoType | undefined): GoType | undefined {
 	return type?.kind === "interface" ? type : undefined;
 }
 
@@ -174,7 +174,7 @@ function evaluateField(
 	dot: GoValue,
 	value: GoValue,
 	receiver: GoValue,
-	seenAs: GoType | undefined,
+	staticType: GoType | undefined,
 	node: Node,
 	name: string,
 	words: readonly Operand[],
@@ -185,7 +185,7 @@ function evaluateField(
 		return undefined;
 	}
 
-	const typeName = seenAs?.text ?? typeOf(value)?.text ?? anyType.text;
+	const typeName = staticType?.text ?? typeOf(value)?.text ?? anyType.text;
 	if (value === null) return fail(state, `nil pointer evaluating ${typeName}.${name}`);
 
 	const method = receiver instanceof Typed ? receiver.type.methods.get(name) : undefined;
@@ -284,8 +284,8 @@ function evaluateLogic(
 }
 
 function checkArgumentCount(state: State, name: string, type: FuncType, words: readonly Operand[], piped: Piped): void {
-	const written = Math.max(words.length - 1, 0);
-	checkCount(state, name, type, written + (piped === notPiped ? 0 : 1), written);
+	const explicitCount = Math.max(words.length - 1, 0);
+	checkArity(state, name, type, explicitCount + (piped === notPiped ? 0 : 1), explicitCount);
 }
 
 /**
@@ -331,7 +331,7 @@ function evaluateOperand(state: State, dot: GoValue, node: Operand): GoValue {
 		case "string":
 			return literalValue(state, node);
 		case "field":
-			return evaluatePath(state, dot, state.dotSeenAs, node, node.path, noWords, notPiped);
+			return evaluatePath(state, dot, state.dotStaticType, node, node.path, noWords, notPiped);
 		case "variable":
 			return evaluateVariable(state, node, noWords, notPiped, dot);
 		case "identifier":

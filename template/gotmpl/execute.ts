@@ -5,7 +5,7 @@
  * The output of `range` loops is cached between executions (see memo.ts), either for a whole loop or for each
  * iteration. To "record" one means to note where its output starts, and to store that output when it ends.
  */
-import { indirect, itemsOf } from "./access.ts";
+import { indirect, sliceItems } from "./access.ts";
 import { evaluatePipe } from "./evaluate.ts";
 import { quote } from "./format/quote.ts";
 import { plainText } from "./format/value.ts";
@@ -23,7 +23,7 @@ import {
 	type Pipe,
 	type Statement,
 } from "./nodes.ts";
-import { type Binding, fail, findBinding, type State, step, write } from "./state.ts";
+import { type Binding, fail, findBinding, type State, chargeSteps, write } from "./state.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -35,7 +35,7 @@ type Frame = {
 	next: number;
 	dot: GoValue;
 	/** The interface type that `dot` was declared with, if any. It only affects error messages. */
-	seenAs: GoType | undefined;
+	staticType: GoType | undefined;
 	/** Number of variables that were declared before the list. All later ones go out of scope when the list ends. */
 	readonly outerBindingCount: number;
 	/** Set if the list is the body of a loop. */
@@ -65,7 +65,7 @@ type IterationCache = {
 	readonly node: Branch;
 	readonly captured: Captured;
 	/** Ends the recording of the current iteration; undefined if none is being recorded. */
-	end: ((keep: boolean) => void) | undefined;
+	end: ((shouldCache: boolean) => void) | undefined;
 };
 
 /** The stack of an execution in progress. */
@@ -74,7 +74,7 @@ export type Frames = Frame[];
 /** Creates the stack for executing `list`. Pass it to `advance`. */
 export function createFrames(dot: GoValue, list: List): Frames {
 	// The only variable at the start is `$`.
-	return [{ list, next: 0, dot, seenAs: undefined, outerBindingCount: 1 }];
+	return [{ list, next: 0, dot, staticType: undefined, outerBindingCount: 1 }];
 }
 
 /** Number of statements between two calls of `pause`. */
@@ -90,9 +90,9 @@ export function advance(state: State, frames: Frames, pause?: () => boolean): bo
 		const frame = frames[frames.length - 1];
 		if (frame === undefined) return true;
 
-		state.dotSeenAs = frame.seenAs;
+		state.dotStaticType = frame.staticType;
 		if (frame.next < frame.list.length) executeStatement(state, frames, frame, frame.list[frame.next++] as Statement);
-		else endOfList(state, frames, frame);
+		else finishList(state, frames, frame);
 
 		if (pause !== undefined && --stepsUntilPause === 0) {
 			if (pause()) return false;
@@ -102,7 +102,7 @@ export function advance(state: State, frames: Frames, pause?: () => boolean): bo
 }
 
 function executeStatement(state: State, frames: Frames, frame: Frame, node: Statement): void {
-	step(state);
+	chargeSteps(state);
 	state.node = node;
 	switch (node.kind) {
 		case "text":
@@ -128,10 +128,10 @@ function executeStatement(state: State, frames: Frames, frame: Frame, node: Stat
 }
 
 /** Starts the next iteration of a loop, or returns to the enclosing list. */
-function endOfList(state: State, frames: Frames, frame: Frame): void {
+function finishList(state: State, frames: Frames, frame: Frame): void {
 	const { loop } = frame;
 	if (loop !== undefined) {
-		state.bindings.length = loop.inner;
+		state.bindings.length = loop.bindingCount;
 		if (nextIteration(state, frame, loop)) return;
 	}
 	leaveFrame(state, frames, frame);
@@ -169,7 +169,7 @@ function jump(state: State, frames: Frames, { kind }: Jump): void {
 
 /** Writes the value of the pipeline, unless it was assigned to a variable. */
 function executeAction(state: State, dot: GoValue, node: Action): void {
-	const text = fieldText(dot, node.pipe);
+	const text = tryFormatSimpleField(dot, node.pipe);
 	if (text !== undefined) {
 		write(state, text);
 		return;
@@ -192,7 +192,7 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
  * Fast path for an action like `{{ .Name }}` whose field is a string or an integer. Most actions in large loops are of
  * this kind, and this takes a fraction of the time that `evaluatePipe` takes. Returns undefined for all other actions.
  */
-function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefined {
+function tryFormatSimpleField(dot: GoValue, { variables, commands }: Pipe): string | undefined {
 	const words = (commands[0] as Command).words;
 	const field = words[0] as Operand;
 	if (field.kind !== "field" || words.length > 1 || commands.length > 1 || variables.length > 0) return undefined;
@@ -211,16 +211,16 @@ function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefi
 function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch): void {
 	const outerBindingCount = state.bindings.length;
 	const value = evaluatePipe(state, frame.dot, node.pipe);
-	const { dot, seenAs } = frame;
+	const { dot, staticType } = frame;
 
 	if (isTrue(value)) {
-		if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, seenAs, outerBindingCount });
-		else frames.push({ list: node.body, next: 0, dot: value, seenAs: undefined, outerBindingCount });
+		if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, staticType, outerBindingCount });
+		else frames.push({ list: node.body, next: 0, dot: value, staticType: undefined, outerBindingCount });
 		return;
 	}
 
 	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
-	else frames.push({ list: node.otherwise, next: 0, dot, seenAs, outerBindingCount });
+	else frames.push({ list: node.otherwise, next: 0, dot, staticType, outerBindingCount });
 }
 
 /** Executes `{{template "name" pipe}}`. The template does not see the caller's variables. */
@@ -236,20 +236,20 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 		list,
 		next: 0,
 		dot: value,
-		seenAs: undefined,
+		staticType: undefined,
 		outerBindingCount: bindings.length,
 		caller: { executing, bindings },
 	});
 
 	state.executing = node.name;
-	state.bindings = [{ name: "$", value, seenAs: undefined }];
+	state.bindings = [{ name: "$", value, staticType: undefined }];
 }
 
 /** Executes the body once for each element, or the `else` part if there are no elements. */
 function executeRange(state: State, frames: Frames, outer: Frame, node: Branch): void {
 	const outerBindingCount = state.bindings.length;
 	const value = indirect(evaluatePipe(state, outer.dot, node.pipe));
-	const recording = recallOrRecord(state, node, value);
+	const recording = replayOrRecordLoop(state, node, value);
 	if (recording === "replayed") {
 		state.bindings.length = outerBindingCount;
 		return;
@@ -263,7 +263,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		list: node.body,
 		next: 0,
 		dot: undefined,
-		seenAs: undefined,
+		staticType: undefined,
 		outerBindingCount,
 		loop,
 		recording,
@@ -278,8 +278,8 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	recording?.end();
 	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
 	else {
-		const { dot, seenAs } = outer;
-		frames.push({ list: node.otherwise, next: 0, dot, seenAs, outerBindingCount, elseOfRange: true });
+		const { dot, staticType } = outer;
+		frames.push({ list: node.otherwise, next: 0, dot, staticType, outerBindingCount, elseOfRange: true });
 	}
 }
 
@@ -288,18 +288,18 @@ function nextIteration(state: State, frame: Frame, loop: Loop): boolean {
 	const { iterations } = frame;
 	iterations?.end?.(cacheOutput);
 	if (!loop.next()) return false;
-	step(state);
+	chargeSteps(state);
 
-	if (iterations !== undefined && recallOrRecordIteration(state, iterations, loop)) {
+	if (iterations !== undefined && replayOrRecordIteration(state, iterations, loop)) {
 		// The cached output has been written, so the body is skipped. Returning here instead of looping lets `advance`
 		// pause between iterations.
 		frame.next = frame.list.length;
 		return true;
 	}
 
-	bindLoopVariables(state, loop.pipe, loop.inner, loop.index, loop.element, loop.seenAs);
+	bindLoopVariables(state, loop.pipe, loop.bindingCount, loop.index, loop.element, loop.staticType);
 	frame.dot = loop.element;
-	frame.seenAs = loop.seenAs;
+	frame.staticType = loop.staticType;
 	frame.next = 0;
 	return true;
 }
@@ -308,11 +308,11 @@ function nextIteration(state: State, frame: Frame, loop: Loop): boolean {
  * Writes the loop's cached output and returns `"replayed"`, if there is any. Otherwise starts recording the loop and
  * returns the recording, or returns undefined if the loop cannot be cached as a whole.
  */
-function recallOrRecord(state: State, node: Branch, value: GoValue): Recording | "replayed" | undefined {
+function replayOrRecordLoop(state: State, node: Branch, value: GoValue): Recording | "replayed" | undefined {
 	const { memo, budget, output } = state;
 	if (memo === undefined || state.recording) return undefined;
 	const list = rawOf(value);
-	if (typeOf(value)?.kind !== "slice" || itemsOf(value).length === 0 || typeof list !== "object") return undefined;
+	if (typeOf(value)?.kind !== "slice" || sliceItems(value).length === 0 || typeof list !== "object") return undefined;
 
 	const names = memo.captures(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
@@ -320,7 +320,7 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 
 	const cached = memo.recall(node, list as object, captured);
 	if (cached !== undefined) {
-		step(state, cached.steps);
+		chargeSteps(state, cached.steps);
 		write(state, cached.text);
 		return "replayed";
 	}
@@ -334,7 +334,7 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 			state.recording = false;
 			const text = output.splice(start).join("");
 			output.push(text);
-			memo.keep(node, list as object, { captured, text, steps: stepsBefore - budget.stepsLeft });
+			memo.store(node, list as object, { captured, text, steps: stepsBefore - budget.stepsLeft });
 		},
 	};
 }
@@ -353,7 +353,7 @@ function createIterationCache(state: State, node: Branch, value: GoValue): Itera
  * Writes the iteration's cached output and returns true, if there is any. Otherwise starts recording the iteration if
  * its output can be reused.
  */
-function recallOrRecordIteration(state: State, iterations: IterationCache, loop: Loop): boolean {
+function replayOrRecordIteration(state: State, iterations: IterationCache, loop: Loop): boolean {
 	const { memo, budget, output } = state;
 	const record = immutableRecord(loop.element);
 	if (memo?.reads === undefined || record === undefined) return false;
@@ -364,8 +364,8 @@ function recallOrRecordIteration(state: State, iterations: IterationCache, loop:
 	const captured = hasIndexVariable ? [...iterations.captured, loop.index] : iterations.captured;
 
 	const cached = memo.recall(node, record, captured);
-	if (cached !== undefined && reads.same(cached.reads)) {
-		step(state, cached.steps);
+	if (cached !== undefined && reads.isUnchanged(cached.reads)) {
+		chargeSteps(state, cached.steps);
 		write(state, cached.text);
 		return true;
 	}
@@ -375,15 +375,15 @@ function recallOrRecordIteration(state: State, iterations: IterationCache, loop:
 	state.recording = true;
 	reads.begin();
 
-	iterations.end = (keep) => {
+	iterations.end = (shouldCache) => {
 		iterations.end = undefined;
 		state.recording = false;
-		const read = reads.end();
-		if (!keep || read === undefined) return;
+		const recordedReads = reads.end();
+		if (!shouldCache || recordedReads === undefined) return;
 
 		const text = output.splice(start).join("");
 		output.push(text);
-		memo.keep(node, record, { captured, text, steps: stepsBefore - budget.stepsLeft, reads: read });
+		memo.store(node, record, { captured, text, steps: stepsBefore - budget.stepsLeft, reads: recordedReads });
 	};
 	return false;
 }
@@ -395,10 +395,10 @@ function recallOrRecordIteration(state: State, iterations: IterationCache, loop:
 function bindLoopVariables(
 	state: State,
 	pipe: Pipe,
-	inner: number,
+	bindingCount: number,
 	index: GoValue,
 	element: GoValue,
-	seenAs: GoType | undefined,
+	staticType: GoType | undefined,
 ): void {
 	const { variables, assigns } = pipe;
 	if (variables.length === 0) return;
@@ -407,13 +407,13 @@ function bindLoopVariables(
 	const elementName = variables[variables.length - 1] as string;
 	// With `:=`, the pipeline has just declared the variables, so they are the last bindings. With `=`, they can be
 	// anywhere.
-	const target = assigns ? findBinding(state, elementName) : bindings[inner - 1];
+	const target = assigns ? findBinding(state, elementName) : bindings[bindingCount - 1];
 	if (target !== undefined) {
 		target.value = element;
-		target.seenAs = seenAs;
+		target.staticType = staticType;
 	}
 
 	if (variables.length < 2) return;
-	const indexTarget = assigns ? findBinding(state, variables[0] as string) : bindings[inner - 2];
+	const indexTarget = assigns ? findBinding(state, variables[0] as string) : bindings[bindingCount - 2];
 	if (indexTarget !== undefined) indexTarget.value = index;
 }

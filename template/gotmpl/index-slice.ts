@@ -1,5 +1,5 @@
 /** Implements `index`, `slice` and `len`. */
-import { elementAt, elementType, indirect, isNilValue, itemsOf, keyType, lengthOf, mapElement } from "./access.ts";
+import { elementAt, elementType, indirect, isNilValue, sliceItems, keyType, goLength, mapElement } from "./access.ts";
 import { byteAt, sliceBytes } from "./bytes.ts";
 import { canBeNil, type GoType, isAssignable, isInteger, uint8Type } from "./types.ts";
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -18,16 +18,16 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 	if (kind === "invalid" || (kind === "pointer" && isNilValue(item))) throw new Error("index of nil pointer");
 
 	if (kind === "slice") {
-		const at = checkIndex(key, lengthOf(item));
+		const at = checkIndex(key, goLength(item));
 		// `checkIndex` allows an index that equals the length, as in Go, where it then fails with a different message.
-		if (at === lengthOf(item)) throw new Error("reflect: slice index out of range");
+		if (at === goLength(item)) throw new Error("reflect: slice index out of range");
 		return elementAt(item, at);
 	}
 
 	if (kind === "string") {
 		const text = rawOf(item) as string;
-		const at = checkIndex(key, lengthOf(text));
-		if (at === lengthOf(text)) throw new Error("reflect: string index out of range");
+		const at = checkIndex(key, goLength(text));
+		if (at === goLength(text)) throw new Error("reflect: string index out of range");
 		return goValue(uint8Type, byteAt(text, at));
 	}
 
@@ -74,7 +74,7 @@ export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 	if (kind === "string" && bounds.length === 3) throw new Error("cannot 3-index slice a string");
 	if (kind !== "string" && kind !== "slice") throw new Error(`can't slice item of type ${typeText(item)}`);
 
-	const length = lengthOf(item);
+	const length = goLength(item);
 	const [from = 0, to = length, capacity = length] = bounds.map((bound) => checkIndex(bound, length));
 	if (from > to) throw new Error(`invalid slice index: ${from} > ${to}`);
 	if (to > capacity) throw new Error(`invalid slice index: ${to} > ${capacity}`);
@@ -84,7 +84,7 @@ export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 		return item instanceof Typed ? goValue(item.type, part) : part;
 	}
 
-	const items = itemsOf(item).slice(from, to);
+	const items = sliceItems(item).slice(from, to);
 	return item instanceof Typed ? goValue(item.type, items) : (items as readonly GoValue[]);
 }
 
@@ -97,7 +97,7 @@ export function length(value: GoValue): number {
 	if (kind !== "string" && kind !== "slice" && kind !== "map" && kind !== "chan") {
 		throw new Error(`len of type ${typeText(item)}`);
 	}
-	return lengthOf(item);
+	return goLength(item);
 }
 
 function isAbsent(value: GoValue): boolean {

@@ -222,19 +222,19 @@ const unterminated: Readonly<Record<string, string>> = {
 
 function lexQuoted(scan: Scan): Step {
 	const start = scan.at;
-	const mark = scan.text[start] ?? "";
-	const raw = mark === "`";
+	const quoteMark = scan.text[start] ?? "";
+	const isRaw = quoteMark === "`";
 
 	for (scan.at++; ; scan.at++) {
 		let character = scan.text[scan.at];
-		if (character === mark) break;
-		if (character === "\\" && !raw) character = scan.text[++scan.at];
-		if (character === undefined || (character === "\n" && !raw)) return fail(scan, start, unterminated[mark] ?? "");
+		if (character === quoteMark) break;
+		if (character === "\\" && !isRaw) character = scan.text[++scan.at];
+		if (character === undefined || (character === "\n" && !isRaw)) return fail(scan, start, unterminated[quoteMark] ?? "");
 	}
 
 	scan.at++;
 	// A character literal such as 'a' is a number.
-	emit(scan, mark === "'" ? "number" : "string", start);
+	emit(scan, quoteMark === "'" ? "number" : "string", start);
 	return lexAction;
 }
 

@@ -18,6 +18,6 @@ const defaultLimits: Limits = { steps: 100_000_000, outputLength: 256 * 1024 * 1
 export type Budget = { stepsLeft: number; outputLeft: number; depthLeft: number; readonly limits: Limits };
 
 export function newBudget(limits: Partial<Limits> = {}): Budget {
-	const all = { ...defaultLimits, ...limits };
-	return { stepsLeft: all.steps, outputLeft: all.outputLength, depthLeft: all.depth, limits: all };
+	const effectiveLimits = { ...defaultLimits, ...limits };
+	return { stepsLeft: effectiveLimits.steps, outputLeft: effectiveLimits.outputLength, depthLeft: effectiveLimits.depth, limits: effectiveLimits };
 }

@@ -1,5 +1,5 @@
 /** Iterates over the value of a `range`. */
-import { elementType, isNilValue, itemsOf, sortedEntries } from "./access.ts";
+import { elementType, isNilValue, sliceItems, sortedEntries } from "./access.ts";
 import { plainText } from "./format/value.ts";
 import type { Branch, Pipe } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
@@ -12,14 +12,14 @@ export type Loop = {
 	/**
 	 * Number of variables in scope when an iteration starts. Any that the body declares are removed after each iteration.
 	 */
-	readonly inner: number;
+	readonly bindingCount: number;
 	/** Moves to the next element; returns false if there is none. */
 	next(): boolean;
 	/** Index (or key) and element of the current iteration. */
 	index: GoValue;
 	element: GoValue;
 	/** The interface type that the elements were declared with, if any. It only affects error messages. */
-	readonly seenAs: GoType | undefined;
+	readonly staticType: GoType | undefined;
 };
 
 type Pair = readonly [index: GoValue, element: GoValue];
@@ -29,10 +29,10 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	const type = typeOf(value);
 	if (type === undefined) return undefined;
 
-	const inner = state.bindings.length;
-	const base = { pipe, inner };
+	const bindingCount = state.bindings.length;
+	const base = { pipe, bindingCount };
 	if (type.kind === "slice") return sliceLoop(base, value);
-	if (type.kind === "map") return pairLoop(base, sortedEntries(value), interfaceElement(value));
+	if (type.kind === "map") return pairLoop(base, sortedEntries(value), elementInterfaceType(value));
 	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(base, channelPairs(value, type.elem));
 
 	// An iterator function yields one or two values at a time; for ordinary functions, `yields` is 0.
@@ -48,24 +48,24 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	return fail(state, `range can't iterate over ${plainText(value)}`);
 }
 
-type LoopBase = Pick<Loop, "pipe" | "inner">;
+type LoopBase = Pick<Loop, "pipe" | "bindingCount">;
 
-function interfaceElement(value: GoValue): GoType | undefined {
+function elementInterfaceType(value: GoValue): GoType | undefined {
 	const elem = elementType(value);
 	return elem.kind === "interface" ? elem : undefined;
 }
 
-function sliceLoop({ pipe, inner }: LoopBase, value: GoValue): Loop {
-	const items = itemsOf(value);
+function sliceLoop({ pipe, bindingCount }: LoopBase, value: GoValue): Loop {
+	const items = sliceItems(value);
 	const elem = elementType(value);
 	let at = 0;
 
 	const loop: Loop = {
 		pipe,
-		inner,
+		bindingCount,
 		index: undefined,
 		element: undefined,
-		seenAs: interfaceElement(value),
+		staticType: elementInterfaceType(value),
 		next() {
 			if (at >= items.length) return false;
 			loop.index = at;
@@ -76,15 +76,15 @@ function sliceLoop({ pipe, inner }: LoopBase, value: GoValue): Loop {
 	return loop;
 }
 
-function pairLoop({ pipe, inner }: LoopBase, pairs: Iterable<Pair>, seenAs?: GoType): Loop {
+function pairLoop({ pipe, bindingCount }: LoopBase, pairs: Iterable<Pair>, staticType?: GoType): Loop {
 	const source = pairs[Symbol.iterator]();
 
 	return {
 		pipe,
-		inner,
+		bindingCount,
 		index: undefined,
 		element: undefined,
-		seenAs,
+		staticType,
 		next() {
 			const { done, value } = source.next();
 			if (done === true) return false;

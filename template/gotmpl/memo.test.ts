@@ -51,7 +51,7 @@ function world(text: string) {
 			noted = undefined;
 			return all;
 		},
-		same: (all) => [...(all as typeof lists)].every(([name, list]) => lists.get(name) === list),
+		isUnchanged: (all) => [...(all as typeof lists)].every(([name, list]) => lists.get(name) === list),
 	});
 
 	return {

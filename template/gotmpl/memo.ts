@@ -27,9 +27,9 @@ export type Memo = {
 	 * Returns the cached result, if there is one with the same captured values. `subject` is the loop's list, or the
 	 * element of an iteration.
 	 */
-	recall(loop: Branch, over: object, captured: Captured): CachedLoop | undefined;
+	recall(loop: Branch, subject: object, captured: Captured): CachedLoop | undefined;
 	/** Stores a result for `recall`. */
-	keep(loop: Branch, over: object, cached: CachedLoop): void;
+	store(loop: Branch, subject: object, cached: CachedLoop): void;
 	readonly reads: Reads | undefined;
 };
 
@@ -47,7 +47,7 @@ export type Reads = {
 	/** Returns what was read since `begin`; undefined if part of it cannot be compared later. */
 	end(): unknown;
 	/** Reads the recorded data again and returns whether all of it is unchanged. */
-	same(recorded: unknown): boolean;
+	isUnchanged(recorded: unknown): boolean;
 };
 
 /** The result of one execution of a loop over one list. */
@@ -81,9 +81,9 @@ export function newMemo(
 
 		// If an inner loop reads external data, this loop is not cached. The inner loop then caches its own iterations,
 		// which are smaller, so less has to be executed again after a change.
-		const readsNothing = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
-		const allowed = (inner: Branch) => findCaptures(inner, definitions, readsNothing) !== undefined;
-		return findCaptures(loop, definitions, (name) => readsNothing(name) || reads.isRead(name), allowed);
+		const readsNoRecordedData = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
+		const isInnerLoopAllowed = (inner: Branch) => findCaptures(inner, definitions, readsNoRecordedData) !== undefined;
+		return findCaptures(loop, definitions, (name) => readsNoRecordedData(name) || reads.isRead(name), isInnerLoopAllowed);
 	});
 
 	/** The inner maps are keyed by list, so that the cached output is freed together with the data. */
@@ -94,16 +94,16 @@ export function newMemo(
 		iterationCaptures,
 		reads,
 
-		recall(loop, over, captured) {
-			const cached = byLoop.get(loop)?.get(over);
+		recall(loop, subject, captured) {
+			const cached = byLoop.get(loop)?.get(subject);
 			if (cached === undefined) return undefined;
 			for (let at = 0; at < captured.length; at++) if (cached.captured[at] !== captured[at]) return undefined;
 			return cached;
 		},
 
-		keep(loop, over, cached) {
+		store(loop, subject, cached) {
 			const byList = byLoop.get(loop) ?? new WeakMap<object, CachedLoop>();
-			byLoop.set(loop, byList.set(over, cached));
+			byLoop.set(loop, byList.set(subject, cached));
 		},
 	};
 }
@@ -136,13 +136,13 @@ export function capturedValues(
 ): Captured | undefined {
 	const values: unknown[] = [];
 	for (const name of names) {
-		const dot = name.indexOf(".");
-		const value: GoValue = find(dot < 0 ? name : name.slice(0, dot)).value;
+		const dotAt = name.indexOf(".");
+		const value: GoValue = find(dotAt < 0 ? name : name.slice(0, dotAt)).value;
 
 		if (typeof value !== "object" || value === null) values.push(value);
 		else if (value instanceof Typed && isImmutable(value)) values.push(value.raw);
 		else {
-			const field = dot < 0 ? undefined : plainField(value, name.slice(dot + 1));
+			const field = dotAt < 0 ? undefined : plainField(value, name.slice(dotAt + 1));
 			if (field === undefined) return undefined;
 			values.push(typeOf(value), field);
 		}
@@ -174,48 +174,48 @@ function isImmutable({ type }: Typed): boolean {
 }
 
 /** Aborts the analysis in `findCaptures` when a loop cannot be cached. It never leaves that function. */
-class Impure extends Error {}
+class NotCacheable extends Error {}
 
 /** Returns the outer variables that a loop's body reads; undefined if the loop cannot be cached. */
 function findCaptures(
 	loop: Branch,
 	definitions: ReadonlyMap<string, List>,
 	isPure: (name: string) => boolean,
-	allowed: (inner: Branch) => boolean = () => true,
+	isInnerLoopAllowed: (inner: Branch) => boolean = () => true,
 ): readonly string[] | undefined {
 	const captured = new Set<string>();
 	const invoked = new Set<string>();
 
 	function visitList(statements: List, outer: readonly string[]): void {
-		const known = [...outer];
-		for (const node of statements) visitStatement(node, known);
+		const locals = [...outer];
+		for (const node of statements) visitStatement(node, locals);
 	}
 
 	/** `locals` lists the variables that the loop's body itself declares; this function adds to it. */
-	function visitStatement(node: Statement, known: string[]): void {
+	function visitStatement(node: Statement, locals: string[]): void {
 		switch (node.kind) {
 			case "text":
 			case "break":
 			case "continue":
 				return;
 			case "action":
-				visitPipeline(node.pipe, known);
+				visitPipeline(node.pipe, locals);
 				return;
 			case "if":
 			case "with":
 			case "range": {
-				if (node.kind === "range" && !allowed(node)) throw new Impure();
-				const inner = [...known];
+				if (node.kind === "range" && !isInnerLoopAllowed(node)) throw new NotCacheable();
+				const inner = [...locals];
 				visitPipeline(node.pipe, inner);
 				visitList(node.body, inner);
 				if (node.otherwise !== undefined) visitList(node.otherwise, inner);
 				return;
 			}
 			case "template": {
-				if (node.pipe !== undefined) visitPipeline(node.pipe, known);
+				if (node.pipe !== undefined) visitPipeline(node.pipe, locals);
 				const definition = definitions.get(node.name);
 				// A template that is undefined or recursive cannot be analyzed.
-				if (definition === undefined || invoked.has(node.name)) throw new Impure();
+				if (definition === undefined || invoked.has(node.name)) throw new NotCacheable();
 				invoked.add(node.name);
 				visitList(definition, ["$"]);
 				invoked.delete(node.name);
@@ -223,23 +223,23 @@ function findCaptures(
 		}
 	}
 
-	function visitPipeline(pipe: Pipe, known: string[]): void {
-		for (const { words } of pipe.commands) for (const word of words) visitOperand(word, known);
+	function visitPipeline(pipe: Pipe, locals: string[]): void {
+		for (const { words } of pipe.commands) for (const word of words) visitOperand(word, locals);
 		for (const name of pipe.variables) {
-			if (!pipe.assigns) known.push(name);
+			if (!pipe.assigns) locals.push(name);
 			// Assigning to an outer variable is a side effect, which cached output would not repeat.
-			else if (!known.includes(name)) throw new Impure();
+			else if (!locals.includes(name)) throw new NotCacheable();
 		}
 	}
 
-	function visitOperand(node: Operand, known: string[]): void {
-		if (node.kind === "identifier" && !isPure(node.name)) throw new Impure();
-		if (node.kind === "variable" && !known.includes(node.name)) {
+	function visitOperand(node: Operand, locals: string[]): void {
+		if (node.kind === "identifier" && !isPure(node.name)) throw new NotCacheable();
+		if (node.kind === "variable" && !locals.includes(node.name)) {
 			// Only the first field is included: `$a.b.c` is captured as `$a.b`.
 			captured.add([node.name, ...node.path.slice(0, 1)].join("."));
 		}
-		if (node.kind === "chain") visitOperand(node.start, known);
-		if (node.kind === "pipe") visitPipeline(node, known);
+		if (node.kind === "chain") visitOperand(node.start, locals);
+		if (node.kind === "pipe") visitPipeline(node, locals);
 	}
 
 	// With `=`, the loop itself assigns to outer variables.
@@ -247,7 +247,7 @@ function findCaptures(
 	try {
 		visitList(loop.body, loop.pipe.variables);
 	} catch (thrown) {
-		if (thrown instanceof Impure) return undefined;
+		if (thrown instanceof NotCacheable) return undefined;
 		throw thrown;
 	}
 

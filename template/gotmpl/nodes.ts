@@ -128,11 +128,11 @@ export function describe(node: Node): string {
 		case "identifier":
 			return node.name;
 		case "field":
-			return dotted(node.path);
+			return formatPath(node.path);
 		case "variable":
-			return node.name + dotted(node.path);
+			return node.name + formatPath(node.path);
 		case "chain":
-			return describeOperand(node.start) + dotted(node.path);
+			return describeOperand(node.start) + formatPath(node.path);
 		case "dot":
 			return ".";
 		case "nil":
@@ -155,7 +155,7 @@ function describeOperand(operand: Operand): string {
 	return operand.kind === "pipe" ? `(${describe(operand)})` : describe(operand);
 }
 
-function dotted(path: readonly string[]): string {
+function formatPath(path: readonly string[]): string {
 	return path.map((name) => `.${name}`).join("");
 }
 

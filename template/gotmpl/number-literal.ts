@@ -16,11 +16,11 @@ const intMin = -(2n ** 63n);
 const intMax = 2n ** 63n - 1n;
 const uintMax = 2n ** 64n - 1n;
 /** Matches a plain decimal integer, which needs no bigint. Nearly all literals are of this kind. */
-const plainInteger = /^(?:0|[1-9]\d{0,14})$/;
+const plainIntegerPattern = /^(?:0|[1-9]\d{0,14})$/;
 
 /** Reads a number or character literal; returns the reason if it is not valid. */
 export function readNumber(text: string): NumberForms | { readonly reason: string } {
-	if (plainInteger.test(text)) {
+	if (plainIntegerPattern.test(text)) {
 		const value = Number(text);
 		return { int: value, uint: value, float: value };
 	}
@@ -36,11 +36,11 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 		if (complex !== undefined) return { complex, ...(complex[1] === 0 ? floatForms(complex[0]) : {}) };
 	}
 
-	const whole = readInteger(text);
-	const int = whole !== undefined && whole >= intMin && whole <= intMax ? whole : undefined;
-	const fitsUint = whole !== undefined && !/^[+-]/.test(text) && whole <= uintMax;
+	const integer = readInteger(text);
+	const int = integer !== undefined && integer >= intMin && integer <= intMax ? integer : undefined;
+	const fitsUint = integer !== undefined && !/^[+-]/.test(text) && integer <= uintMax;
 	// Zero is a valid unsigned integer even if it has a sign.
-	const uint = fitsUint || int === 0n ? whole : undefined;
+	const uint = fitsUint || int === 0n ? integer : undefined;
 	const integral = int ?? uint;
 	if (integral !== undefined) {
 		return {
@@ -60,11 +60,11 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 /** Returns the forms of a float. A float without a fraction can also be used as an integer. */
 function floatForms(float: number): NumberForms {
 	if (!Number.isInteger(float)) return { float };
-	const whole = BigInt(float);
+	const integer = BigInt(float);
 	return {
 		float,
-		...(whole >= intMin && whole <= intMax ? { int: normalizeInteger(whole) } : {}),
-		...(whole >= 0n && whole <= uintMax ? { uint: normalizeInteger(whole) } : {}),
+		...(integer >= intMin && integer <= intMax ? { int: normalizeInteger(integer) } : {}),
+		...(integer >= 0n && integer <= uintMax ? { uint: normalizeInteger(integer) } : {}),
 	};
 }
 
@@ -119,8 +119,8 @@ function readComplex(text: string): readonly [number, number] | undefined {
 }
 
 function readIntegerAsFloat(text: string): number | undefined {
-	const whole = readInteger(text);
-	return whole === undefined ? undefined : Number(whole);
+	const integer = readInteger(text);
+	return integer === undefined ? undefined : Number(integer);
 }
 
 /**

@@ -79,15 +79,15 @@ type Parser = ParserOptions & {
 };
 
 /** The state that is local to each definition: its variables, and the number of enclosing `range` loops. */
-type Scope = { readonly variables: string[]; ranges: number };
+type Scope = { readonly variables: string[]; rangeDepth: number };
 
-const newScope = (): Scope => ({ variables: ["$"], ranges: 0 });
+const newScope = (): Scope => ({ variables: ["$"], rangeDepth: 0 });
 
 /**
  * `{{end}}` or `{{else}}`, which end a list of statements. For `{{else if ...}}` and `{{else with ...}}`,
  * `chainedKeyword` is the token after `else`.
  */
-type End = { readonly kind: "end" | "else"; readonly follows: Token | undefined };
+type End = { readonly kind: "end" | "else"; readonly chainedKeyword: Token | undefined };
 
 function isEnd(item: Statement | End): item is End {
 	return item.kind === "end" || item.kind === "else";
@@ -132,14 +132,14 @@ function peekNonSpace(parser: Parser): Token {
 
 function expect(parser: Parser, type: TokenType, context: string): Token {
 	const token = readNonSpace(parser);
-	return token.type === type ? token : unexpected(parser, token, context);
+	return token.type === type ? token : failUnexpected(parser, token, context);
 }
 
 /**
  * Fails because of an unexpected token, or with the lexer's message for an `error` token. `context` names the construct
  * that is being parsed.
  */
-function unexpected(parser: Parser, token: Token, context: string): never {
+function failUnexpected(parser: Parser, token: Token, context: string): never {
 	if (token.type !== "error") return fail(parser, `unexpected ${describeToken(token)} in ${context}`);
 	if (parser.actionLine === 0 || parser.actionLine === token.line) return fail(parser, token.value);
 
@@ -198,7 +198,7 @@ function define(parser: Parser, name: string, list: List): void {
 
 function parseTemplateName(parser: Parser, context: string): string {
 	const token = readNonSpace(parser);
-	if (token.type !== "string") return unexpected(parser, token, context);
+	if (token.type !== "string") return failUnexpected(parser, token, context);
 	return unquote(token.value) ?? fail(parser, "invalid syntax");
 }
 
@@ -224,7 +224,7 @@ function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 function parseItem(parser: Parser): Statement | End {
 	const token = readNonSpace(parser);
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
-	if (token.type !== "leftDelimiter") return unexpected(parser, token, "input");
+	if (token.type !== "leftDelimiter") return failUnexpected(parser, token, "input");
 
 	parser.actionLine = token.line;
 	const item = parseAction(parser);
@@ -249,21 +249,21 @@ function parseAction(parser: Parser): Statement | End {
 
 function parseEnd(parser: Parser): End {
 	expect(parser, "rightDelimiter", "end");
-	return { kind: "end", follows: undefined };
+	return { kind: "end", chainedKeyword: undefined };
 }
 
 /** Parses what follows `{{else`. `{{else if` and `{{else with` mean `{{else}}{{if` and `{{else}}{{with`. */
 function parseElse(parser: Parser): End {
 	const token = peekNonSpace(parser);
-	if (token.type === "if" || token.type === "with") return { kind: "else", follows: token };
+	if (token.type === "if" || token.type === "with") return { kind: "else", chainedKeyword: token };
 	expect(parser, "rightDelimiter", "else");
-	return { kind: "else", follows: undefined };
+	return { kind: "else", chainedKeyword: undefined };
 }
 
 function parseJump(parser: Parser, token: Token, kind: "break" | "continue"): Statement {
 	const next = readNonSpace(parser);
-	if (next.type !== "rightDelimiter") unexpected(parser, next, `{{${kind}}}`);
-	if (parser.scope.ranges === 0) fail(parser, `{{${kind}}} outside {{range}}`);
+	if (next.type !== "rightDelimiter") failUnexpected(parser, next, `{{${kind}}}`);
+	if (parser.scope.rangeDepth === 0) fail(parser, `{{${kind}}} outside {{range}}`);
 	return { kind, at: token.at };
 }
 
@@ -296,9 +296,9 @@ function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 	const outerVariableCount = parser.scope.variables.length;
 	const pipe = parsePipe(parser, kind, "rightDelimiter");
 
-	if (kind === "range") parser.scope.ranges++;
+	if (kind === "range") parser.scope.rangeDepth++;
 	const { list: body, end } = parseList(parser);
-	if (kind === "range") parser.scope.ranges--;
+	if (kind === "range") parser.scope.rangeDepth--;
 
 	const otherwise = end.kind === "else" ? parseElseBranch(parser, kind, end) : undefined;
 	parser.scope.variables.length = outerVariableCount;
@@ -307,7 +307,7 @@ function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 
 function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: End): List {
 	// `{{else if ...}}` is parsed as a nested branch, which also consumes the `{{end}}` that both share.
-	if (kind !== "range" && start.follows?.type === kind) {
+	if (kind !== "range" && start.chainedKeyword?.type === kind) {
 		readNonSpace(parser);
 		descend(parser);
 		const branch = parseBranch(parser, kind);
@@ -323,7 +323,7 @@ function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: E
 // ---------------------------------------------------------------------------------------------- pipelines
 
 /** Operands that are plain values: they have no fields and cannot receive the value of the previous command. */
-const notExecutable: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "nil", "number", "string"]);
+const plainValueKinds: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "nil", "number", "string"]);
 
 function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Pipe {
 	const { at } = peekNonSpace(parser);
@@ -333,7 +333,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 	for (;;) {
 		const token = readNonSpace(parser);
 		if (token.type === end) break;
-		if (token.type !== "leftParen" && termReaders[token.type] === undefined) return unexpected(parser, token, context);
+		if (token.type !== "leftParen" && termReaders[token.type] === undefined) return failUnexpected(parser, token, context);
 		parser.next--;
 		commands.push(parseCommand(parser));
 	}
@@ -341,7 +341,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 	if (commands.length === 0) fail(parser, `missing value for ${context}`);
 	commands.forEach((command, i) => {
 		const first = command.words[0];
-		if (i > 0 && first !== undefined && notExecutable.has(first.kind)) {
+		if (i > 0 && first !== undefined && plainValueKinds.has(first.kind)) {
 			fail(parser, `non executable command in pipeline stage ${i + 1}`);
 		}
 	});
@@ -394,12 +394,12 @@ function parseCommand(parser: Parser): Command {
 	for (;;) {
 		const first = peekNonSpace(parser);
 		const term = first.type === "leftParen" ? parseParenthesized(parser) : parseTerm(parser);
-		if (term !== undefined) words.push(withFields(parser, term));
+		if (term !== undefined) words.push(parseFieldsAfter(parser, term));
 
 		const token = read(parser);
 		if (token.type === "space") continue;
 		if (token.type === "rightDelimiter" || token.type === "rightParen") parser.next--;
-		else if (token.type !== "pipe") unexpected(parser, token, "operand");
+		else if (token.type !== "pipe") failUnexpected(parser, token, "operand");
 		break;
 	}
 
@@ -416,14 +416,14 @@ function parseParenthesized(parser: Parser): Pipe {
 }
 
 /** Parses any fields that follow a term, as in `$x.a.b` or `(f 1).c`, and returns the term with them. */
-function withFields(parser: Parser, term: Operand): Operand {
+function parseFieldsAfter(parser: Parser, term: Operand): Operand {
 	if (peek(parser).type !== "field") return term;
 
 	const { at } = peek(parser);
 	const path: string[] = [];
 	while (peek(parser).type === "field") path.push(read(parser).value.slice(1));
 
-	if (notExecutable.has(term.kind)) fail(parser, `unexpected . after term ${quote(describe(term))}`);
+	if (plainValueKinds.has(term.kind)) fail(parser, `unexpected . after term ${quote(describe(term))}`);
 	if (term.kind === "field") return { kind: "field", at, path: [...term.path, ...path] };
 	if (term.kind === "variable") return { kind: "variable", at, name: term.name, path: [...term.path, ...path] };
 	return { kind: "chain", at, start: term, path };
@@ -447,7 +447,7 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 	dot: (_parser, { at }) => ({ kind: "dot", at }),
 	nil: (_parser, { at }) => ({ kind: "nil", at }),
 	bool: (_parser, { at, value }) => ({ kind: "bool", at, value: value === "true" }),
-	variable: (parser, token) => knownVariable(parser, token),
+	variable: (parser, token) => parseVariableReference(parser, token),
 	field: (_parser, { at, value }) => ({ kind: "field", at, path: [value.slice(1)] }),
 
 	number: (parser, { at, value }) => {
@@ -461,7 +461,7 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 	},
 };
 
-function knownVariable(parser: Parser, token: Token): Variable {
+function parseVariableReference(parser: Parser, token: Token): Variable {
 	if (!parser.scope.variables.includes(token.value)) fail(parser, `undefined variable ${quote(token.value)}`);
 	return { kind: "variable", at: token.at, name: token.value, path: [] };
 }

@@ -15,7 +15,7 @@ export type Binding = {
 	 * The interface type that the value was declared with, if any. Go's error messages name this static type instead of
 	 * the value's dynamic type; it has no other effect.
 	 */
-	seenAs: GoType | undefined;
+	staticType: GoType | undefined;
 };
 
 /** The state of one execution: its input, its output and its position. */
@@ -47,7 +47,7 @@ export type State = {
 	/** Variables; the innermost one is last. */
 	bindings: Binding[];
 	/** Like `Binding.staticType`, but for the current value of `.`. */
-	dotSeenAs: GoType | undefined;
+	dotStaticType: GoType | undefined;
 	/** The cached output of loops from earlier executions. */
 	readonly memo: Memo | undefined;
 	/**
@@ -81,7 +81,7 @@ export function fail(state: State, reason: string, cause?: unknown): never {
 }
 
 /** Subtracts steps from the budget; fails if none are left. */
-export function step(state: State, count = 1): void {
+export function chargeSteps(state: State, count = 1): void {
 	state.budget.stepsLeft -= count;
 	if (state.budget.stepsLeft < 0) {
 		fail(state, `execution takes more than ${state.budget.limits.steps} steps (limit "steps")`);

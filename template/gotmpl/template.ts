@@ -117,12 +117,12 @@ export function parse(options: ParseOptions): Template {
 			isFunction: (word) => builtins.has(word) || (options.functions?.has(word) ?? false),
 		});
 
-		for (const [defined, list] of parsed) {
+		for (const [definedName, list] of parsed) {
 			// An empty definition does not replace an earlier one, unless it is the main template.
-			if (defined !== name && isEmptyList(list) && definitions.has(defined)) continue;
-			definitions.set(defined, list);
-			if (source === main) shared.delete(defined);
-			else shared.set(defined, source);
+			if (definedName !== name && isEmptyList(list) && definitions.has(definedName)) continue;
+			definitions.set(definedName, list);
+			if (source === main) shared.delete(definedName);
+			else shared.set(definedName, source);
 		}
 	}
 
@@ -164,8 +164,8 @@ function startExecution(
 		output: [],
 		executing: template,
 		node: undefined,
-		bindings: [{ name: "$", value: data, seenAs: undefined }],
-		dotSeenAs: undefined,
+		bindings: [{ name: "$", value: data, staticType: undefined }],
+		dotStaticType: undefined,
 		memo: options.memo,
 		recording: false,
 	};
@@ -194,8 +194,8 @@ function startExecution(
 /** Returns the source of all templates: the `define` blocks, which produce no output, followed by the main template. */
 function describeTemplates(name: string, definitions: ReadonlyMap<string, List>): string {
 	const parts: string[] = [];
-	for (const [defined, list] of definitions) {
-		if (defined !== name) parts.push(`{{define ${quote(defined)}}}${describeList(list)}{{end}}`);
+	for (const [definedName, list] of definitions) {
+		if (definedName !== name) parts.push(`{{define ${quote(definedName)}}}${describeList(list)}{{end}}`);
 	}
 	return parts.join("") + describeList(definitions.get(name) ?? []);
 }

@@ -1,4 +1,4 @@
-import { lengthOf } from "./access.ts";
+import { goLength } from "./access.ts";
 import { type GoValue, Typed } from "./values.ts";
 
 /**
@@ -8,7 +8,7 @@ import { type GoValue, Typed } from "./values.ts";
 export function isTrue(value: GoValue): boolean {
 	if (typeof value !== "object") return isPlainTrue(value);
 	if (value === null) return false;
-	return value instanceof Typed ? isTypedTrue(value) : lengthOf(value) > 0;
+	return value instanceof Typed ? isTypedTrue(value) : goLength(value) > 0;
 }
 
 /** Returns whether a primitive is true. Unlike in JavaScript, NaN is true, because it is not zero. */
@@ -19,7 +19,7 @@ function isPlainTrue(raw: unknown): boolean {
 function isTypedTrue(value: Typed): boolean {
 	const { kind } = value.type;
 	if (kind === "struct") return true;
-	if (kind === "slice" || kind === "map") return lengthOf(value) > 0;
+	if (kind === "slice" || kind === "map") return goLength(value) > 0;
 	if (kind !== "complex128") return isPlainTrue(value.raw);
 	const [real, imaginary] = value.raw as readonly [number, number];
 	return real !== 0 || imaginary !== 0;

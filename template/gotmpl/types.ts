@@ -71,26 +71,26 @@ function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T
 	return type;
 }
 
-function basic(kind: BasicKind): BasicType {
+function basicType(kind: BasicKind): BasicType {
 	return makeType<BasicType>(kind, hasName, { kind });
 }
 
-export const boolType = basic("bool");
-export const intType = basic("int");
-export const int8Type = basic("int8");
-export const int16Type = basic("int16");
+export const boolType = basicType("bool");
+export const intType = basicType("int");
+export const int8Type = basicType("int8");
+export const int16Type = basicType("int16");
 /** Also the type of a rune. */
-export const int32Type = basic("int32");
-export const int64Type = basic("int64");
-export const uintType = basic("uint");
+export const int32Type = basicType("int32");
+export const int64Type = basicType("int64");
+export const uintType = basicType("uint");
 /** Also the type of a byte. */
-export const uint8Type = basic("uint8");
-export const uint16Type = basic("uint16");
-export const uint32Type = basic("uint32");
-export const uint64Type = basic("uint64");
-export const float64Type = basic("float64");
-export const complex128Type = basic("complex128");
-export const stringType = basic("string");
+export const uint8Type = basicType("uint8");
+export const uint16Type = basicType("uint16");
+export const uint32Type = basicType("uint32");
+export const uint64Type = basicType("uint64");
+export const float64Type = basicType("float64");
+export const complex128Type = basicType("complex128");
+export const stringType = basicType("string");
 /** `interface {}`: any value, including nil. */
 export const anyType = makeType<InterfaceType>("interface {}", hasNoName, { kind: "interface" });
 export const errorType = makeType<InterfaceType>("error", hasName, { kind: "interface" });

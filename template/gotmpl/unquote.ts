@@ -20,10 +20,10 @@ export function unquote(literal: string): string | undefined {
 	const parts: string[] = [];
 	const end = literal.length - 1;
 	for (let at = 1; at < end; ) {
-		const read = readCharacter(literal, at, '"');
-		if (read === undefined || read.next > end) return undefined;
-		parts.push(read.isByte ? textOfBytes(Uint8Array.of(read.code)) : runeText(read.code));
-		at = read.next;
+		const character = readCharacter(literal, at, '"');
+		if (character === undefined || character.next > end) return undefined;
+		parts.push(character.isByte ? textOfBytes(Uint8Array.of(character.code)) : runeText(character.code));
+		at = character.next;
 	}
 
 	return joinTexts(parts);
@@ -31,10 +31,10 @@ export function unquote(literal: string): string | undefined {
 
 /** Returns the code point of a character literal, or the reason why the literal is invalid. */
 export function unquoteCharacter(literal: string): number | { readonly reason: string } {
-	const read = readCharacter(literal, 1, "'");
-	if (read === undefined) return { reason: "invalid syntax" };
-	if (literal.slice(read.next) !== "'") return { reason: `malformed character constant: ${literal}` };
-	return read.code;
+	const character = readCharacter(literal, 1, "'");
+	if (character === undefined) return { reason: "invalid syntax" };
+	if (literal.slice(character.next) !== "'") return { reason: `malformed character constant: ${literal}` };
+	return character.code;
 }
 
 type Character = {

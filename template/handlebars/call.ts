@@ -38,14 +38,14 @@ function parameterType(type: FuncType, position: number): GoType {
  * Unwraps a value into the JavaScript value that a function's implementation expects for a parameter. If the value has
  * a different Go type than the parameter, tries to convert it.
  */
-function toRawArgument(value: GoValue, wanted: GoType): unknown {
-	if (wanted.kind === "interface") return value;
+function toRawArgument(value: GoValue, expectedType: GoType): unknown {
+	if (expectedType.kind === "interface") return value;
 	const type = typeOf(value);
-	if (type !== undefined && isAssignable(type, wanted)) return rawOf(value);
+	if (type !== undefined && isAssignable(type, expectedType)) return rawOf(value);
 
-	const converted = convert(value, wanted);
+	const converted = convert(value, expectedType);
 	if (converted === undefined)
-		throw new Error(`wrong type for value; expected ${wanted.text}; got ${type?.text ?? "nil"}`);
+		throw new Error(`wrong type for value; expected ${expectedType.text}; got ${type?.text ?? "nil"}`);
 	return converted;
 }
 
@@ -53,9 +53,9 @@ function toRawArgument(value: GoValue, wanted: GoType): unknown {
  * Converts a value to the parameter's type. This is needed because Handlebars has only one number type and one list
  * type, whereas Go functions require specific ones. Returns undefined if there is no sensible conversion.
  */
-function convert(value: GoValue, wanted: GoType): unknown {
-	if (wanted.kind === "string") return stringValue(value);
-	if (wanted.kind === "map") return textMap(value);
-	if (wanted.kind === "slice") return sliceElements(value)?.map((element) => toRawArgument(element, wanted.elem));
-	return isInteger(wanted.kind) || wanted.kind === "float64" ? numberValue(value) : undefined;
+function convert(value: GoValue, expectedType: GoType): unknown {
+	if (expectedType.kind === "string") return stringValue(value);
+	if (expectedType.kind === "map") return textMap(value);
+	if (expectedType.kind === "slice") return sliceElements(value)?.map((element) => toRawArgument(element, expectedType.elem));
+	return isInteger(expectedType.kind) || expectedType.kind === "float64" ? numberValue(value) : undefined;
 }

@@ -109,26 +109,26 @@ export function partialNames(name: string, text: string): readonly string[] {
 	const used = new Set<string>();
 	const inline = new Set<string>();
 	const visitor = new Handlebars.Visitor();
-	const enter = (node: hbs.AST.Node, children: (node: never) => void) => children.call(visitor, node as never);
+	const visitChildren = (node: hbs.AST.Node, defaultVisit: (node: never) => void) => defaultVisit.call(visitor, node as never);
 	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
 
 	visitor.PartialStatement = (node) => {
 		if ("original" in node.name) used.add(String(node.name.original));
-		enter(node, PartialStatement as (node: never) => void);
+		visitChildren(node, PartialStatement as (node: never) => void);
 	};
 
 	// A partial block (`{{#> name}}`) has fallback content, so its partial does not need to exist.
 	visitor.PartialBlockStatement = (node) => {
-		enter(node, PartialBlockStatement as (node: never) => void);
+		visitChildren(node, PartialBlockStatement as (node: never) => void);
 	};
 
 	// `{{#*inline "name"}}` defines a partial within the template.
 	visitor.DecoratorBlock = (node) => {
 		const first = node.params[0];
 		if (first !== undefined && "value" in first) inline.add(String(first.value));
-		enter(node, DecoratorBlock as (node: never) => void);
+		visitChildren(node, DecoratorBlock as (node: never) => void);
 	};
 
 	visitor.accept(program);
-	return [...used].filter((each) => !inline.has(each) && each !== "@partial-block");
+	return [...used].filter((partial) => !inline.has(partial) && partial !== "@partial-block");
 }

@@ -31,7 +31,7 @@ export function functionHelpers(
 	for (const [name, call] of functions) {
 		helpers[name] = function (this: unknown, ...args: unknown[]) {
 			const options = args.pop() as Options;
-			const field = args.length === 0 ? ownField(name, this, options) : undefined;
+			const field = args.length === 0 ? findFieldWithName(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
 
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
@@ -50,7 +50,7 @@ export function functionHelpers(
  * Returns the context or data field that has the same name as a helper. This is needed because Handlebars calls the
  * helper `index` even for `{{@index}}` or for a field named `index`.
  */
-function ownField(name: string, context: unknown, options: Options): { readonly value: unknown } | undefined {
+function findFieldWithName(name: string, context: unknown, options: Options): { readonly value: unknown } | undefined {
 	for (const scope of [context, options.data]) {
 		if (isObject(scope) && Object.hasOwn(scope, name))
 			return { value: (scope as Readonly<Record<string, unknown>>)[name] };
@@ -100,7 +100,7 @@ export function blockHelpers(budget: LoopBudget): Record<string, HelperDelegate>
 	return {
 		raw(this: unknown, ...args: unknown[]): unknown {
 			const options = args.pop() as Options;
-			const field = args.length === 0 ? ownField("raw", this, options) : undefined;
+			const field = args.length === 0 ? findFieldWithName("raw", this, options) : undefined;
 			if (typeof options.fn !== "function") return field?.value;
 			return field === undefined ? options.fn(this) : renderBlock(field.value, this, options, budget);
 		},
@@ -146,8 +146,8 @@ function listItems(value: unknown): readonly Item[] {
  */
 function renderBlock(result: unknown, context: unknown, options: Options, budget: LoopBudget): string {
 	if (Array.isArray(result)) return renderEach(result, context, options, budget);
-	const empty = result === null || result === undefined || result === false || result === "" || result === 0;
-	return empty ? options.inverse(context) : options.fn(result, { data: options.data, blockParams: [result] });
+	const isEmpty = result === null || result === undefined || result === false || result === "" || result === 0;
+	return isEmpty ? options.inverse(context) : options.fn(result, { data: options.data, blockParams: [result] });
 }
 
 /**

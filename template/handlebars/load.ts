@@ -17,7 +17,7 @@ import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
 const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];
 
 /** The Go template functions that are not registered, because Handlebars has a built-in helper with the same name. */
-const shadowed = new Set(["with", "if"]);
+const shadowedFunctions = new Set(["with", "if"]);
 
 /**
  * Loads a Handlebars template, with the functions of Go templates available as helpers (HANDLEBARS.md).
@@ -39,12 +39,12 @@ export async function loadHandlebarsTemplate(
 
 	const engine = Handlebars.create();
 	const partials = collectPartials(name, text, config);
-	const wholeText = [text, ...Object.values(partials)].join("\n");
-	await preloadFunctions(wholeText);
+	const combinedText = [text, ...Object.values(partials)].join("\n");
+	await preloadFunctions(combinedText);
 
 	const recorder = createRecorder(deps, {
 		text,
-		template: { text: wholeText, destination: config.destination },
+		template: { text: combinedText, destination: config.destination },
 		sandboxPath: config.sandboxPath,
 		executeNamed: (template) => {
 			throw new Error(`executeTemplate ${JSON.stringify(template)}: use {{> ${template}}} in Handlebars`);
@@ -53,11 +53,11 @@ export async function loadHandlebarsTemplate(
 
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
 	const functions = new Map([...builtins, ...goFunctions]);
-	for (const shadowedName of shadowed) functions.delete(shadowedName);
+	for (const shadowedName of shadowedFunctions) functions.delete(shadowedName);
 
 	const budget: LoopBudget = { iterationsLeft: iterationsMax };
 	const helpers = {
-		...functionHelpers(functions, recorder.called, budget),
+		...functionHelpers(functions, recorder.beforeCall, budget),
 		...scratchHelpers(recorder.context.scratch),
 		...logHelper(deps.log, name),
 		...blockHelpers(budget),
@@ -122,7 +122,7 @@ function withExecutionErrors<T>(name: string, run: () => T): T {
  * setting, or from `NAME.hbs` next to the template.
  */
 function collectPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
-	const shared = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
+	const configuredPartials = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
 	const found: Record<string, string> = {};
 
 	const pending = [text];
@@ -132,7 +132,7 @@ function collectPartials(name: string, text: string, config: TemplateConfig): Re
 
 			const path = join(dirname(name), `${partial}.hbs`);
 			try {
-				found[partial] = shared.get(partial) ?? readSourceText(path);
+				found[partial] = configuredPartials.get(partial) ?? readSourceText(path);
 			} catch (error) {
 				throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: partial "${partial}": ${errorMessage(error)}`);
 			}

@@ -13,29 +13,29 @@ const levelsMax = 1_000;
  * - the parentheses of a subexpression, and the `}}` that ends a tag;
  * - a string literal, which is matched only so that parentheses inside it are skipped.
  */
-const tags = /\{\{~?\s*(?:([#^/])\s*[*>]?|(else)\b(?!\s*~?\}\}))|\(|\)|\}\}|"(?:[^"\\]|\\.)*"/g;
+const nestingTokens = /\{\{~?\s*(?:([#^/])\s*[*>]?|(else)\b(?!\s*~?\}\}))|\(|\)|\}\}|"(?:[^"\\]|\\.)*"/g;
 
 /** Throws `TEMPLATE_PARSE` if blocks, `else if` or calls are nested too deeply. Takes linear time. */
 export function rejectDeepNesting(name: string, text: string): void {
 	/** The number of levels that each open block adds: one, plus one for each `else if`. */
 	const blocks: number[] = [];
-	let levels = 0;
-	let calls = 0;
+	let blockDepth = 0;
+	let callDepth = 0;
 
-	for (const { 0: tag, 1: mark, 2: chained, index } of text.matchAll(tags)) {
-		if (tag === "(") calls++;
-		else if (tag === ")") calls = Math.max(0, calls - 1);
-		else if (tag === "}}") calls = 0;
-		else if (mark === "/") levels -= blocks.pop() ?? 0;
-		else if (mark !== undefined && !isTagEndAt(text, index + tag.length)) {
+	for (const { 0: tag, 1: blockMarker, 2: chainedElse, index } of text.matchAll(nestingTokens)) {
+		if (tag === "(") callDepth++;
+		else if (tag === ")") callDepth = Math.max(0, callDepth - 1);
+		else if (tag === "}}") callDepth = 0;
+		else if (blockMarker === "/") blockDepth -= blocks.pop() ?? 0;
+		else if (blockMarker !== undefined && !isTagEndAt(text, index + tag.length)) {
 			blocks.push(1);
-			levels++;
-		} else if (chained !== undefined && blocks.length > 0) {
+			blockDepth++;
+		} else if (chainedElse !== undefined && blocks.length > 0) {
 			blocks[blocks.length - 1] = (blocks.at(-1) ?? 0) + 1;
-			levels++;
+			blockDepth++;
 		}
 
-		if (levels <= levelsMax && calls <= levelsMax) continue;
+		if (blockDepth <= levelsMax && callDepth <= levelsMax) continue;
 		const line = text.slice(0, index).split("\n").length;
 		throw new DiscoError(
 			"TEMPLATE_PARSE",

@@ -18,7 +18,7 @@ const visitOrder = Symbol("order");
  */
 const origin = Symbol("origin");
 
-interface Marked {
+interface WithMetadata {
 	[visitOrder]?: readonly string[];
 	[origin]?: GoValue;
 }
@@ -27,7 +27,7 @@ interface Marked {
  * The prototype of converted objects. It has no properties that templates could reach. It defines only a string
  * conversion, so that printing an object yields `[object Object]` instead of throwing.
  */
-const printable: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
+const plainPrototype: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
 
 /**
  * The maximum number of iterations of all loops in one Handlebars rendering. Go templates are limited by their number
@@ -78,15 +78,15 @@ function* channelValues(channel: unknown, type: GoType): Generator<GoValue> {
 	}
 }
 
-function plainObject(names: Iterable<string>, getMember: (name: string, at: number) => GoValue): Marked {
-	const plain: Record<string, unknown> = Object.create(printable);
+function plainObject(names: Iterable<string>, getMember: (name: string, at: number) => GoValue): WithMetadata {
+	const plain: Record<string, unknown> = Object.create(plainPrototype);
 	let at = 0;
 	for (const name of names) plain[name] = toPlainValue(getMember(name, at++));
 	return plain;
 }
 
 function withOrigin<T extends object>(plain: T, value: GoValue): T {
-	(plain as Marked)[origin] = value;
+	(plain as WithMetadata)[origin] = value;
 	return plain;
 }
 
@@ -98,7 +98,7 @@ export function plainToGoValue(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
 	if (typeof plain !== "object") return plain as GoValue;
 
-	const original = (plain as Marked)[origin];
+	const original = (plain as WithMetadata)[origin];
 	if (original !== undefined) return original;
 	if (Array.isArray(plain)) return plain.map(plainToGoValue);
 	return new Map(Object.entries(plain).map(([key, value]) => [key, plainToGoValue(value)]));
@@ -106,7 +106,7 @@ export function plainToGoValue(plain: unknown): GoValue {
 
 /** Returns the keys of an object in the order in which `each` visits them. */
 export function keysInOrder(object: object): readonly string[] {
-	return (object as Marked)[visitOrder] ?? Object.keys(object);
+	return (object as WithMetadata)[visitOrder] ?? Object.keys(object);
 }
 
 /**
@@ -114,7 +114,7 @@ export function keysInOrder(object: object): readonly string[] {
  * for maps and other values, because their keys depend on the data.
  */
 export function recordFields(plain: unknown): readonly string[] | undefined {
-	const original = (plain as Marked)[origin];
+	const original = (plain as WithMetadata)[origin];
 	const struct = original === undefined ? undefined : structTypeOf(original);
 	return struct && [...struct.fields.keys()];
 }

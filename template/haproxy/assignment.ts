@@ -20,7 +20,7 @@ export interface Placement {
 
 export interface Assignment {
 	/** All placements. Free slots come first, starting with the one that has been free the longest. */
-	readonly places: readonly Placement[];
+	readonly placements: readonly Placement[];
 	/** Instances for which no server was available. */
 	readonly unplaced: readonly Instance[];
 }
@@ -43,40 +43,40 @@ export function assignServers(
 	canAdd: boolean,
 	reserved: ReadonlySet<string> = noNames,
 ): Assignment {
-	const pending = new Map(instances.map((instance) => [instance.key, instance]));
-	const placeByKey = new Map<string, Placement>();
-	const taken = new Set<string>();
+	const unassigned = new Map(instances.map((instance) => [instance.key, instance]));
+	const placementByKey = new Map<string, Placement>();
+	const takenNames = new Set<string>();
 
-	const claim = (instance: Instance | undefined, place: Placement | undefined) => {
-		if (instance === undefined || place === undefined) return;
-		pending.delete(instance.key);
-		taken.add(place.name);
-		placeByKey.set(instance.key, place);
+	const claim = (instance: Instance | undefined, placement: Placement | undefined) => {
+		if (instance === undefined || placement === undefined) return;
+		unassigned.delete(instance.key);
+		takenNames.add(placement.name);
+		placementByKey.set(instance.key, placement);
 	};
 
 	// Instances keep the servers that they already have.
-	for (const place of previous) if (place.key !== undefined) claim(pending.get(place.key), place);
+	for (const placement of previous) if (placement.key !== undefined) claim(unassigned.get(placement.key), placement);
 
 	// Match servers without an instance by address, and then by name.
-	const unmatched = previous.filter(({ key, name }) => key === undefined && !taken.has(name));
-	const byEndpoint = new Map(unmatched.map((place) => [endpointKey(place), place]));
-	const byName = new Map(unmatched.map((place) => [place.name, place]));
-	for (const placeFor of [
+	const unmatched = previous.filter(({ key, name }) => key === undefined && !takenNames.has(name));
+	const byEndpoint = new Map(unmatched.map((placement) => [endpointKey(placement), placement]));
+	const byName = new Map(unmatched.map((placement) => [placement.name, placement]));
+	for (const findPlacement of [
 		(instance: Instance) => byEndpoint.get(endpointKey(instance)),
 		({ longLabel }: Instance) => byName.get(longLabel),
 		({ label }: Instance) => byName.get(label),
 	]) {
-		for (const instance of [...pending.values()]) {
-			const place = placeFor(instance);
-			if (place !== undefined && !taken.has(place.name)) claim(instance, place);
+		for (const instance of [...unassigned.values()]) {
+			const placement = findPlacement(instance);
+			if (placement !== undefined && !takenNames.has(placement.name)) claim(instance, placement);
 		}
 	}
 
 	// Give the remaining instances a free slot or a new server.
-	const free = previous.filter(({ name, slot }) => slot && !taken.has(name)).values();
+	const free = previous.filter(({ name, slot }) => slot && !takenNames.has(name)).values();
 	const names = new Set([...reserved, ...previous.map(({ name }) => name)]);
 	const unplaced: Instance[] = [];
-	for (const instance of pending.values()) {
+	for (const instance of unassigned.values()) {
 		const slot = free.next().value;
 		if (slot !== undefined) claim(instance, slot);
 		else if (canAdd) {
@@ -86,23 +86,23 @@ export function assignServers(
 		} else unplaced.push(instance);
 	}
 
-	const keyByName = new Map([...placeByKey].map(([key, { name }]) => [name, key]));
+	const keyByName = new Map([...placementByKey].map(([key, { name }]) => [name, key]));
 	const instanceByKey = new Map(instances.map((instance) => [instance.key, instance]));
-	const ifOccupied = (place: Placement): Placement[] => {
-		const instance = instanceByKey.get(keyByName.get(place.name) ?? "");
+	const withInstanceIfAssigned = (placement: Placement): Placement[] => {
+		const instance = instanceByKey.get(keyByName.get(placement.name) ?? "");
 		if (instance === undefined) return [];
-		return [{ ...place, key: instance.key, address: instance.address, port: instance.port }];
+		return [{ ...placement, key: instance.key, address: instance.address, port: instance.port }];
 	};
 
-	const added = [...placeByKey.values()].filter((place) => !previous.includes(place));
+	const added = [...placementByKey.values()].filter((placement) => !previous.includes(placement));
 	const all = [...previous, ...added];
-	const freeSlots = all.filter(({ name, slot }) => slot && !taken.has(name));
+	const freeSlots = all.filter(({ name, slot }) => slot && !takenNames.has(name));
 	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);
-	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...place }) => place);
+	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...placement }) => placement);
 
 	// Slots are reused in this order, so a slot that has just become free is reused last.
-	const places = [...alreadyFree, ...justFreed, ...all.flatMap(ifOccupied)];
-	return { places, unplaced };
+	const placements = [...alreadyFree, ...justFreed, ...all.flatMap(withInstanceIfAssigned)];
+	return { placements, unplaced };
 }
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;

@@ -82,7 +82,7 @@ describe("the servers of a backend", () => {
 		const first = backend();
 		first.adopt(undefined, undefined);
 		first.update([instance(1), instance(2)]);
-		expect(first.learn(true)).toBe(false);
+		expect(first.setAddsServers(true)).toBe(false);
 		expect(first.disableAdding("no")).toBe(true);
 		expect(first.disableAdding("no")).toBe(false);
 		expect(first.shown()).toEqual(["api1 free", "s 10.0.0.1", "s_n2 10.0.0.2"]);

@@ -28,7 +28,7 @@ export interface Backend {
 	/**
 	 * Sets whether HAProxy can add servers, when this becomes known or changes. Returns whether this changed the backend.
 	 */
-	learn(addsServers: boolean): boolean;
+	setAddsServers(addsServers: boolean): boolean;
 	/** Records that servers cannot be added to this backend, and why. Returns whether this changed the backend. */
 	disableAdding(reason: string): boolean;
 	/** Sets the instances of the service. */
@@ -56,13 +56,13 @@ export interface BackendState {
  * Creates a backend. `writesServerLines` means that disco-template writes the backend's server lines in HAProxy's
  * configuration file, and can therefore create slots.
  */
-export function createBackend(config: HaproxyBackendConfig, owned: boolean): Backend {
-	let places: readonly Placement[] = [];
+export function createBackend(config: HaproxyBackendConfig, writesServerLines: boolean): Backend {
+	let placements: readonly Placement[] = [];
 	let instances: readonly Instance[] | undefined;
 	let unplaced: readonly Instance[] = [];
-	let mode: "dynamic" | "slots" = owned && config.mode !== "slots" ? "dynamic" : "slots";
-	let reason: string | undefined = owned ? undefined : "its server lines are not written by disco-template";
-	let slots = mode === "slots" && owned ? config.slots : 0;
+	let mode: "dynamic" | "slots" = writesServerLines && config.mode !== "slots" ? "dynamic" : "slots";
+	let reason: string | undefined = writesServerLines ? undefined : "its server lines are not written by disco-template";
+	let slots = mode === "slots" && writesServerLines ? config.slots : 0;
 
 	let haproxyAddsServers: boolean | undefined;
 	// This is set if the server options cannot be sent to a running HAProxy, in which case `add server` cannot be used.
@@ -72,20 +72,20 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 
 	const mayAdd = () => config.mode !== "slots" && !isAddingDisabled && haproxyAddsServers !== false;
 
-	function useSlots(why: string | undefined): void {
+	function switchToSlots(newReason: string | undefined): void {
 		mode = "slots";
-		reason = why;
-		places = places.map((place) => ({ ...place, slot: true }));
-		if (owned) slots = Math.max(slots, config.slots, places.length);
+		reason = newReason;
+		placements = placements.map((placement) => ({ ...placement, slot: true }));
+		if (writesServerLines) slots = Math.max(slots, config.slots, placements.length);
 	}
 
-	if (isAddingDisabled && config.mode === "auto" && owned) {
-		useSlots(`server_line cannot be sent to a running HAProxy: ${notOnSocket}`);
+	if (isAddingDisabled && config.mode === "auto" && writesServerLines) {
+		switchToSlots(`server_line cannot be sent to a running HAProxy: ${notOnSocket}`);
 	}
 
 	function addMissingSlots(): void {
-		const names = new Set([...reserved, ...places.map(({ name }) => name)]);
-		let count = places.filter(({ slot }) => slot).length;
+		const names = new Set([...reserved, ...placements.map(({ name }) => name)]);
+		let count = placements.filter(({ slot }) => slot).length;
 		const added: Placement[] = [];
 
 		for (let number = 1; count < slots; number++) {
@@ -95,7 +95,7 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			count++;
 		}
 
-		places = [...places, ...added];
+		placements = [...placements, ...added];
 	}
 
 	/** Assigns the instances to servers, and adds slots if there are too few. */
@@ -103,72 +103,72 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 		addMissingSlots();
 		if (instances === undefined) return;
 
-		({ places, unplaced } = assignServers(places, instances, mode === "dynamic" || mayAdd(), reserved));
-		if (unplaced.length === 0 || !owned) return;
+		({ placements, unplaced } = assignServers(placements, instances, mode === "dynamic" || mayAdd(), reserved));
+		if (unplaced.length === 0 || !writesServerLines) return;
 
 		// At least double the number of slots, because each increase requires a reload of HAProxy.
 		slots = Math.max(slots * 2, slots + unplaced.length);
 		addMissingSlots();
-		({ places, unplaced } = assignServers(places, instances, /* canAdd */ false, reserved));
+		({ placements, unplaced } = assignServers(placements, instances, /* canAdd */ false, reserved));
 	}
 
 	return {
 		reserve(names) {
 			reserved = names;
-			const kept = places.filter(({ name }) => !names.has(name));
-			if (kept.length === places.length) return false;
-			places = kept;
+			const remaining = placements.filter(({ name }) => !names.has(name));
+			if (remaining.length === placements.length) return false;
+			placements = remaining;
 			reassign();
 			return true;
 		},
 
-		adopt(all, section, addsServers) {
-			const running = all?.filter(({ name }) => !reserved.has(name));
+		adopt(allRunning, section, addsServers) {
+			const running = allRunning?.filter(({ name }) => !reserved.has(name));
 			haproxyAddsServers = addsServers;
 
 			// Choose the mode, and keep the slots that the file already has, because changing their number would require a
 			// reload.
 			if (section !== undefined && section.slots > 0 && config.mode === "auto") {
 				slots = section.slots;
-				useSlots("the configuration file already uses slots");
-			} else if (config.mode === "auto" && owned && addsServers === false) useSlots(tooOldReason);
+				switchToSlots("the configuration file already uses slots");
+			} else if (config.mode === "auto" && writesServerLines && addsServers === false) switchToSlots(tooOldReason);
 			if (section !== undefined && section.slots > slots && mode === "slots") slots = section.slots;
 
 			// A server in maintenance is a free slot in `slots` mode. In `dynamic` mode it is about to be removed, so it is
 			// not adopted.
 			const found = running ?? section?.servers ?? [];
 			const slot = mode === "slots";
-			const keys = new Map(places.map(({ name, key }) => [name, key]));
-			places = found
+			const keys = new Map(placements.map(({ name, key }) => [name, key]));
+			placements = found
 				.filter(({ state }) => slot || state !== "maint")
 				.map(({ name, address, port }) => ({ name, slot, key: keys.get(name), address, port }));
 
 			// The file may have slots that HAProxy has not loaded yet.
 			if (slot && running !== undefined && section !== undefined) {
-				const names = new Set(places.map(({ name }) => name));
+				const names = new Set(placements.map(({ name }) => name));
 				const onlyInFile = section.servers.filter(({ name }) => !names.has(name));
-				places = [...places, ...onlyInFile.map(({ name, address, port }) => ({ name, slot, address, port }))];
+				placements = [...placements, ...onlyInFile.map(({ name, address, port }) => ({ name, slot, address, port }))];
 			}
 
 			reassign();
 		},
 
-		learn(addsServers) {
+		setAddsServers(addsServers) {
 			if (haproxyAddsServers === addsServers) return false;
 			haproxyAddsServers = addsServers;
 
 			const mustSwitchToSlots = !addsServers && mode !== "slots" && config.mode !== "dynamic";
 			if (!mustSwitchToSlots) return false;
 
-			useSlots(tooOldReason);
+			switchToSlots(tooOldReason);
 			reassign();
 			return true;
 		},
 
-		disableAdding(why) {
+		disableAdding(newReason) {
 			if (isAddingDisabled || config.mode === "dynamic") return false;
 			isAddingDisabled = true;
-			useSlots(why);
+			switchToSlots(newReason);
 			reassign();
 			return true;
 		},
@@ -178,11 +178,11 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			reassign();
 		},
 
-		servers: () => (instances === undefined ? undefined : buildServers(places, instances)),
+		servers: () => (instances === undefined ? undefined : buildServers(placements, instances)),
 
 		text() {
 			if (instances === undefined) return undefined;
-			const servers = buildServers(places, instances);
+			const servers = buildServers(placements, instances);
 			return sectionText({ backend: config.name, slots, options: config.serverLine, servers });
 		},
 
@@ -196,9 +196,9 @@ const tooOldReason = "this version of HAProxy cannot add servers at run time";
  * Returns the server for each placement, sorted by name. A placement without an instance becomes a server in
  * maintenance.
  */
-function buildServers(places: readonly Placement[], instances: readonly Instance[]): readonly Server[] {
+function buildServers(placements: readonly Placement[], instances: readonly Instance[]): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [instance.key, instance]));
-	const inOrder = [...places].sort((a, b) => compareNames(a.name, b.name) || (a.name < b.name ? -1 : 1));
+	const inOrder = [...placements].sort((a, b) => compareNames(a.name, b.name) || (a.name < b.name ? -1 : 1));
 	return inOrder.map(({ name, key, address, port }) => {
 		const instance = key === undefined ? undefined : byKey.get(key);
 		if (instance === undefined) return { name, address, port, weight: 1, state: "maint" };

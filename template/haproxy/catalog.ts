@@ -53,6 +53,6 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 	signal.addEventListener("abort", () => hold.cancel(), { once: true });
 	for await (const { value, index } of results) {
 		const records = value as readonly ServiceInstanceRecord[];
-		if (hold.delays(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
+		if (hold.holdOrAccept(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
 	}
 }

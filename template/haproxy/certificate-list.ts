@@ -33,17 +33,17 @@ export class RuntimeCertificates {
 	/** Adds or replaces the certificate for a host. `pem` must not contain empty lines. Error: `HAPROXY_REFUSED`. */
 	async set(file: string, host: string, pem: string): Promise<void> {
 		const name = escapeSocketWord(file);
-		const created = this.#files.has(file)
+		const creationReply = this.#files.has(file)
 			? ""
-			: await this.#expect(`new ssl cert ${name}`, /^New empty|already exists/);
+			: await this.#sendExpecting(`new ssl cert ${name}`, /^New empty|already exists/);
 		// HAProxy may have been reloaded with this file since we read the list. Read the list again, because HAProxy would
 		// accept a duplicate entry.
-		if (created.includes("already exists")) await this.read();
+		if (creationReply.includes("already exists")) await this.read();
 
 		const isListed = this.#files.has(file);
 		try {
 			await this.#beginTransaction(`set ssl cert ${name} <<\n${pem.trim()}\n`);
-			await this.#expect(`commit ssl cert ${name}`, /Success!$/);
+			await this.#sendExpecting(`commit ssl cert ${name}`, /Success!$/);
 		} catch (error) {
 			// HAProxy allows only one transaction at a time, so leaving this one open would block updates to all other
 			// certificates.
@@ -51,7 +51,7 @@ export class RuntimeCertificates {
 			throw error;
 		}
 
-		if (!isListed) await this.#expect(`add ssl crt-list ${this.#list} <<\n${file} ${host}\n`, /Success!$/);
+		if (!isListed) await this.#sendExpecting(`add ssl crt-list ${this.#list} <<\n${file} ${host}\n`, /Success!$/);
 		this.#files.set(file, host);
 	}
 
@@ -62,20 +62,20 @@ export class RuntimeCertificates {
 	async delete(file: string): Promise<void> {
 		const name = escapeSocketWord(file);
 		const remove = (entry: string, success: RegExp) =>
-			this.#expect(`del ssl crt-list ${this.#list} ${escapeSocketWord(entry)}`, success);
+			this.#sendExpecting(`del ssl crt-list ${this.#list} ${escapeSocketWord(entry)}`, success);
 		let replies = await remove(file, /deleted|default certificate|several entries/);
 
 		// If HAProxy was reloaded in the middle of `set`, the file is listed twice. Each entry must then be deleted as
 		// `FILE:LINE`.
 		if (replies.includes("several entries")) {
-			const words = (await this.#expect(`show ssl crt-list -n ${this.#list}`, /^# /)).split(/\s/);
+			const words = (await this.#sendExpecting(`show ssl crt-list -n ${this.#list}`, /^# /)).split(/\s/);
 			for (const entry of words.filter((word) => word.startsWith(`${file}:`)))
 				replies += await remove(entry, /deleted|default certificate/);
 		}
 
 		if (replies.includes("default certificate")) return;
 		this.#files.delete(file);
-		await this.#expect(`del ssl cert ${name}`, /deleted/);
+		await this.#sendExpecting(`del ssl cert ${name}`, /deleted/);
 	}
 
 	/**
@@ -90,11 +90,11 @@ export class RuntimeCertificates {
 		const other = /ongoing transaction is about '(.+?)' but/.exec(reply)?.[1];
 		if (other === undefined) throw commandRefusedError(command, reply);
 		await this.#send(`abort ssl cert ${escapeSocketWord(other)}`);
-		await this.#expect(command, success);
+		await this.#sendExpecting(command, success);
 	}
 
 	/** Sends a command and returns its reply. Throws unless the reply matches `success`. */
-	async #expect(command: string, success: RegExp): Promise<string> {
+	async #sendExpecting(command: string, success: RegExp): Promise<string> {
 		const reply = await this.#send(command);
 		if (success.test(reply)) return reply;
 

@@ -37,14 +37,14 @@ export interface ConfigFiles {
 	 * Records that the reload command for these files has succeeded. Set `wasRolledBack` if the previous versions of the
 	 * files were restored before the command ran, so that HAProxy still has the old structure.
 	 */
-	loaded(destinations: readonly string[], previous?: boolean): Promise<void>;
+	loaded(destinations: readonly string[], wasRolledBack?: boolean): Promise<void>;
 }
 
 export function createConfigFiles(): ConfigFiles {
-	const known = new Map<string, FileState>();
+	const states = new Map<string, FileState>();
 
 	async function loadState(destination: string) {
-		const cached = known.get(destination);
+		const cached = states.get(destination);
 		if (cached !== undefined) return cached;
 
 		// A marker means that HAProxy may never have loaded the file on disk, so its loaded structure is unknown.
@@ -55,7 +55,7 @@ export function createConfigFiles(): ConfigFiles {
 		const text = hasMarker ? undefined : await readFile(destination).then(textOfBytes, () => undefined);
 
 		const state = { loaded: text === undefined ? undefined : extractStructure(text), written: undefined };
-		known.set(destination, state);
+		states.set(destination, state);
 		return state;
 	}
 
@@ -72,12 +72,12 @@ export function createConfigFiles(): ConfigFiles {
 			return "other";
 		},
 
-		async loaded(destinations, previous = false) {
+		async loaded(destinations, wasRolledBack = false) {
 			for (const destination of destinations) {
-				const state = known.get(destination);
+				const state = states.get(destination);
 				if (state?.written === undefined) continue;
 
-				if (!previous) state.loaded = state.written;
+				if (!wasRolledBack) state.loaded = state.written;
 				state.written = undefined;
 				// The removal is not synced to disk. If a crash brings the marker back, the only cost is one unnecessary
 				// reload.

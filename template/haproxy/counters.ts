@@ -62,9 +62,9 @@ export function parseCounters(text: string): readonly Counters[] {
 
 	const columns = new Map(header.split(",").map((name, at) => [name, at]));
 	// `rtime_max` is the last column that we need, so the rest of each line is not split.
-	const width = (columns.get("rtime_max") ?? columns.size) + 1;
+	const columnCount = (columns.get("rtime_max") ?? columns.size) + 1;
 	// Remove quoted cells before splitting, because the output of a check is quoted if it contains a comma.
-	return lines.map((line) => parseRow(line.replaceAll(/"[^"]*"/g, "").split(",", width), columns));
+	return lines.map((line) => parseRow(line.replaceAll(/"[^"]*"/g, "").split(",", columnCount), columns));
 }
 
 function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>): Counters {

@@ -12,7 +12,7 @@ import { detectFeatures } from "./features.ts";
 import { parseInfo, parseServers } from "./parse-replies.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
-import { otherServers, parseSections, type Section } from "./section.ts";
+import { findUnmanagedServers, parseSections, type Section } from "./section.ts";
 import { type Server, takesRequests } from "./server.ts";
 import { instancesDependency, namedInstancesDependency } from "./service-name.ts";
 import type { HaproxyStatus, SocketStatus } from "./status.ts";
@@ -96,7 +96,7 @@ class BlockDriver implements Driver {
 	readonly config: HaproxyConfig;
 	readonly #deps: DriverDependencies;
 	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
-	readonly #isOwned: boolean;
+	readonly #writesServerLines: boolean;
 	readonly #sockets: readonly Socket[];
 	readonly #backends = new Map<string, PublishedBackend>();
 	readonly #targets: readonly Target[];
@@ -118,7 +118,7 @@ class BlockDriver implements Driver {
 		const { clock, log } = deps;
 		this.config = config;
 		this.#deps = deps;
-		this.#isOwned = config.file !== undefined;
+		this.#writesServerLines = config.file !== undefined;
 
 		this.#sockets = config.sockets.map((address) => ({
 			name: formatSocketAddress(address),
@@ -132,7 +132,7 @@ class BlockDriver implements Driver {
 			clock,
 			log,
 			reload: deps.reload,
-			requiredLines: (lacking) => this.#serverLinesFor(lacking),
+			requiredLines: (missingItems) => this.#serverLinesFor(missingItems),
 			onReloaded: () => {
 				for (const target of this.#targets) target.reloaded();
 			},
@@ -150,13 +150,13 @@ class BlockDriver implements Driver {
 			ask,
 			pollMs: this.config.pollMs,
 			goals: () => this.#goals(),
-			others: async () => otherServers(await this.#fileText()),
+			others: async () => findUnmanagedServers(await this.#fileText()),
 
 			onServers: (servers) => {
 				// If we do not write the server lines, the running HAProxy is the only source for the slots that exist.
-				if (this.#isOwned) return;
+				if (this.#writesServerLines) return;
 				for (const backend of this.#backends.values()) {
-					backend.wanted.adopt(servers.get(backend.config.name), undefined, this.#canAdd());
+					backend.desired.adopt(servers.get(backend.config.name), undefined, this.#canAdd());
 					this.#publish(backend);
 				}
 			},
@@ -167,18 +167,18 @@ class BlockDriver implements Driver {
 				log.debug(`haproxy at ${socket}: version ${info.version}, pid ${info.pid}`);
 
 				for (const backend of this.#backends.values()) {
-					if (backend.wanted.learn(this.#canAdd() ?? false)) this.#publish(backend);
+					if (backend.desired.setAddsServers(this.#canAdd() ?? false)) this.#publish(backend);
 				}
 			},
 
 			onApplied: (name, generation) => {
-				if (this.#backends.get(name)?.applied(socket, generation) === true) this.#waiters.wake();
+				if (this.#backends.get(name)?.recordApplied(socket, generation) === true) this.#waiters.wake();
 			},
 
 			onAddRefused: (name, reply) => {
 				const backend = this.#backends.get(name);
 				const reason = `HAProxy refused to add a server to this backend: ${reply}`;
-				if (backend?.wanted.disableAdding(reason) !== true) return;
+				if (backend?.desired.disableAdding(reason) !== true) return;
 
 				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refused to add a server: ${reply}`);
 				this.#publish(backend);
@@ -186,7 +186,7 @@ class BlockDriver implements Driver {
 
 			onFailed: () => this.#waiters.wake(),
 			canReload: reload !== undefined,
-			onLacking: (lacking) => void this.#reloader.reloadIfNeeded(socket, lacking),
+			onMissingItems: (missingItems) => void this.#reloader.reloadIfNeeded(socket, missingItems),
 		};
 	}
 
@@ -210,8 +210,8 @@ class BlockDriver implements Driver {
 	 * Returns the server lines of the backends that these missing items belong to. An item is a backend (`api`) or a
 	 * server (`api/s1`).
 	 */
-	#serverLinesFor(lacking: readonly string[]): readonly string[] {
-		const names = new Set(lacking.map((entry) => entry.split("/")[0] ?? ""));
+	#serverLinesFor(missingItems: readonly string[]): readonly string[] {
+		const names = new Set(missingItems.map((entry) => entry.split("/")[0] ?? ""));
 		return [...this.#backends].flatMap(([name, { lines }]) =>
 			names.has(name) && lines !== undefined ? [lines.text] : [],
 		);
@@ -228,7 +228,7 @@ class BlockDriver implements Driver {
 	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
 		const { clock, log, onApplied } = this.#deps;
 		const sockets = this.#sockets.map(({ name }) => name);
-		const backend = new PublishedBackend({ config, dependency, owned: this.#isOwned, sockets, clock, log, onApplied });
+		const backend = new PublishedBackend({ config, dependency, owned: this.#writesServerLines, sockets, clock, log, onApplied });
 		this.#backends.set(config.name, backend);
 		return backend;
 	}
@@ -238,7 +238,7 @@ class BlockDriver implements Driver {
 
 		this.#existingServers = this.#readExistingServers();
 		for (const backend of this.#backends.values())
-			this.#adoptAndFollow(backend, this.#existingServers, this.#abort.signal);
+			this.#adoptAndWatch(backend, this.#existingServers, this.#abort.signal);
 
 		this.#runInBackground(
 			this.#existingServers.then(() => {
@@ -264,7 +264,7 @@ class BlockDriver implements Driver {
 
 		signal.addEventListener("abort", remove);
 		this.#declaredCleanups.add(remove);
-		this.#adoptAndFollow(backend, this.#isRendered ? undefined : this.#existingServers, removal.signal);
+		this.#adoptAndWatch(backend, this.#isRendered ? undefined : this.#existingServers, removal.signal);
 	}
 
 	/** Reads the existing servers from the running HAProxy and from its configuration file. */
@@ -272,11 +272,11 @@ class BlockDriver implements Driver {
 		const running = await readFirstReachable(this.#sockets, this.#deps.log);
 		const file = await this.#fileText();
 		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
-		return { running, sections, others: otherServers(file) };
+		return { running, sections, others: findUnmanagedServers(file) };
 	}
 
 	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
-	#adoptAndFollow(
+	#adoptAndWatch(
 		backend: PublishedBackend,
 		existingServers: Promise<ExistingServers> | undefined,
 		signal: AbortSignal,
@@ -286,11 +286,11 @@ class BlockDriver implements Driver {
 			Promise.resolve(existingServers).then((found) => {
 				const running = found?.running?.servers.get(name);
 				const section = found?.sections.get(name);
-				backend.wanted.reserve(found?.others.get(name) ?? new Set());
-				backend.wanted.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
+				backend.desired.reserve(found?.others.get(name) ?? new Set());
+				backend.desired.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
 
 				const servers: readonly Server[] = running ?? section?.servers ?? [];
-				return this.#follow(backend, servers.some(takesRequests), signal);
+				return this.#watchService(backend, servers.some(takesRequests), signal);
 			}),
 		);
 	}
@@ -303,7 +303,7 @@ class BlockDriver implements Driver {
 		this.#backgroundTasks.add(task);
 	}
 
-	#follow(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
+	#watchService(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
 		const { client, clock, random, waitMs, once, passive } = this.#deps;
 		return followInstances({
 			client,
@@ -316,11 +316,11 @@ class BlockDriver implements Driver {
 			hadServers: hadServers && !once && !passive,
 			signal,
 			onInstances: (records, index) => {
-				backend.received(records, index);
+				backend.setInstances(records, index);
 				this.#publish(backend);
 			},
 			onError: (message) => backend.setCatalogError(message),
-			onHeld: () => backend.held(),
+			onHeld: () => backend.recordHeldResult(),
 		});
 	}
 
@@ -345,9 +345,9 @@ class BlockDriver implements Driver {
 
 	rendered(text: string): void {
 		this.#isRendered = true;
-		const others = otherServers(text);
+		const others = findUnmanagedServers(text);
 		for (const [name, backend] of this.#backends) {
-			if (backend.wanted.reserve(others.get(name) ?? new Set())) this.#publish(backend);
+			if (backend.desired.reserve(others.get(name) ?? new Set())) this.#publish(backend);
 		}
 	}
 
@@ -397,7 +397,7 @@ async function readFirstReachable(sockets: readonly Socket[], log: Logger) {
 	return undefined;
 }
 
-function socketStatus({ socket, process, error, restored, commands, lacking }: TargetStatus): SocketStatus {
+function socketStatus({ socket, process, error, restored, commands, missingItems }: TargetStatus): SocketStatus {
 	return {
 		Socket: socket,
 		Version: process?.version ?? null,
@@ -405,7 +405,7 @@ function socketStatus({ socket, process, error, restored, commands, lacking }: T
 		UptimeSeconds: process?.uptimeS ?? null,
 		Restored: restored,
 		Commands: commands,
-		Lacking: lacking,
+		Lacking: missingItems,
 		Error: error ?? null,
 	};
 }

@@ -11,14 +11,14 @@ export class EmptyHold {
 	readonly #holdMs: number;
 	// The index of the last result that was accepted immediately. It is infinite before the first result if HAProxy
 	// already has servers, so that an empty first result is held back too.
-	#indexMax: number;
+	#lastIndex: number;
 	#hadInstances: boolean;
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock, holdMs: number, hadServers: boolean) {
 		this.#clock = clock;
 		this.#holdMs = holdMs;
-		this.#indexMax = hadServers ? Number.POSITIVE_INFINITY : 0;
+		this.#lastIndex = hadServers ? Number.POSITIVE_INFINITY : 0;
 		this.#hadInstances = hadServers;
 	}
 
@@ -26,20 +26,20 @@ export class EmptyHold {
 	 * Handles a result with `count` instances. Normally it calls `accept` immediately and returns false. For a suspicious
 	 * empty result it returns true, and calls `accept` after `holdMs` unless another result arrives first.
 	 */
-	delays(count: number, index: number, accept: () => void): boolean {
+	holdOrAccept(count: number, index: number, accept: () => void): boolean {
 		const deliver = () => {
 			this.#hadInstances = count > 0;
 			accept();
 		};
 
 		this.cancel();
-		const mayHaveLostData = count === 0 && this.#hadInstances && index < this.#indexMax;
+		const mayHaveLostData = count === 0 && this.#hadInstances && index < this.#lastIndex;
 		if (mayHaveLostData && this.#holdMs > 0) {
 			this.#timer = this.#clock.after(this.#holdMs, deliver);
 			return true;
 		}
 
-		this.#indexMax = index;
+		this.#lastIndex = index;
 		deliver();
 		return false;
 	}

@@ -14,6 +14,6 @@ export interface Features {
 export function detectFeatures(version: string): Features {
 	const [, major, minor] = /^(\d+)\.(\d+)/.exec(version) ?? [];
 	// For example, version 2.5 becomes 2005.
-	const number = Number(major) * 1000 + Number(minor);
-	return { addsServers: number >= 2005, experimental: number === 2005 };
+	const versionNumber = Number(major) * 1000 + Number(minor);
+	return { addsServers: versionNumber >= 2005, experimental: versionNumber === 2005 };
 }

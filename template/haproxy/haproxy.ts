@@ -51,8 +51,8 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 
 	function dependency(text: string): Dependency {
 		const { backend, service } = parseServersText(text);
-		const listingDriver = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
-		const driver = listingDriver ?? findDriverForUnlisted(drivers, backend, service);
+		const definingDriver = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
+		const driver = definingDriver ?? findDriverForUnlisted(drivers, backend, service);
 		if (driver.config.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
@@ -70,7 +70,7 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 			// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
 			local: true,
 			async fetch(_context, { index, waitMs, signal }) {
-				if (listingDriver === undefined && service !== undefined && declaredFor !== signal) {
+				if (definingDriver === undefined && service !== undefined && declaredFor !== signal) {
 					declaredFor = signal;
 					driver.declare(backend, service, signal);
 				}

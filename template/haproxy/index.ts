@@ -16,7 +16,7 @@ export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { selectInstances } from "./instances.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { parseServers } from "./parse-replies.ts";
-export { extractStructure, otherServers, sectionText } from "./section.ts";
+export { extractStructure, findUnmanagedServers, sectionText } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
 export { formatHaproxyStatus, type HaproxyStatus, isApplied } from "./status.ts";

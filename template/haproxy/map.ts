@@ -20,9 +20,9 @@ export class RuntimeMap {
 	}
 
 	/** Returns the entries of `desired` that are missing from HAProxy or have a different value there. */
-	changedEntries(wanted: ReadonlyMap<string, string>): [key: string, value: string][] {
+	changedEntries(desired: ReadonlyMap<string, string>): [key: string, value: string][] {
 		const found: [string, string][] = [];
-		wanted.forEach((value, key) => {
+		desired.forEach((value, key) => {
 			if (this.#entries.get(key) !== value) found.push([key, value]);
 		});
 		return found;

@@ -52,7 +52,7 @@ export interface AppliedChange {
 export class PublishedBackend {
 	readonly config: HaproxyBackendConfig;
 	readonly dependency: Dependency;
-	readonly wanted: Backend;
+	readonly desired: Backend;
 	readonly #options: Options;
 	readonly #propagation = createPropagation();
 	#goal: BackendGoal | undefined;
@@ -65,8 +65,8 @@ export class PublishedBackend {
 	/** When the latest result from the catalog arrived. */
 	#receivedAtMs = 0;
 	/** The catalog index of the last result before the change that is being applied. */
-	#since = 0;
-	#index = 0;
+	#indexBeforeChange = 0;
+	#latestIndex = 0;
 	/** When the result that led to the current goal arrived. */
 	#changedAtMs = 0;
 	/** Sockets whose HAProxy does not have the current goal yet. */
@@ -77,7 +77,7 @@ export class PublishedBackend {
 		this.#options = options;
 		this.config = options.config;
 		this.dependency = options.dependency;
-		this.wanted = createBackend(options.config, options.owned);
+		this.desired = createBackend(options.config, options.owned);
 	}
 
 	/** The desired state; undefined until the service's instances are known. */
@@ -91,10 +91,10 @@ export class PublishedBackend {
 	}
 
 	/** Updates the backend with the latest instances of the service. */
-	received(records: readonly ServiceInstanceRecord[], index: number): void {
+	setInstances(records: readonly ServiceInstanceRecord[], index: number): void {
 		// Results that arrive while a change is still being applied count as part of that change.
-		if (this.#pendingSockets.size === 0) this.#since = this.#index;
-		this.#index = index;
+		if (this.#pendingSockets.size === 0) this.#indexBeforeChange = this.#latestIndex;
+		this.#latestIndex = index;
 
 		const { clock, log, config } = this.#options;
 		const { instances, leftOut } = selectInstances(records, parseServerOptions(config.serverLine).agentChecked);
@@ -102,9 +102,9 @@ export class PublishedBackend {
 		this.#catalogError = undefined;
 		this.#receivedAtMs = clock.monotonicMs();
 
-		const slotsBefore = this.wanted.status().slots;
-		this.wanted.update(instances);
-		const slotsAfter = this.wanted.status().slots;
+		const slotsBefore = this.desired.status().slots;
+		this.desired.update(instances);
+		const slotsAfter = this.desired.status().slots;
 		if (slotsAfter > slotsBefore && slotsBefore > 0) {
 			log.warn(
 				`haproxy backend ${config.name}: ${slotsBefore} slots are not enough for its instances; increasing to ${slotsAfter}`,
@@ -132,7 +132,7 @@ export class PublishedBackend {
 	}
 
 	/** Records that an empty result is being held back, because the agent may have lost its data. */
-	held(): void {
+	recordHeldResult(): void {
 		this.#catalogError =
 			"the agent returned no instances and may have lost its data; keeping the current servers until empty_hold expires";
 		this.#options.log.warn(`haproxy backend ${this.config.name}: ${this.#catalogError}`);
@@ -140,14 +140,14 @@ export class PublishedBackend {
 
 	/** Updates the goal and the lines from the desired servers. Returns whether the sockets have a new goal. */
 	publish(): boolean {
-		const servers = this.wanted.servers();
-		const text = this.wanted.text();
+		const servers = this.desired.servers();
+		const text = this.desired.text();
 		if (servers === undefined || text === undefined) return false;
 
 		// The first version is 2, because the template's dependency reports index 1 while there are no lines yet.
 		if (this.#lines?.text !== text) this.#lines = { text, version: (this.#lines?.version ?? 1) + 1 };
 
-		const { mayAdd } = this.wanted.status();
+		const { mayAdd } = this.desired.status();
 		const previous = this.#goal;
 		const isUnchanged =
 			previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers);
@@ -164,7 +164,7 @@ export class PublishedBackend {
 	 * Records that the HAProxy at this socket has applied the goal of this generation. Returns true if it was the last
 	 * socket that still had to apply the current goal.
 	 */
-	applied(socket: string, generation: number): boolean {
+	recordApplied(socket: string, generation: number): boolean {
 		const { clock } = this.#options;
 		if (this.#goal?.generation !== generation) return false;
 		const wasPending = this.#pendingSockets.delete(socket);
@@ -176,8 +176,8 @@ export class PublishedBackend {
 		this.#options.onApplied?.({
 			dependency: this.dependency.id,
 			backend: this.config.name,
-			since: this.#since,
-			index: this.#index,
+			since: this.#indexBeforeChange,
+			index: this.#latestIndex,
 			receivedMs: this.#changedAtMs,
 		});
 		return true;
@@ -195,7 +195,7 @@ export class PublishedBackend {
 	}
 
 	status(): BackendStatus {
-		const { mode, reason, slots, unplaced } = this.wanted.status();
+		const { mode, reason, slots, unplaced } = this.desired.status();
 		const count = (state: string) => (this.#goal?.servers ?? []).filter((server) => server.state === state).length;
 
 		return {

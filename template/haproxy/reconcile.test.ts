@@ -42,7 +42,7 @@ function executePlan(before: readonly ModelServer[], wanted: readonly Server[], 
 		const command = formatStepCommand("api", step, () => "check inter 2s");
 		expect([command, isSuccessReply(model.ask(command))]).toEqual([command, true]);
 	}
-	return { running: running(), missing, removable, fewest: model.fewest, again: plan(running(), goal).steps };
+	return { running: running(), missing, removable, activeServersMin: model.activeServersMin, again: plan(running(), goal).steps };
 }
 
 describe("plan", () => {
@@ -95,7 +95,7 @@ describe("plan", () => {
 				fc.pre(before.some(({ admin, weight: has }) => admin === "ready" && has > 0));
 				const kept = canAdd ? wanted : wanted.filter(({ name }) => before.some((one) => one.name === name));
 				fc.pre(kept.some(takesRequests));
-				expect(executePlan(before, kept, canAdd).fewest).toBeGreaterThan(0);
+				expect(executePlan(before, kept, canAdd).activeServersMin).toBeGreaterThan(0);
 			}),
 		);
 	});

@@ -65,27 +65,27 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 	const activating: Step[] = [];
 	const deactivating: Step[] = [];
 	const missing: string[] = [];
-	const weights: string[] = [];
+	const unsettableWeights: string[] = [];
 
 	const runningByName = new Map(running.map((server) => [server.name, server]));
-	for (const wanted of goal.servers) {
-		const current = runningByName.get(wanted.name);
+	for (const desired of goal.servers) {
+		const current = runningByName.get(desired.name);
 		if (current !== undefined) {
-			planChanges(current, wanted, goal, takesRequests(wanted) ? activating : deactivating, weights);
+			planChanges(current, desired, goal, takesRequests(desired) ? activating : deactivating, unsettableWeights);
 		} else if (!goal.canAdd) {
 			// A missing server that would only be a free slot does not matter.
-			if (wanted.state !== "maint") missing.push(wanted.name);
-		} else activating.push({ kind: "add", server: wanted }, ...stepsAfterAdding(wanted, goal));
+			if (desired.state !== "maint") missing.push(desired.name);
+		} else activating.push({ kind: "add", server: desired }, ...stepsAfterAdding(desired, goal));
 	}
 
-	const wantedNames = new Set(goal.servers.map(({ name }) => name));
-	const removable = running.filter(({ name }) => !wantedNames.has(name));
+	const desiredNames = new Set(goal.servers.map(({ name }) => name));
+	const removable = running.filter(({ name }) => !desiredNames.has(name));
 	for (const current of removable) planStop(current, "maint", deactivating);
 
 	const steps = goal.holdsRequests
 		? withoutOverlap(activating, deactivating, running, goal)
 		: [...activating, ...deactivating];
-	return { steps, missing, weights, removable: removable.map(({ name }) => name) };
+	return { steps, missing, weights: unsettableWeights, removable: removable.map(({ name }) => name) };
 }
 
 /**
@@ -139,8 +139,8 @@ function stepsAfterAdding(server: Server, goal: Goal): readonly Step[] {
  * Appends the steps that bring a running server to its desired state. Weights that cannot be set are appended to
  * `unsettableWeights`.
  */
-function planChanges(current: RunningServer, wanted: Server, goal: Goal, steps: Step[], weights: string[]): void {
-	const { name, address, port, weight, state } = wanted;
+function planChanges(current: RunningServer, desired: Server, goal: Goal, steps: Step[], unsettableWeights: string[]): void {
+	const { name, address, port, weight, state } = desired;
 	if (state === "maint") {
 		// Leave the address unchanged, because HAProxy may still retry current requests on this server.
 		planStop(current, state, steps);
@@ -161,10 +161,10 @@ function planChanges(current: RunningServer, wanted: Server, goal: Goal, steps: 
 	if (goal.agentChecked) {
 		// If the server was draining when the file was written, its initial weight is 0. Agents report a percentage of the
 		// initial weight, so the weight would stay 0 until a reload.
-		if (weight > 0 && current.initialWeight === 0) weights.push(`${name} weight ${weight}`);
+		if (weight > 0 && current.initialWeight === 0) unsettableWeights.push(`${name} weight ${weight}`);
 	} else if (current.weight !== weight) {
 		const isWeightRejected = goal.staticWeights === true && weight !== 0 && weight !== current.initialWeight;
-		if (isWeightRejected) weights.push(`${name} weight ${weight}`);
+		if (isWeightRejected) unsettableWeights.push(`${name} weight ${weight}`);
 		else steps.push({ kind: "weight", name, weight });
 	}
 
@@ -189,8 +189,8 @@ export function formatStepCommand(backend: string, step: Step, options: (name: s
 	switch (step.kind) {
 		case "add": {
 			const { name, address, port, weight } = step.server;
-			const at = endpointText({ address, port });
-			return `add server ${backend}/${name} ${at} weight ${weight} ${step.server.options ?? options(name)}`.trimEnd();
+			const endpoint = endpointText({ address, port });
+			return `add server ${backend}/${name} ${endpoint} weight ${weight} ${step.server.options ?? options(name)}`.trimEnd();
 		}
 		case "cookie":
 			return `enable dynamic-cookie backend ${backend}`;

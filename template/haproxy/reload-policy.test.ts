@@ -13,34 +13,34 @@ function started() {
 }
 
 it("reloads once for what a new process also lacks, and again for something else", () => {
-	const { worthTrying, begin, processChanged, useless, reset } = started();
-	expect(worthTrying("s", ["api/a"])).toEqual(["api/a"]);
+	const { selectFixableItems, begin, processChanged, useless, reset } = started();
+	expect(selectFixableItems("s", ["api/a"])).toEqual(["api/a"]);
 	begin("s", ["api/a"]);
 	processChanged("s");
-	expect(worthTrying("s", ["api/a"])).toEqual([]);
-	expect(worthTrying("s", ["api/a"])).toEqual([]);
+	expect(selectFixableItems("s", ["api/a"])).toEqual([]);
+	expect(selectFixableItems("s", ["api/a"])).toEqual([]);
 	expect(useless).toEqual(["s api/a"]);
-	expect(worthTrying("s", ["api/a", "api/b"])).toEqual(["api/b"]);
+	expect(selectFixableItems("s", ["api/a", "api/b"])).toEqual(["api/b"]);
 
 	// The server was present in between.
-	expect(worthTrying("s", [])).toEqual([]);
-	expect(worthTrying("s", ["api/a"])).toEqual(["api/a"]);
+	expect(selectFixableItems("s", [])).toEqual([]);
+	expect(selectFixableItems("s", ["api/a"])).toEqual(["api/a"]);
 
 	begin("s", ["api/a"]);
 	processChanged("s");
-	expect(worthTrying("s", ["api/a"])).toEqual([]);
+	expect(selectFixableItems("s", ["api/a"])).toEqual([]);
 
 	reset();
-	expect(worthTrying("s", ["api/a"])).toEqual(["api/a"]);
+	expect(selectFixableItems("s", ["api/a"])).toEqual(["api/a"]);
 });
 
 it("repeats a reload that had no effect, after growing pauses", () => {
-	const { worthTrying, begin, clock, useless } = started();
+	const { selectFixableItems, begin, clock, useless } = started();
 	const pauses: number[] = [];
 	let waitedMs = 0;
 
 	while (pauses.length < 9) {
-		if (worthTrying("s", ["api"]).length > 0) {
+		if (selectFixableItems("s", ["api"]).length > 0) {
 			begin("s", ["api"]);
 			pauses.push(waitedMs / 1000);
 			waitedMs = 0;
@@ -54,9 +54,9 @@ it("repeats a reload that had no effect, after growing pauses", () => {
 });
 
 it("distinguishes several HAProxies", () => {
-	const { worthTrying, begin, processChanged } = started();
+	const { selectFixableItems, begin, processChanged } = started();
 	begin("one", ["api"]);
 	processChanged("one");
-	expect(worthTrying("one", ["api"])).toEqual([]);
-	expect(worthTrying("two", ["api"])).toEqual(["api"]);
+	expect(selectFixableItems("one", ["api"])).toEqual([]);
+	expect(selectFixableItems("two", ["api"])).toEqual(["api"]);
 });

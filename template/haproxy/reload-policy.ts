@@ -18,13 +18,13 @@ export interface ReloadPolicy {
 	 * Returns the missing items that a reload could still add to the process at this socket. Empty if a reload has
 	 * already been tried or is in progress.
 	 */
-	worthTrying(socket: string, lacking: readonly string[]): readonly string[];
+	selectFixableItems(socket: string, missingItems: readonly string[]): readonly string[];
 	/** Records the start of a reload for these missing items. */
-	begin(socket: string, lacking: readonly string[]): void;
+	begin(socket: string, missingItems: readonly string[]): void;
 }
 
 interface Attempt {
-	readonly lacking: readonly string[];
+	readonly missingItems: readonly string[];
 	/** The time after which the reload is retried if no new process has appeared. */
 	readonly retryAtMs: number;
 	/** The number of consecutive attempts, which determines the backoff. */
@@ -41,7 +41,7 @@ const retryDelay = { firstMs: 10_000, maxMs: 600_000 };
  */
 export function createReloadPolicy(
 	clock: Clock,
-	onStillMissing: (socket: string, lacking: readonly string[]) => void,
+	onStillMissing: (socket: string, missingItems: readonly string[]) => void,
 ): ReloadPolicy {
 	const attempts = new Map<string, Attempt>();
 	const unfixableBySocket = new Map<string, Set<string>>();
@@ -57,27 +57,27 @@ export function createReloadPolicy(
 			unfixableBySocket.clear();
 		},
 
-		worthTrying(socket, lacking) {
+		selectFixableItems(socket, missingItems) {
 			const unfixable = unfixableBySocket.get(socket) ?? new Set();
 			unfixableBySocket.set(socket, unfixable);
 			// Forget items that have appeared since, so that they can trigger a reload if they go missing again.
-			for (const item of unfixable) if (!lacking.includes(item)) unfixable.delete(item);
+			for (const item of unfixable) if (!missingItems.includes(item)) unfixable.delete(item);
 
 			const attempt = attempts.get(socket);
 			if (attempt?.isReloaded === true) {
 				attempts.delete(socket);
-				const stillMissing = lacking.filter((item) => attempt.lacking.includes(item) && !unfixable.has(item));
+				const stillMissing = missingItems.filter((item) => attempt.missingItems.includes(item) && !unfixable.has(item));
 				for (const item of stillMissing) unfixable.add(item);
 				if (stillMissing.length > 0) onStillMissing(socket, stillMissing);
 			} else if (attempt !== undefined && clock.monotonicMs() < attempt.retryAtMs) return [];
 
-			return lacking.filter((item) => !unfixable.has(item));
+			return missingItems.filter((item) => !unfixable.has(item));
 		},
 
-		begin(socket, lacking) {
+		begin(socket, missingItems) {
 			const count = (attempts.get(socket)?.count ?? 0) + 1;
 			const retryAtMs = clock.monotonicMs() + backoffMs(retryDelay, count);
-			attempts.set(socket, { lacking, count, retryAtMs, isReloaded: false });
+			attempts.set(socket, { missingItems, count, retryAtMs, isReloaded: false });
 		},
 	};
 }

@@ -24,14 +24,14 @@ export function createReloader(options: {
 	/** Runs the reload command; undefined if none is configured. */
 	readonly reload: (() => Promise<void>) | undefined;
 	/** Returns the lines that the file must contain before a reload can help. */
-	readonly requiredLines: (lacking: readonly string[]) => readonly string[];
+	readonly requiredLines: (missingItems: readonly string[]) => readonly string[];
 	/** Called after each reload. */
 	readonly onReloaded: () => void;
 }): Reloader {
 	const { config, clock, log, reload } = options;
-	const policy = createReloadPolicy(clock, (socket, lacking) => {
+	const policy = createReloadPolicy(clock, (socket, missingItems) => {
 		log.error(
-			`haproxy at ${socket}: still missing ${summarizeNames(lacking)} after a reload; is HAProxy configured to read ${config.file}?`,
+			`haproxy at ${socket}: still missing ${summarizeNames(missingItems)} after a reload; is HAProxy configured to read ${config.file}?`,
 		);
 	});
 
@@ -43,18 +43,18 @@ export function createReloader(options: {
 
 		async reloadIfNeeded(socket, names) {
 			if (reload === undefined || isReloading) return;
-			const wanted = policy.worthTrying(socket, names);
-			if (wanted.length === 0) return;
+			const fixableItems = policy.selectFixableItems(socket, names);
+			if (fixableItems.length === 0) return;
 
 			isReloading = true;
 			try {
 				// Do not reload if the template has not written the missing lines yet, or if its own reload command is still
 				// running.
 				const times = { nowMs: clock.nowMs(), commandMaxMs: config.reloadTimeoutMs };
-				if (!(await isFileReady(config.file ?? "", options.requiredLines(wanted), times))) return;
+				if (!(await isFileReady(config.file ?? "", options.requiredLines(fixableItems), times))) return;
 
-				policy.begin(socket, wanted);
-				log.warn(`haproxy: reloading, because the running process is missing ${summarizeNames(wanted)}`);
+				policy.begin(socket, fixableItems);
+				log.warn(`haproxy: reloading, because the running process is missing ${summarizeNames(fixableItems)}`);
 				await reload();
 				reloads++;
 				options.onReloaded();

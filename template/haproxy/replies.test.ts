@@ -89,7 +89,7 @@ async function conversation(send: (command: string) => Promise<string>) {
 		onApplied: (backend, generation) => told.push(`${backend} is at ${generation}`),
 		onAddRefused: (backend) => told.push(`${backend} refuses servers`),
 		onFailed: () => {},
-		onLacking: (lacking) => told.push(`lacks ${lacking.join()}`),
+		onMissingItems: (lacking) => told.push(`lacks ${lacking.join()}`),
 	});
 
 	const idle = async () => {

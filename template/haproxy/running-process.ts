@@ -29,8 +29,8 @@ export class RunningProcess {
 	#startedAtMs = 0;
 	#features: Features = { addsServers: false, experimental: false };
 	#backends: ReadonlySet<string> = new Set();
-	#others: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-	#commands = 0;
+	#unmanagedServers: ReadonlyMap<string, ReadonlySet<string>> = new Map();
+	#commandCount = 0;
 
 	constructor(options: Options) {
 		this.#options = options;
@@ -47,7 +47,7 @@ export class RunningProcess {
 
 	/** The number of state-changing commands that were sent to this socket, across all processes. */
 	get commands(): number {
-		return this.#commands;
+		return this.#commandCount;
 	}
 
 	hasBackend(name: string): boolean {
@@ -58,7 +58,7 @@ export class RunningProcess {
 	 * Checks which process replies on the socket. If it is a new process, returns its servers; otherwise returns
 	 * undefined. Error: `HAPROXY_STOPPING`.
 	 */
-	async look(): Promise<ServersByBackend | undefined> {
+	async detectNewProcess(): Promise<ServersByBackend | undefined> {
 		const { ask, clock, others } = this.#options;
 		const info = parseInfo(await ask("show info"));
 		if (info.stopping) {
@@ -68,14 +68,14 @@ export class RunningProcess {
 		}
 
 		const startedAtMs = clock.monotonicMs() - info.uptimeS * 1000;
-		const isSame = this.#info?.pid === info.pid && Math.abs(startedAtMs - this.#startedAtMs) < startToleranceMs;
-		if (isSame) {
+		const isSameProcess = this.#info?.pid === info.pid && Math.abs(startedAtMs - this.#startedAtMs) < startToleranceMs;
+		if (isSameProcess) {
 			this.#info = info;
 			return undefined;
 		}
 
 		const backends = parseBackends(await ask("show backend"));
-		this.#others = (await others?.(backends)) ?? new Map();
+		this.#unmanagedServers = (await others?.(backends)) ?? new Map();
 		const servers = await this.servers();
 
 		this.#info = info;
@@ -90,7 +90,7 @@ export class RunningProcess {
 		const command = `show servers state${backend === undefined ? "" : ` ${backend}`}`;
 		const all = parseServers(await this.#options.ask(command));
 		return new Map(
-			[...all].map(([name, servers]) => [name, servers.filter((server) => !this.#others.get(name)?.has(server.name))]),
+			[...all].map(([name, servers]) => [name, servers.filter((server) => !this.#unmanagedServers.get(name)?.has(server.name))]),
 		);
 	}
 
@@ -98,8 +98,8 @@ export class RunningProcess {
 	 * Sends a state-changing command. Set `experimental` for a command that some versions accept only in experimental
 	 * mode.
 	 */
-	async tell(command: string, { experimental }: { readonly experimental: boolean }): Promise<string> {
-		this.#commands++;
+	async sendChange(command: string, { experimental }: { readonly experimental: boolean }): Promise<string> {
+		this.#commandCount++;
 		const prefix = experimental && this.#features.experimental ? "experimental-mode on; " : "";
 		return (await this.#options.ask(prefix + command)).trim();
 	}

@@ -4,7 +4,7 @@ import {
 	extractStructure,
 	freeSlotAddress,
 	hasSections,
-	otherServers,
+	findUnmanagedServers,
 	parseSections,
 	type Section,
 	sectionText,
@@ -80,7 +80,7 @@ frontend http
 	server y 10.0.0.9:80
 `;
 
-		expect(otherServers(text)).toEqual(new Map([["api", new Set(["sorry", "t1", "t2", "u4", "u5"])]]));
+		expect(findUnmanagedServers(text)).toEqual(new Map([["api", new Set(["sorry", "t1", "t2", "u4", "u5"])]]));
 	});
 
 	it("look like this", () => {

@@ -34,28 +34,28 @@ const serverPattern = /^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) wei
 /** Returns the section as text. Lines are indented by a tab, and the last one has no newline. */
 export function sectionText({ backend, slots, options, servers }: Section): string {
 	const inSlots = slots > 0 ? ` in ${slots} slots` : "";
-	const each = options === "" ? "" : `; each: ${options}`;
+	const optionsNote = options === "" ? "" : `; each: ${options}`;
 	const { fileText, agentChecked } = parseServerOptions(options);
-	const freeWeight = agentChecked ? agentWeightFactor : 1;
+	const freeSlotWeight = agentChecked ? agentWeightFactor : 1;
 
 	return [
-		`# disco-template: servers of ${backend}${inSlots}${each}`,
-		...servers.map((server) => serverLine(server, server.options ?? fileText(server.name), freeWeight)),
+		`# disco-template: servers of ${backend}${inSlots}${optionsNote}`,
+		...servers.map((server) => formatServerLine(server, server.options ?? fileText(server.name), freeSlotWeight)),
 		`# disco-template: end of ${backend}`,
 	]
 		.map((line) => `\t${line}`)
 		.join("\n");
 }
 
-function serverLine(server: Server, options: string, freeWeight: number): string {
+function formatServerLine(server: Server, options: string, freeSlotWeight: number): string {
 	const isFree = server.state === "maint";
-	const at = endpointText(isFree ? freeSlotAddress : server);
+	const endpoint = endpointText(isFree ? freeSlotAddress : server);
 	// In the file, weight 0 has the same effect as draining at run time: the server gets no new clients, but sticky
 	// sessions continue.
-	const inactiveWeight = isFree ? freeWeight : 0;
+	const inactiveWeight = isFree ? freeSlotWeight : 0;
 	const weight = server.state === "ready" ? server.weight : inactiveWeight;
 
-	return [`server ${server.name} ${at} weight ${weight}`, options, isFree ? "disabled" : ""]
+	return [`server ${server.name} ${endpoint} weight ${weight}`, options, isFree ? "disabled" : ""]
 		.filter((part) => part !== "")
 		.join(" ");
 }
@@ -72,16 +72,16 @@ export function parseSections(text: string): readonly Section[] {
 	const sections: Section[] = [];
 	let current: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
 	for (const line of text.split("\n")) {
-		const mark = markerKind(line);
-		const started = mark === "begin" ? beginPattern.exec(line)?.groups : undefined;
-		if (started !== undefined) {
-			const { backend = "", slots = "0", options = "" } = started;
+		const marker = markerKind(line);
+		const beginFields = marker === "begin" ? beginPattern.exec(line)?.groups : undefined;
+		if (beginFields !== undefined) {
+			const { backend = "", slots = "0", options = "" } = beginFields;
 			current = { backend, slots: Number(slots), options, servers: [] };
 			continue;
 		}
 
 		if (current === undefined) continue;
-		if (mark === "end" && endPattern.exec(line)?.groups?.["backend"] === current.backend) {
+		if (marker === "end" && endPattern.exec(line)?.groups?.["backend"] === current.backend) {
 			sections.push(current);
 			current = undefined;
 			continue;
@@ -120,15 +120,15 @@ function parseServerLine(line: string, options: string): Server | undefined {
  * sections.
  */
 export function extractStructure(text: string): string {
-	let inside = false;
-	const kept = text.split("\n").filter((line) => {
-		const mark = markerKind(line);
-		if (mark !== undefined) inside = mark === "begin";
-		else if (inside) return !(line.includes("server ") && serverPattern.test(line));
+	let isInSection = false;
+	const structureLines = text.split("\n").filter((line) => {
+		const marker = markerKind(line);
+		if (marker !== undefined) isInSection = marker === "begin";
+		else if (isInSection) return !(line.includes("server ") && serverPattern.test(line));
 		return true;
 	});
 
-	return kept.join("\n");
+	return structureLines.join("\n");
 }
 
 /** Returns whether the file has server lines that disco-template keeps in sync with the running state. */
@@ -141,7 +141,7 @@ const proxyHeader = /^(?:backend|listen)\s+(?<name>\S+)/;
 /** Matches the start of any HAProxy section, such as `global` or `frontend`. */
 const sectionHeader = /^[a-z][a-z0-9-]*(?:\s|$)/;
 /** Matches `server NAME` and `server-template PREFIX [FIRST-]LAST`, which declares a numbered range of servers. */
-const otherServer = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
+const serverDeclaration = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
 /** Limits the number of names that a `server-template` line is expanded to. */
 const serverTemplateMax = 10_000;
 
@@ -150,19 +150,19 @@ const serverTemplateMax = 10_000;
  * They are not instances, and we never change them. Backends that have none of our lines yet are skipped, because we
  * take over their servers when our lines are added.
  */
-export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
-	const ours = new Set(parseSections(text).map(({ backend }) => backend));
+export function findUnmanagedServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
+	const managedBackends = new Set(parseSections(text).map(({ backend }) => backend));
 	const found = new Map<string, Set<string>>();
-	if (ours.size === 0) return found;
+	if (managedBackends.size === 0) return found;
 
 	let backend = "";
-	let inside = false;
+	let isInSection = false;
 	for (const line of text.split("\n")) {
 		if (sectionHeader.test(line)) backend = proxyHeader.exec(line)?.groups?.["name"] ?? "";
-		const mark = markerKind(line);
-		if (mark !== undefined) inside = mark === "begin";
+		const marker = markerKind(line);
+		if (marker !== undefined) isInSection = marker === "begin";
 
-		const groups = inside || !ours.has(backend) ? undefined : otherServer.exec(line)?.groups;
+		const groups = isInSection || !managedBackends.has(backend) ? undefined : serverDeclaration.exec(line)?.groups;
 		if (groups === undefined) continue;
 
 		const names = found.get(backend) ?? new Set();

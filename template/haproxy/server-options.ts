@@ -74,38 +74,38 @@ function splitConfigWords(text: string): { readonly words: readonly string[]; re
 	const words: string[] = [];
 	let word: string | undefined;
 	// This holds the quote character while we are inside quotes, and is empty otherwise.
-	let quote = "";
+	let openQuote = "";
 
 	for (let at = 0; at < text.length; at++) {
 		const character = text[at] ?? "";
 		const next = text[at + 1] ?? "";
 
-		const togglesQuote = quote === "" ? character === "'" || character === '"' : character === quote;
+		const togglesQuote = openQuote === "" ? character === "'" || character === '"' : character === openQuote;
 		if (togglesQuote) {
-			quote = quote === "" ? character : "";
+			openQuote = openQuote === "" ? character : "";
 			word ??= "";
-		} else if (character === "\\" && quote !== "'") {
+		} else if (character === "\\" && openQuote !== "'") {
 			const hex = next === "x" ? /^[0-9a-f]{2}/i.exec(text.slice(at + 2))?.[0] : undefined;
 			if (next === "x" && hex === undefined)
 				return { words, problem: "\\x must be followed by two hexadecimal digits" };
 
-			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && quote === '"');
+			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && openQuote === '"');
 			const unescaped = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
 			const isKnownSequence = hex !== undefined || isEscape;
 			word = (word ?? "") + (isKnownSequence ? unescaped : character);
 			if (hex !== undefined) at += 3;
 			else if (isEscape) at++;
-		} else if (character === "$" && quote === '"') {
+		} else if (character === "$" && openQuote === '"') {
 			return {
 				words,
 				problem: "it uses an environment variable, which HAProxy expands only in its configuration file",
 			};
-		} else if (quote === "" && whitespace.test(character)) {
+		} else if (openQuote === "" && whitespace.test(character)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
 		} else word = (word ?? "") + character;
 	}
 
-	if (quote !== "") return { words, problem: `a closing ${quote} is missing` };
+	if (openQuote !== "") return { words, problem: `a closing ${openQuote} is missing` };
 	return { words: word === undefined ? words : [...words, word] };
 }

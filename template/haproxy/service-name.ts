@@ -47,19 +47,19 @@ export function instancesDependency(service: string): Dependency {
 			const isSameQuery = previous?.id === resolved.id;
 			previous = resolved;
 
-			const reply = await resolved.fetch(context, {
+			const result = await resolved.fetch(context, {
 				...query,
 				index: isSameQuery ? query.index : 0,
 				waitMs: wasEmpty ? Math.min(query.waitMs, emptyWaitMs) : query.waitMs,
 			});
-			wasEmpty = Array.isArray(reply.value) && reply.value.length === 0;
-			return reply;
+			wasEmpty = Array.isArray(result.value) && result.value.length === 0;
+			return result;
 		},
 	};
 }
 
 /** Matches the names that agents accept in the path of a request. */
-const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
+const printableNamePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
  * Returns a dependency on the instances, in every state, of the service with exactly this name. If the name contains
@@ -68,7 +68,7 @@ const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
  */
 export function namedInstancesDependency(name: string): Dependency {
 	const dependency = namedServiceDependency(`any|${name}`);
-	if (printable.test(name)) return dependency;
+	if (printableNamePattern.test(name)) return dependency;
 
 	return {
 		id: dependency.id,

@@ -65,9 +65,9 @@ export function formatHaproxyStatus(blocks: readonly HaproxyStatus[]): readonly 
 	return blocks.flatMap(({ Sockets, Backends, Reloads }) => [
 		...Sockets.map((socket) => {
 			const { Socket, Version, Pid, Restored, Lacking } = socket;
-			const process = Pid === null ? "" : ` ${Version}, pid ${Pid}, restored ${Restored} times, ${Reloads} reloads`;
-			const lacking = Lacking.length === 0 ? "" : `; missing ${Lacking.join(", ")} until the next reload`;
-			return `haproxy   ${Socket}${process}${lacking}${socket.Error === null ? "" : `: ${socket.Error}`}`;
+			const processNote = Pid === null ? "" : ` ${Version}, pid ${Pid}, restored ${Restored} times, ${Reloads} reloads`;
+			const missingNote = Lacking.length === 0 ? "" : `; missing ${Lacking.join(", ")} until the next reload`;
+			return `haproxy   ${Socket}${processNote}${missingNote}${socket.Error === null ? "" : `: ${socket.Error}`}`;
 		}),
 		...Backends.map((backend) => {
 			const {
@@ -82,11 +82,11 @@ export function formatHaproxyStatus(blocks: readonly HaproxyStatus[]): readonly 
 				Propagation: { LastSeconds },
 			} = backend;
 
-			const last = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
-			const waits = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
+			const lastChangeNote = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
+			const waitNote = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
 			const slots = Slots > 0 ? `, ${Slots} slots` : "";
 			const error = backend.Error === null ? "" : `: ${backend.Error}`;
-			return `backend   ${Name} <- ${Service} (${Mode}, ${Ready} ready, ${Draining} draining${slots}${last})${waits}${error}`;
+			return `backend   ${Name} <- ${Service} (${Mode}, ${Ready} ready, ${Draining} draining${slots}${lastChangeNote})${waitNote}${error}`;
 		}),
 	]);
 }

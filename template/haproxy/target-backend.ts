@@ -57,12 +57,12 @@ const transientRejection = /^(?:Already exists|No such backend|Permission denied
 export class TargetBackend {
 	readonly #options: Options;
 	/** The generation of the last goal that the backend reached. */
-	#applied: number | undefined;
+	#appliedGeneration: number | undefined;
 	/** Servers in maintenance that can be removed when they are no longer used. */
 	#removable: readonly string[] = [];
 	/** Servers that HAProxy can never remove. */
 	readonly #unremovable = new Set<string>();
-	#lacking: readonly string[] = [];
+	#missingItems: readonly string[] = [];
 	/** Whether this process always rejects `add server`. */
 	#cannotAdd = false;
 	/** Whether this process rejects weights other than 0 and the initial weight. */
@@ -80,13 +80,13 @@ export class TargetBackend {
 	 * The items that the running process will only have after a reload: the backend (`api`), or some of its servers
 	 * (`api/s1`).
 	 */
-	get lacking(): readonly string[] {
-		return this.#lacking;
+	get missingItems(): readonly string[] {
+		return this.#missingItems;
 	}
 
 	/** Forgets what was learned about the previous process. */
 	reset(): void {
-		this.#applied = undefined;
+		this.#appliedGeneration = undefined;
 		this.#unremovable.clear();
 		this.#cannotAdd = false;
 		this.#hasStaticWeights = false;
@@ -95,7 +95,7 @@ export class TargetBackend {
 
 	/** Records that the running process does not have this backend. */
 	markMissing(): void {
-		this.#lacking = [this.#options.name];
+		this.#missingItems = [this.#options.name];
 	}
 
 	/**
@@ -117,7 +117,7 @@ export class TargetBackend {
 			if (goal.generation !== generation) round = 0;
 			generation = goal.generation;
 
-			const steps = this.#plan(goal, current);
+			const steps = this.#planAndRecord(goal, current);
 			if (steps.length === 0) {
 				this.#markApplied(goal);
 				return undefined;
@@ -127,8 +127,8 @@ export class TargetBackend {
 			current = (await process.servers(name)).get(name) ?? [];
 		}
 
-		const fixedByReload = rejections.filter(({ mayReload }) => mayReload).map(({ server }) => `${name}/${server}`);
-		this.#lacking = [...new Set([...this.#lacking, ...fixedByReload])];
+		const fixableByReload = rejections.filter(({ mayReload }) => mayReload).map(({ server }) => `${name}/${server}`);
+		this.#missingItems = [...new Set([...this.#missingItems, ...fixableByReload])];
 		return (
 			rejections[0]?.text ??
 			`backend ${name} still differs from the catalog after ${roundsMax} attempts; is another program changing it?`
@@ -139,7 +139,7 @@ export class TargetBackend {
 	 * Returns the steps from the current servers to the goal. Also records which servers can be removed, and which
 	 * changes require a reload.
 	 */
-	#plan(goal: BackendGoal, current: readonly RunningServer[]): readonly Step[] {
+	#planAndRecord(goal: BackendGoal, current: readonly RunningServer[]): readonly Step[] {
 		const { name, process, canReload } = this.#options;
 		for (const { name: server, state, agent } of current) {
 			if (state === "ready" && agent === "on") this.#seenReady.add(server);
@@ -158,7 +158,7 @@ export class TargetBackend {
 		});
 
 		if (!canReload) this.#reportWeights(weights);
-		this.#lacking = (canReload ? [...missing, ...weights] : missing).map((server) => `${name}/${server}`);
+		this.#missingItems = (canReload ? [...missing, ...weights] : missing).map((server) => `${name}/${server}`);
 		this.#removable = canAdd ? removable : [];
 		return steps;
 	}
@@ -167,9 +167,9 @@ export class TargetBackend {
 	 * Records that no steps are left for this goal. It is reported as applied only if nothing is waiting for a reload.
 	 */
 	#markApplied({ generation }: BackendGoal): void {
-		if (this.#applied === generation) return;
-		this.#applied = generation;
-		if (this.#lacking.length === 0) this.#options.onApplied(generation);
+		if (this.#appliedGeneration === generation) return;
+		this.#appliedGeneration = generation;
+		if (this.#missingItems.length === 0) this.#options.onApplied(generation);
 	}
 
 	/** Warns about servers that keep their old weight because HAProxy cannot be reloaded. */
@@ -197,7 +197,7 @@ export class TargetBackend {
 			if (notReady.has(server) && !takesOutOfService) continue;
 
 			const command = formatStepCommand(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
-			const reply = await this.#options.process.tell(command, { experimental: step.kind === "add" });
+			const reply = await this.#options.process.sendChange(command, { experimental: step.kind === "add" });
 			if (isSuccessReply(reply)) continue;
 
 			const [reason = ""] = reply.split("\n");
@@ -239,7 +239,7 @@ export class TargetBackend {
 	/** Removes a server, if it has no requests and no idle connections. */
 	async remove(server: string): Promise<void> {
 		const { name, process } = this.#options;
-		const reply = await process.tell(`del server ${name}/${server}`, { experimental: true });
+		const reply = await process.sendChange(`del server ${name}/${server}`, { experimental: true });
 
 		if (isSuccessReply(reply) || /^No such server/i.test(reply)) {
 			this.#removable = this.#removable.filter((other) => other !== server);

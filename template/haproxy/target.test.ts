@@ -37,7 +37,7 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 		onAddRefused: (backend, reply) => told.push(`refused ${backend}: ${reply}`),
 		onFailed: () => {},
 		canReload: true,
-		onLacking: (lacking) => told.push(`lacking ${lacking.join()}`),
+		onMissingItems: (lacking) => told.push(`lacking ${lacking.join()}`),
 	});
 
 	target.start();
@@ -153,17 +153,17 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 
 	it("reports that a server cannot be added, with the command and the reply", async () => {
 		const { want, told, model, target, lines } = startTestTarget();
-		model.refusal = "Backend must use a dynamic load balancing to support dynamic servers.";
+		model.addRejection = "Backend must use a dynamic load balancing to support dynamic servers.";
 		await want([a]);
-		expect(told).toContain(`refused api: ${model.refusal}`);
-		expect(lines).toEqual([`haproxy at s: rejected "add server api/a 10.0.0.1:80 weight 1 check": ${model.refusal}`]);
-		expect(target.status().lacking).toEqual(["api/a"]);
+		expect(told).toContain(`refused api: ${model.addRejection}`);
+		expect(lines).toEqual([`haproxy at s: rejected "add server api/a 10.0.0.1:80 weight 1 check": ${model.addRejection}`]);
+		expect(target.status().missingItems).toEqual(["api/a"]);
 		await target.close();
 	});
 
 	it("takes all other steps if one is refused, and reports what only a reload can change", async () => {
 		const { want, told, model, servers, pass, target } = startTestTarget();
-		model.statics.add("api");
+		model.staticBackends.add("api");
 		const has = { address: "10.0.0.1", connections: 0, checks: "on" as const, agent: "none" as const };
 		model.backends.set("api", [
 			{ ...has, name: "a", port: 80, weight: 0, initialWeight: 0, admin: "drain" },
@@ -188,11 +188,11 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	it("updates the other backends if one refuses", async () => {
 		const { want, model, target, pass } = startTestTarget();
 		model.backends.set("more", []);
-		model.refusal = "no more servers";
+		model.addRejection = "no more servers";
 		await want([a]);
 		await pass(2_000);
 		expect(model.log.filter((command) => command.startsWith("add server"))).toHaveLength(1);
-		model.refusal = undefined;
+		model.addRejection = undefined;
 		await want([b], true, "more");
 		expect(model.backends.get("more")).toHaveLength(1);
 		await target.close();
@@ -200,7 +200,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 
 	it("names a missing permission, which does not count as a refusal of the backend", async () => {
 		const { want, told, model, target } = startTestTarget();
-		model.refusal = "Permission denied";
+		model.addRejection = "Permission denied";
 		await want([a]);
 		expect(told).toEqual(["process 100"]);
 		expect(target.status().error).toMatch(
@@ -216,7 +216,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await pass(1_000);
 		expect(servers()).toEqual([]);
 		expect(told).toContain("lacking api/a,more");
-		expect(target.status().lacking).toEqual(["api/a", "more"]);
+		expect(target.status().missingItems).toEqual(["api/a", "more"]);
 		await target.close();
 	});
 

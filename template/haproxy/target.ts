@@ -16,7 +16,7 @@ export interface TargetStatus {
 	readonly restored: number;
 	readonly commands: number;
 	/** Backends and servers (`api`, `api/s1`) that the running process will only have after a reload. */
-	readonly lacking: readonly string[];
+	readonly missingItems: readonly string[];
 }
 
 export interface TargetSettings {
@@ -59,7 +59,7 @@ export interface TargetSettings {
 	 * Called when the running process is missing backends or servers that require a reload. It is not called while a
 	 * requested reload may still be in progress.
 	 */
-	readonly onLacking?: (lacking: readonly string[]) => void;
+	readonly onMissingItems?: (missingItems: readonly string[]) => void;
 }
 
 /**
@@ -120,15 +120,15 @@ class PolledTarget implements Target {
 	#isAllDirty = true;
 	#isPassDue = false;
 	#isCheckDue = false;
-	#polls = 0;
-	#pollAtMs = Number.NEGATIVE_INFINITY;
+	#pollsSinceComparison = 0;
+	#nextPollAtMs = Number.NEGATIVE_INFINITY;
 	/** After a reload was requested, a new process is expected to take over before this time. */
 	#handoverUntilMs = Number.NEGATIVE_INFINITY;
-	#restored = 0;
+	#restoreCount = 0;
 	#error: string | undefined;
 	#isClosed = false;
 	/** Interrupts the pause between two passes. */
-	#idle = new AbortController();
+	#pauseAbort = new AbortController();
 	#running: Promise<void> | undefined;
 
 	constructor(settings: TargetSettings) {
@@ -146,10 +146,10 @@ class PolledTarget implements Target {
 		while (!this.#isClosed) {
 			let pauseMs = pollMs;
 			try {
-				await this.#pass();
+				await this.#runPass();
 				if (this.#error !== undefined) log.info(`haproxy at ${socket}: the servers are now in sync`);
 				this.#error = undefined;
-				pauseMs = Math.max(0, this.#pollAtMs - clock.monotonicMs());
+				pauseMs = Math.max(0, this.#nextPollAtMs - clock.monotonicMs());
 			} catch (thrown) {
 				this.#handleFailure(thrown);
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
@@ -158,34 +158,34 @@ class PolledTarget implements Target {
 			// While a reload is in progress, poll frequently, so that the new process gets its servers as soon as possible.
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
 				pauseMs = Math.min(pauseMs, handoverPauseMs);
-				this.#pollAtMs = Number.NEGATIVE_INFINITY;
+				this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#endHandover();
 
 			const hasWorkNow = this.#hasPendingWork() && this.#error === undefined;
 			if (this.#isClosed || hasWorkNow) continue;
 
-			this.#idle = new AbortController();
-			if (idle === undefined) await pause(pauseMs, clock, this.#idle.signal);
-			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#idle.signal);
+			this.#pauseAbort = new AbortController();
+			if (idle === undefined) await pause(pauseMs, clock, this.#pauseAbort.signal);
+			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#pauseAbort.signal);
 		}
 	}
 
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
-	async #pass(): Promise<void> {
-		const { clock, goals: currentGoals, pollMs, idle, onLacking } = this.#settings;
+	async #runPass(): Promise<void> {
+		const { clock, goals: currentGoals, pollMs, idle, onMissingItems } = this.#settings;
 
-		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#pollAtMs;
+		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#nextPollAtMs;
 		if (isPollDue) {
 			this.#isCheckDue = false;
 			await this.#checkProcess();
-			this.#pollAtMs = clock.monotonicMs() + pollMs;
+			this.#nextPollAtMs = clock.monotonicMs() + pollMs;
 
-			this.#polls++;
+			this.#pollsSinceComparison++;
 			// Idle polls are rare, so each of them may compare the full state.
 			const pollsMin = idle?.activity.isIdle ? 1 : pollsPerComparison;
-			const isComparisonDue = this.#polls >= Math.max(pollsMin, this.#backends.size / backendsPerPoll);
+			const isComparisonDue = this.#pollsSinceComparison >= Math.max(pollsMin, this.#backends.size / backendsPerPoll);
 			if (isComparisonDue) {
-				this.#polls = 0;
+				this.#pollsSinceComparison = 0;
 				this.#isAllDirty = true;
 			}
 		}
@@ -209,9 +209,9 @@ class PolledTarget implements Target {
 			throw thrown;
 		}
 
-		const lacking = this.#lacking();
+		const missingItems = this.#missingItems();
 		// Do not report missing items while a reload is in progress, because the new process may have them.
-		if (isPollDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
+		if (isPollDue && missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onMissingItems?.(missingItems);
 
 		if (rejection === undefined) return;
 		this.#isAllDirty = true;
@@ -225,7 +225,7 @@ class PolledTarget implements Target {
 	async #checkProcess(): Promise<void> {
 		const { log, socket, onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
-		const servers = await this.#process.look();
+		const servers = await this.#process.detectNewProcess();
 		const { info, features } = this.#process;
 		if (servers === undefined || info === undefined) return;
 
@@ -234,7 +234,7 @@ class PolledTarget implements Target {
 		for (const backend of this.#backends.values()) backend.reset();
 
 		if (!isFirst) {
-			this.#restored++;
+			this.#restoreCount++;
 			log.info(`haproxy at ${socket}: found a new process (pid ${info.pid}); restoring its servers`);
 		}
 
@@ -245,7 +245,7 @@ class PolledTarget implements Target {
 	/** Brings these backends to their goals. Returns the first error message, if any. */
 	async #convergeBackends(names: readonly string[]): Promise<string | undefined> {
 		const known = names.filter((name) => this.#process.hasBackend(name));
-		for (const name of names) if (!this.#process.hasBackend(name)) this.#backend(name).markMissing();
+		for (const name of names) if (!this.#process.hasBackend(name)) this.#getOrCreateBackend(name).markMissing();
 		if (known.length === 0) return undefined;
 
 		const readsIndividually = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
@@ -254,14 +254,14 @@ class PolledTarget implements Target {
 		let rejection: string | undefined;
 		for (const name of known) {
 			const servers = allServers ?? (await this.#process.servers(name));
-			const rejected = await this.#backend(name).converge(servers.get(name) ?? []);
+			const rejected = await this.#getOrCreateBackend(name).converge(servers.get(name) ?? []);
 			rejection ??= rejected;
 		}
 
 		return rejection;
 	}
 
-	#backend(name: string): TargetBackend {
+	#getOrCreateBackend(name: string): TargetBackend {
 		const { socket, log, canReload, goals, onApplied, onAddRefused } = this.#settings;
 		const known = this.#backends.get(name);
 		if (known !== undefined) return known;
@@ -303,7 +303,7 @@ class PolledTarget implements Target {
 		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
 
 		this.#error = message;
-		this.#pollAtMs = Number.NEGATIVE_INFINITY;
+		this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
 		onFailed?.(thrown);
 	}
 
@@ -323,14 +323,14 @@ class PolledTarget implements Target {
 		return this.#isPassDue || this.#dirty.size > 0;
 	}
 
-	#lacking(): readonly string[] {
-		return [...this.#backends.values()].filter(({ lacking }) => lacking.length > 0).flatMap(({ lacking }) => lacking);
+	#missingItems(): readonly string[] {
+		return [...this.#backends.values()].filter(({ missingItems }) => missingItems.length > 0).flatMap(({ missingItems }) => missingItems);
 	}
 
 	wake(backend?: string): void {
 		if (backend === undefined) this.#isPassDue = true;
 		else this.#dirty.add(backend);
-		this.#idle.abort();
+		this.#pauseAbort.abort();
 	}
 
 	get isCheckDue(): boolean {
@@ -340,9 +340,9 @@ class PolledTarget implements Target {
 	reloaded(): void {
 		this.#isCheckDue = true;
 		this.#isAllDirty = true;
-		this.#pollAtMs = Number.NEGATIVE_INFINITY;
+		this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
 		this.#handoverUntilMs = this.#settings.clock.monotonicMs() + handoverMs;
-		this.#idle.abort();
+		this.#pauseAbort.abort();
 	}
 
 	status(): TargetStatus {
@@ -351,15 +351,15 @@ class PolledTarget implements Target {
 			socket: this.#settings.socket,
 			process: info,
 			error: this.#error,
-			restored: this.#restored,
+			restored: this.#restoreCount,
 			commands,
-			lacking: this.#lacking(),
+			missingItems: this.#missingItems(),
 		};
 	}
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		this.#idle.abort();
+		this.#pauseAbort.abort();
 		await this.#running;
 	}
 }

@@ -9,7 +9,7 @@ import type { ExecMark } from "../runner/index.ts";
  * often starts a server and therefore has to run every time disco-template starts. The period is still long enough to
  * break a loop in which the command restarts disco-template.
  */
-const rememberedMs = 600_000;
+const attemptsExpiryMs = 600_000;
 
 /**
  * Returns the marker file that records the attempts of the `-exec` command across restarts. It is `.NAME.exec.pending`,
@@ -30,7 +30,7 @@ export function createExecMark(
 	if (file === undefined) return undefined;
 
 	const mark = new PendingMark(`${file.destination}.exec`, warn);
-	const isRecent = () => clock.nowMs() - (mark.writtenAtMs() ?? 0) < rememberedMs;
+	const isRecent = () => clock.nowMs() - (mark.writtenAtMs() ?? 0) < attemptsExpiryMs;
 
 	return {
 		path: mark.path,

@@ -5,7 +5,7 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
-import { commandObstacle, exitAdvice, startFailure, startObstacle } from "../../lib/process/start-failure.ts";
+import { findCommandProblem, exitAdvice, explainStartFailure, findStartProblem } from "../../lib/process/start-failure.ts";
 import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { logEvents } from "../../lib/tools/log-events.ts";
 import type { ExecConfig } from "../config/index.ts";
@@ -75,14 +75,14 @@ export function createSupervisor(
 ): Supervisor {
 	let child: SupervisedProgram | undefined;
 	/** The last child that we stopped ourselves. Its exit does not stop disco-template. */
-	let stopped: SupervisedProgram | undefined;
+	let stoppedChild: SupervisedProgram | undefined;
 	let hasRun = false;
 	/**
 	 * Whether the first word of the command line was an executable file at the last start, as opposed to a shell builtin.
 	 */
 	let wasFile = false;
 	/** Whether we have forwarded a signal that may stop the program, in which case its exit needs no warning. */
-	let mayBeStopped = false;
+	let hasForwardedStopSignal = false;
 	/**
 	 * Whether the command is known to be short-lived, either from `-exec-mode` or because it has exited successfully
 	 * before.
@@ -108,10 +108,10 @@ export function createSupervisor(
 
 	/** Handles the exit of a child. Returns the error if the child was a command and has failed. */
 	function handleChildExit(exec: ExecConfig, exit: ChildExit): DiscoError | undefined {
-		const shown = formatCommand(exec.command);
+		const commandText = formatCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
-			if (exit.advice !== "") log.error(`exec: "${shown}" ${describeExit(exit)}`);
-			else if (explainsExit && !exit.requested && !mayBeStopped) log.warn(programExitMessage(shown, exit));
+			if (exit.advice !== "") log.error(`exec: "${commandText}" ${describeExit(exit)}`);
+			else if (explainsExit && !exit.requested && !hasForwardedStopSignal) log.warn(programExitMessage(commandText, exit));
 			onEnded(exit.status);
 			return undefined;
 		}
@@ -119,11 +119,11 @@ export function createSupervisor(
 		child = undefined;
 		if (exit.status !== 0) {
 			const code = exit.signal === null ? "COMMAND_FAILED" : "COMMAND_INTERRUPTED";
-			return new DiscoError(code, `exec: command "${shown}" ${describeExit(exit)}`);
+			return new DiscoError(code, `exec: command "${commandText}" ${describeExit(exit)}`);
 		}
 
 		isCommand = true;
-		log.info(`ran command: ${shown}; it runs again after each change`);
+		log.info(`ran command: ${commandText}; it runs again after each change`);
 		return undefined;
 	}
 
@@ -141,18 +141,18 @@ export function createSupervisor(
 		}
 
 		child = program;
-		wasFile = startObstacle(toInvocation(exec.command).program, environment["PATH"]) === undefined;
+		wasFile = findStartProblem(toInvocation(exec.command).program, environment["PATH"]) === undefined;
 		log.info(`${logEvents.programStarted} ${formatCommand(exec.command)}`);
 
 		const outcome = waitForExit(program, exec, environment["PATH"]).then((exit) =>
-			program === stopped ? undefined : handleChildExit(exec, exit),
+			program === stoppedChild ? undefined : handleChildExit(exec, exit),
 		);
 		if (exec.mode === "reload-word") {
 			// Make the runner wait, as it does for a template's command, so that the next change does not interrupt a reload.
 			// The result is null if the child is still running when the wait is over.
-			const early = await Promise.race([outcome, pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null)]);
+			const earlyOutcome = await Promise.race([outcome, pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null)]);
 			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
-			if (early !== null) return early;
+			if (earlyOutcome !== null) return earlyOutcome;
 		}
 
 		void outcome.then((error) => error && onLateFailure(error));
@@ -161,11 +161,11 @@ export function createSupervisor(
 
 	function forward(signal: NodeJS.Signals): void {
 		if (child === undefined) return;
-		mayBeStopped ||= mayMeanStop(signal, config?.killSignal);
+		hasForwardedStopSignal ||= mayMeanStop(signal, config?.killSignal);
 
 		// After a stop request, neither a restart in progress nor a later change may start a new program. The scope
 		// `group` is exempt, because it imitates consul-template, which only forwards the signal.
-		const isRestarting = child === stopped;
+		const isRestarting = child === stoppedChild;
 		const isStop = signal === "SIGTERM" || (isRestarting && mayMeanStop(signal, config?.killSignal));
 		const isFinal = isStop && config?.scope !== "group";
 		if (isFinal) stopping.abort();
@@ -175,7 +175,7 @@ export function createSupervisor(
 	}
 
 	async function stopChild(): Promise<void> {
-		stopped = child;
+		stoppedChild = child;
 		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
 	}
 
@@ -185,18 +185,18 @@ export function createSupervisor(
 	 */
 	async function restart(exec: ExecConfig): Promise<DiscoError | undefined> {
 		const invocation = toInvocation(exec.command);
-		const obstacle = commandObstacle(invocation, variablesFor(exec.environment)["PATH"], wasFile);
+		const obstacle = findCommandProblem(invocation, variablesFor(exec.environment)["PATH"], wasFile);
 		if (obstacle !== undefined) {
-			return new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}; keeping the running program`);
+			return new DiscoError("EXEC_FAILED", `exec "${invocation.displayText}": ${obstacle}; keeping the running program`);
 		}
 
 		await stopChild();
 		return start(exec);
 	}
 
-	async function reload(program: SupervisedProgram, signal: NodeJS.Signals, shown: string): Promise<void> {
-		if (await program.reload(signal)) log.info(`sent ${signal} to program: ${shown}`);
-		else log.warn(`sent ${signal} to program: ${shown}; it has no handler for this signal, so it may not reload`);
+	async function reload(program: SupervisedProgram, signal: NodeJS.Signals, commandText: string): Promise<void> {
+		if (await program.reload(signal)) log.info(`sent ${signal} to program: ${commandText}`);
+		else log.warn(`sent ${signal} to program: ${commandText}; it has no handler for this signal, so it may not reload`);
 	}
 
 	return {
@@ -209,8 +209,8 @@ export function createSupervisor(
 
 			// A forwarded signal may be stopping the program, which must then not be reloaded or restarted. `child` is
 			// checked again after the wait, because it is cleared if it turns out to have been a command.
-			const isEnding = config.scope !== "group" && child !== undefined && !(await child.continues());
-			if (stopping.signal.aborted || (isEnding && child !== undefined)) return undefined;
+			const isExiting = config.scope !== "group" && child !== undefined && !(await child.survivesForwardedSignal());
+			if (stopping.signal.aborted || (isExiting && child !== undefined)) return undefined;
 
 			if (child === undefined) return start(config);
 			if (config.reloadSignal === undefined) return restart(config);
@@ -239,14 +239,14 @@ function interruptedError({ command }: ExecConfig): DiscoError {
 
 /** Starts the supervised program. Error: `EXEC_FAILED`. */
 async function startProgram(exec: ExecConfig, env: Readonly<Record<string, string>>): Promise<SupervisedProgram> {
-	const { file, args, shell, shown } = toInvocation(exec.command);
+	const { file, args, shell, displayText: commandText } = toInvocation(exec.command);
 	const { scope, killSignal, killTimeoutMs } = exec;
 
 	try {
 		return await SupervisedProgram.start({ file, args, env, shell, scope, killSignal, killTimeoutMs }, nodeClock);
 	} catch (error) {
-		const reason = startFailure(file, { code: errorCode(error), message: errorMessage(error) }, env["PATH"]);
-		throw new DiscoError("EXEC_FAILED", `exec "${shown}": ${reason}`, { cause: error });
+		const reason = explainStartFailure(file, { code: errorCode(error), message: errorMessage(error) }, env["PATH"]);
+		throw new DiscoError("EXEC_FAILED", `exec "${commandText}": ${reason}`, { cause: error });
 	}
 }
 
@@ -283,6 +283,6 @@ function describeExit({ status, signal, advice }: ChildExit): string {
 	return status === 0 ? "exited with status 0" : `exited with non-zero status ${status}${advice}`;
 }
 
-function programExitMessage(shown: string, exit: ChildExit): string {
-	return `exiting because the supervised program "${shown}" ${describeExit(exit)}; to run a command after each change instead, use -template SOURCE:DESTINATION:COMMAND or -exec-mode command`;
+function programExitMessage(commandText: string, exit: ChildExit): string {
+	return `exiting because the supervised program "${commandText}" ${describeExit(exit)}; to run a command after each change instead, use -template SOURCE:DESTINATION:COMMAND or -exec-mode command`;
 }

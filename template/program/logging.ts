@@ -34,20 +34,20 @@ function createLogFile(config: LogFileConfig, logger: Logger): (line: string) =>
 	const dir = dirname(config.path);
 	const extension = extname(config.path);
 	const stem = basename(config.path, extension);
-	let current: { readonly path: string; readonly beganMs: number; bytes: number } | undefined;
+	let current: { readonly path: string; readonly createdAtMs: number; bytes: number } | undefined;
 	let isFailing = false;
 
 	const startNewFile = () => {
 		const nowMs = nodeClock.nowMs();
 		const path = join(dir, `${stem}-${nowMs}${extension === "" ? ".log" : extension}`);
 		removeOldFiles(dir, stem, extension, config.maxFiles);
-		return { path, beganMs: nowMs, bytes: fileSize(path) };
+		return { path, createdAtMs: nowMs, bytes: fileSize(path) };
 	};
 
 	return (line) => {
 		try {
 			const isFull = config.rotateBytes > 0 && (current?.bytes ?? 0) >= config.rotateBytes;
-			const isOld = config.rotateMs > 0 && nodeClock.nowMs() - (current?.beganMs ?? 0) >= config.rotateMs;
+			const isOld = config.rotateMs > 0 && nodeClock.nowMs() - (current?.createdAtMs ?? 0) >= config.rotateMs;
 			if (current === undefined || isFull || isOld) current = startNewFile();
 
 			appendFileSync(current.path, line, { mode: 0o640 });

@@ -6,7 +6,7 @@ import { nodeClock } from "../../lib/node/index.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import { stopDaemons } from "../../lib/process/daemons.ts";
 import { isMainProcess, zombieWarning } from "../../lib/process/process-one.ts";
-import { commandObstacle } from "../../lib/process/start-failure.ts";
+import { findCommandProblem } from "../../lib/process/start-failure.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { safeExitFlags } from "../../lib/start/exit-flags.ts";
 import { startTelemetry } from "../../lib/telemetry/start.ts";
@@ -88,7 +88,7 @@ function print(text: string): void {
 
 /** Renders templates. This is what the program does when no command is given. */
 function render(args: readonly string[]): Promise<number> {
-	return runWithConfig(args, supervise);
+	return runWithConfig(args, runSessions);
 }
 
 /** Parses the command line, loads the configuration and calls `run`. Also handles `-help` and `-version`. */
@@ -128,7 +128,7 @@ async function runWithConfig(
  * SIGTERM also stops the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on
  * SIGKILL.)
  */
-async function supervise(
+async function runSessions(
 	commandLine: CommandLine,
 	initialConfig: RuntimeConfig,
 	secrets: ProcessSecrets,
@@ -172,7 +172,7 @@ async function supervise(
 		});
 
 		for (;;) {
-			secrets.keepToken();
+			secrets.startTokenRenewal();
 			const running = session.run();
 
 			let next: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
@@ -183,7 +183,7 @@ async function supervise(
 
 				const isSigterm = event === "SIGTERM" && !config.compat;
 				// If a supervised program is running, a stop request is forwarded to it, and we exit when it does.
-				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
+				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.isSupervising());
 				if (shouldExit || isSigterm) await session.leaveDns();
 				if (shouldExit) {
 					process.stderr.write("Cleaning up...\n");
@@ -247,8 +247,8 @@ function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
 	if (allTemplates.some(({ destination }) => resolve(destination) === resolve(invocation.program))) return;
 
 	const customPath = exec.environment.custom.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length);
-	const obstacle = commandObstacle(invocation, customPath ?? process.env["PATH"], /* wasFile */ false);
-	if (obstacle !== undefined) throw new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}`);
+	const obstacle = findCommandProblem(invocation, customPath ?? process.env["PATH"], /* wasFile */ false);
+	if (obstacle !== undefined) throw new DiscoError("EXEC_FAILED", `exec "${invocation.displayText}": ${obstacle}`);
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
-import { withoutMembers } from "../../lib/secrets/redactor.ts";
+import { redactMembers } from "../../lib/secrets/redactor.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { prepareSession } from "./session.ts";
 
@@ -22,7 +22,7 @@ export async function record(
 		print: () => {},
 		onData({ id, secret }, value) {
 			if (config.showSecrets) received.set(id, value);
-			else received.set(secrets.redactor.redact(id), secret === undefined ? value : withoutMembers(value, secret));
+			else received.set(secrets.redactor.redact(id), secret === undefined ? value : redactMembers(value, secret));
 		},
 	});
 

@@ -4,13 +4,13 @@ import { Activity, type Random } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom, notifySystemdReady } from "../../lib/node/index.ts";
-import { childEnvironment, type EnvironmentFilter, everyVariable } from "../../lib/process/environment.ts";
+import { childEnvironment, type EnvironmentFilter, passAllVariables } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
 import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
-import { hiddenEntriesLog } from "../../lib/tools/hidden-entries.ts";
-import { createRefusals } from "../../lib/tools/refusals.ts";
+import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
+import { createDenialTracker } from "../../lib/tools/refusals.ts";
 import type { BalancerDependencies } from "../balancer/dependencies.ts";
 import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig, TemplateConfig } from "../config/index.ts";
@@ -60,7 +60,7 @@ export interface Session {
 	/** Returns the status of the templates, including the data that they are waiting for. */
 	status(): Status;
 	/** Returns whether a supervised program is running. */
-	supervises(): boolean;
+	isSupervising(): boolean;
 	/** Forwards a signal to the supervised program, if it is running. */
 	forward(signal: NodeJS.Signals): void;
 	/** Removes a balancer's machine from DNS. Call it before stopping if the machine will no longer serve requests. */
@@ -103,7 +103,7 @@ interface Dependencies {
 	readonly client: Client;
 	readonly secrets: ProcessSecrets;
 	/** Wraps a client so that a list that is empty only because of the token's permissions becomes an error. */
-	readonly checked: Source["checked"];
+	readonly withHiddenReadCheck: Source["withHiddenReadCheck"];
 	/** Undefined if the configuration has no `haproxy` blocks. */
 	readonly haproxy: Haproxy | undefined;
 	/** Undefined if the configuration has no `routes` block. */
@@ -158,8 +158,8 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		},
 	};
 
-	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
-	const { client, checked } = source;
+	const source = await openSource(config, createHiddenEntriesWarner(log), isAnnounced(config) ? tool : undefined);
+	const { client, withHiddenReadCheck } = source;
 	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
 	const variablesFor: VariablesFor = (filter) => {
 		const variables = Object.entries(visibleVariables(config) as Record<string, string>);
@@ -168,19 +168,19 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		);
 	};
 
-	const haproxy = createHaproxyDriver({ config, log, client, checked, times }, variablesFor);
+	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor);
 	const balancer = await createBalancer(config, variablesFor, {
-		client: checked(client),
+		client: withHiddenReadCheck(client),
 		activity,
 		log,
-		onPartials: () => session?.hotReload?.reloadAll(),
+		onPartialsChanged: () => session?.hotReload?.reloadAll(),
 		onLoaded(file) {
 			haproxy?.reloaded([file]);
 			options.onProxyLoaded?.();
 		},
 	});
 
-	const dependencies: Dependencies = { config, log, client, secrets, checked, haproxy, balancer, times };
+	const dependencies: Dependencies = { config, log, client, secrets, withHiddenReadCheck, haproxy, balancer, times };
 	const renderingDeps: RenderingDependencies = {
 		environment: { ...visibleVariables(config), ...connectionVariables },
 		nowMs: nodeClock.nowMs,
@@ -196,7 +196,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const unitDependencies = createUnitDependencies(dependencies, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
 		const template = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
-		return times?.measured(template, describeDestination(unit)) ?? template;
+		return times?.withTiming(template, describeDestination(unit)) ?? template;
 	});
 
 	const program = createSupervisor(config.exec, {
@@ -213,7 +213,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	return {
 		run: () => run(prepared),
 		status: () => buildStatus(prepared),
-		supervises: program.started,
+		isSupervising: program.started,
 		forward: program.signal,
 		leaveDns: async () => balancer?.leaveDns(),
 		async stop() {
@@ -239,7 +239,7 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 }
 
 function createHaproxyDriver(
-	{ config, client, checked, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
+	{ config, client, withHiddenReadCheck, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
 	// A `routes` block needs the driver even without `haproxy` blocks, because the driver decides whether a new file
@@ -247,7 +247,7 @@ function createHaproxyDriver(
 	if (config.haproxy.length === 0 && config.routes === undefined) return undefined;
 
 	return createHaproxy(config.haproxy, {
-		client: checked(client),
+		client: withHiddenReadCheck(client),
 		clock: nodeClock,
 		random: nodeRandom,
 		log,
@@ -257,7 +257,7 @@ function createHaproxyDriver(
 		...(times === undefined ? {} : { onApplied: (change) => times.applied(change) }),
 		async reload({ reload, reloadTimeoutMs }) {
 			if (reload === undefined) return;
-			await runCommand(reload, { environment: variablesFor(everyVariable), timeoutMs: reloadTimeoutMs });
+			await runCommand(reload, { environment: variablesFor(passAllVariables), timeoutMs: reloadTimeoutMs });
 		},
 	});
 }
@@ -270,7 +270,7 @@ function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 async function createBalancer(
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
-	deps: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartials" | "onLoaded">,
+	deps: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartialsChanged" | "onLoaded">,
 ): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
 
@@ -281,7 +281,7 @@ async function createBalancer(
 		random: nodeRandom,
 		waitMs: config.blockQueryWaitMs,
 		passive: isPassive(config),
-		environment: variablesFor(config.exec?.environment ?? everyVariable),
+		environment: variablesFor(config.exec?.environment ?? passAllVariables),
 	});
 }
 
@@ -359,7 +359,7 @@ function createRunnerAndWatches(
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;
-			for (const line of waitLines(waits, (id) => reasonFor(id, health, haproxy))) log.warn(line);
+			for (const line of formatWaitLines(waits, (id) => reasonFor(id, health, haproxy))) log.warn(line);
 		},
 		onStale({ name }, stale) {
 			if (stale) log.warn(`${name}: its data is older than max_age; applying on_stale`);
@@ -383,7 +383,7 @@ function certificateDestinations(units: readonly Unit[]): readonly string[] {
 
 /** Creates the watches, which log their failures and pass their data to the runner. */
 function createSessionWatches(
-	{ config, log, client, secrets, checked, times }: Dependencies,
+	{ config, log, client, secrets, withHiddenReadCheck, times }: Dependencies,
 	health: WatchHealth,
 	options: SessionOptions,
 	certificatePaths: readonly string[],
@@ -399,11 +399,11 @@ function createSessionWatches(
 	};
 
 	// This remembers which permission errors were already logged, so that repetitions are logged only at debug level.
-	const refusals = createRefusals();
+	const refusals = createDenialTracker();
 	// Combining reads into fewer requests is disabled for etcd, and with -compat, because the agent must then receive
 	// exactly the requests that consul-template would send.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
-	const readClient = checked(joinsReads ? withJoinedReads(client) : client);
+	const readClient = withHiddenReadCheck(joinsReads ? withJoinedReads(client) : client);
 
 	let nomadReaderPromise: Promise<NomadRead> | undefined;
 	const nomad: NomadRead = async (...query) => {
@@ -424,12 +424,12 @@ function createSessionWatches(
 	const createSecretListener = (dependency: Dependency): SecretListener => ({
 		onValue(value) {
 			health.succeeded(dependency.id);
-			runner().confirmed(dependency.id, true);
+			runner().readFinished(dependency.id, true);
 			receive(dependency, value);
 		},
-		onTrouble(error) {
+		onTransientError(error) {
 			health.failed(dependency.id, error);
-			runner().confirmed(dependency.id, false);
+			runner().readFinished(dependency.id, false);
 		},
 		onFailure: (error) => runner().watchFailed(dependency, error),
 	});
@@ -460,10 +460,10 @@ function createSessionWatches(
 			if (secret !== undefined) secrets.redactor.add(id, value, secret);
 			receive(dependency, value);
 		},
-		onAnswer({ id }) {
+		onResponse({ id }) {
 			health.succeeded(id);
 			refusals.answered(id);
-			runner().confirmed(id, true);
+			runner().readFinished(id, true);
 		},
 		onHang({ id }) {
 			health.restarted();
@@ -472,12 +472,12 @@ function createSessionWatches(
 		onRetry({ id }, error, attempt, retryInMs) {
 			health.failed(id, error);
 			warnAboutConnectionLimit(watches.size());
-			runner().confirmed(id, false);
+			runner().readFinished(id, false);
 
 			const wait = formatDuration(Math.round(retryInMs));
 			const retryNote = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
 			const firstLevel = error.code === "READ_DENIED" ? "error" : "warn";
-			const level = config.compat || refusals.isNews(id, error) ? firstLevel : "debug";
+			const level = config.compat || refusals.shouldLog(id, error) ? firstLevel : "debug";
 			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${retryNote}`);
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
@@ -513,7 +513,7 @@ function createSessionSharing(
 		onData(data) {
 			for (const [id, value] of data) runner().received(id, value);
 		},
-		onLead: () => runner().refresh(),
+		onLeadershipChange: () => runner().refresh(),
 	});
 }
 
@@ -521,9 +521,9 @@ function createSessionSharing(
  * Excludes groups from deduplication, so that each program queries their data itself. In the runner's list, groups come
  * after the `templateCount` standalone templates.
  */
-function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "leads" | "publish"> {
+function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "isLeader" | "publish"> {
 	return {
-		leads: (position) => position >= templateCount || sharing.leads(position),
+		isLeader: (position) => position >= templateCount || sharing.isLeader(position),
 		publish(position, data) {
 			if (position < templateCount) sharing.publish(position, data);
 		},
@@ -581,7 +581,7 @@ async function resolveExitStatus(
 ): Promise<number> {
 	if (end.kind === "expired") {
 		const waits = runner.report().flatMap((report) => report.waits);
-		for (const line of waitLines(waits, (id) => reasonFor(id, health, haproxy))) log.error(line);
+		for (const line of formatWaitLines(waits, (id) => reasonFor(id, health, haproxy))) log.error(line);
 		log.error(`gave up after ${formatDuration(config.timeoutMs ?? 0)} (-timeout) because data is missing`);
 		return exitCodes.expired;
 	}
@@ -630,7 +630,7 @@ function describeDestination({ group, members }: Unit): string {
 	return group === undefined ? (members[0]?.config.destination ?? "") : `group "${group}"`;
 }
 
-function waitLines(waits: readonly Waiting[], getReason: (id: string) => Reason): readonly string[] {
+function formatWaitLines(waits: readonly Waiting[], getReason: (id: string) => Reason): readonly string[] {
 	return waits.map(({ dependency: { id }, at }) => `${at} waits for ${id}: ${getReason(id).text}`);
 }
 

@@ -26,14 +26,14 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	const handled = new Set([...forwardedSignals, ...configuredSignals]);
 
 	const queue: NodeJS.Signals[] = [];
-	let wake: ((signal: NodeJS.Signals) => void) | undefined;
-	let waiting: Promise<NodeJS.Signals> | undefined;
+	let resolveNext: ((signal: NodeJS.Signals) => void) | undefined;
+	let nextSignal: Promise<NodeJS.Signals> | undefined;
 	const receive = (signal: NodeJS.Signals) => {
-		if (wake === undefined) queue.push(signal);
+		if (resolveNext === undefined) queue.push(signal);
 		else {
-			wake(signal);
-			wake = undefined;
-			waiting = undefined;
+			resolveNext(signal);
+			resolveNext = undefined;
+			nextSignal = undefined;
 		}
 	};
 
@@ -48,10 +48,10 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 		next(): Promise<NodeJS.Signals> {
 			const first = queue.shift();
 			if (first !== undefined) return Promise.resolve(first);
-			waiting ??= new Promise((resolve) => {
-				wake = resolve;
+			nextSignal ??= new Promise((resolve) => {
+				resolveNext = resolve;
 			});
-			return waiting;
+			return nextSignal;
 		},
 		close() {
 			clearInterval(keepAlive);

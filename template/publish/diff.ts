@@ -36,30 +36,30 @@ function diffHeader(name: string, before: string | undefined, after: string | un
  * full would block the program.
  */
 const excerptEditsMax = 100;
-const excerptLength = 65_536;
+const excerptLengthMax = 65_536;
 
 /**
  * Returns the first `count` lines of the diff that `unifiedDiff` would return. It is fast for texts of any length,
  * because it compares only a window that starts just before the first difference.
  */
 export function changeExcerpt(name: string, before: string | undefined, after: string, count: number): string {
-	const from = lineAbove(before ?? "", commonPrefixLength(before ?? "", after), contextLines);
-	const visiblePart = (text: string) => wholeLines(text.slice(from, from + excerptLength), text.length - from);
-	const skippedLines = (before ?? "").slice(0, from).split("\n").length - 1;
+	const windowStart = lineAbove(before ?? "", commonPrefixLength(before ?? "", after), contextLines);
+	const textInWindow = (text: string) => dropPartialLastLine(text.slice(windowStart, windowStart + excerptLengthMax), text.length - windowStart);
+	const skippedLines = (before ?? "").slice(0, windowStart).split("\n").length - 1;
 
-	const edits = editsBetween(splitLines(visiblePart(before ?? "")), splitLines(visiblePart(after)), excerptEditsMax);
-	const text = excerpt(diffHeader(name, before, after) + formatHunks(edits, skippedLines), count);
+	const edits = editsBetween(splitLines(textInWindow(before ?? "")), splitLines(textInWindow(after)), excerptEditsMax);
+	const text = truncateLines(diffHeader(name, before, after) + formatHunks(edits, skippedLines), count);
 
 	// If the texts continue beyond the window, the number of remaining lines is unknown.
-	const isTruncated = Math.max(before?.length ?? 0, after.length) - from > excerptLength;
+	const isTruncated = Math.max(before?.length ?? 0, after.length) - windowStart > excerptLengthMax;
 	return isTruncated ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
 }
 
 function commonPrefixLength(left: string, right: string): number {
 	// Compare whole blocks first, because that is much faster than comparing single characters.
-	const step = 4_096;
+	const blockLength = 4_096;
 	let at = 0;
-	while (at + step <= left.length && left.slice(at, at + step) === right.slice(at, at + step)) at += step;
+	while (at + blockLength <= left.length && left.slice(at, at + blockLength) === right.slice(at, at + blockLength)) at += blockLength;
 	while (at < left.length && left[at] === right[at]) at++;
 	return at;
 }
@@ -76,12 +76,12 @@ function lineAbove(text: string, at: number, lines: number): number {
  * Takes a slice of a text of `fullLength` characters. If the slice ends before the text does, removes its incomplete
  * last line.
  */
-function wholeLines(text: string, fullLength: number): string {
+function dropPartialLastLine(text: string, fullLength: number): string {
 	return text.length < fullLength ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
 }
 
 /** Returns the first `count` lines, followed by the number of omitted lines. */
-function excerpt(diff: string, count: number): string {
+function truncateLines(diff: string, count: number): string {
 	const lines = diff.replace(/\n$/, "").split("\n");
 	if (lines.length <= count) return lines.join("\n");
 	return [...lines.slice(0, count), `... ${lines.length - count} more lines`].join("\n");
@@ -140,14 +140,14 @@ function formatHunks(edits: readonly Edit[], linesBefore = 0): string {
 	let position = 0;
 
 	while (position < edits.length) {
-		const first = edits.findIndex(({ kind }, index) => index >= position && kind !== " ");
-		if (first < 0) break;
+		const firstChange = edits.findIndex(({ kind }, index) => index >= position && kind !== " ");
+		if (firstChange < 0) break;
 
 		// Find the last change of this hunk. Two changes share a hunk if they are so close that their context lines would
 		// touch.
-		const start = Math.max(position, first - contextLines);
-		let end = first;
-		for (let index = first, unchangedLines = 0; index < edits.length && unchangedLines <= 2 * contextLines; index++) {
+		const start = Math.max(position, firstChange - contextLines);
+		let end = firstChange;
+		for (let index = firstChange, unchangedLines = 0; index < edits.length && unchangedLines <= 2 * contextLines; index++) {
 			unchangedLines = edits[index]?.kind === " " ? unchangedLines + 1 : 0;
 			if (unchangedLines === 0) end = index;
 		}

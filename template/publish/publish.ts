@@ -55,8 +55,8 @@ export async function publishFiles(
 	beforeReplace?: (changing: readonly PreparedFile[]) => Promise<void>,
 ): Promise<Publication> {
 	// The prepared files, at the same positions as in `files`. Unchanged files leave gaps.
-	const inOrder: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
-	const swapped: PreparedFile[] = [];
+	const preparedByPosition: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
+	const replaced: PreparedFile[] = [];
 
 	try {
 		await inParallel([...files.entries()], async ([position, published]) => {
@@ -64,11 +64,11 @@ export async function publishFiles(
 			if (cached?.text === published.text) return;
 
 			const file = await prepareFile(published.settings, bytesOfText(published.text), cached?.file);
-			if (file !== undefined) inOrder[position] = { file, published };
+			if (file !== undefined) preparedByPosition[position] = { file, published };
 			else await addToCache(published, cache);
 		});
 
-		const prepared = withoutGaps(inOrder);
+		const prepared = withoutGaps(preparedByPosition);
 		for (const { file, published } of prepared) await check(file, published);
 		for (const { file } of prepared) await file.backUp();
 		await beforeReplace?.(prepared.map(({ file }) => file));
@@ -76,24 +76,24 @@ export async function publishFiles(
 		// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new ones.
 		for (const { file } of prepared) {
 			await file.place();
-			swapped.push(file);
-			if (swapped.length % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
+			replaced.push(file);
+			if (replaced.length % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
 
 		// `settle` makes the renames in a directory durable, so it is needed for only one file per directory.
-		const dirs = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
-		for (const file of dirs.values()) await file.settle();
+		const onePerDir = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
+		for (const file of onePerDir.values()) await file.settle();
 	} catch (error) {
-		for (const file of swapped.reverse()) await file.restore();
-		for (const { file } of withoutGaps(inOrder)) await file.discard();
+		for (const file of replaced.reverse()) await file.restore();
+		for (const { file } of withoutGaps(preparedByPosition)) await file.discard();
 		throw error;
 	}
 
-	await inParallel(withoutGaps(inOrder), ({ file, published }) => addToCache(published, cache, file.isStream));
+	await inParallel(withoutGaps(preparedByPosition), ({ file, published }) => addToCache(published, cache, file.isStream));
 	return {
-		changed: swapped,
+		changed: replaced,
 		async rollBack() {
-			for (const file of [...swapped].reverse()) {
+			for (const file of [...replaced].reverse()) {
 				cache.delete(file.destination);
 				await file.restore();
 			}
@@ -101,8 +101,8 @@ export async function publishFiles(
 	};
 }
 
-function withoutGaps<T>(inOrder: readonly (T | undefined)[]): readonly T[] {
-	return inOrder.filter((item) => item !== undefined);
+function withoutGaps<T>(preparedByPosition: readonly (T | undefined)[]): readonly T[] {
+	return preparedByPosition.filter((item) => item !== undefined);
 }
 
 /**

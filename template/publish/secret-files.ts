@@ -15,7 +15,7 @@ export class SecretFiles {
 	}
 
 	/** Returns a wrapper around the template at `position`, which marks the template when an execution uses a secret. */
-	observed(position: number): Template {
+	trackedTemplate(position: number): Template {
 		const template = this.#templates[position] as Template;
 
 		return {

@@ -95,14 +95,14 @@ export async function wouldChange(settings: WriteSettings, content: Uint8Array):
 export async function prepareFile(
 	settings: WriteSettings,
 	content: Uint8Array,
-	known?: ExistingFile,
+	knownExisting?: ExistingFile,
 ): Promise<PreparedFile | undefined> {
 	const { destination } = settings;
 	const target = resolveTarget(settings);
 	const { existing, owner, same } =
-		known === undefined || target.isStream
+		knownExisting === undefined || target.isStream
 			? await compareWithExisting(settings, target, content)
-			: { existing: known, owner: desiredOwner(settings, known), same: false };
+			: { existing: knownExisting, owner: desiredOwner(settings, knownExisting), same: false };
 	if (same) return undefined;
 	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; use SOURCE:DESTINATION");
 

@@ -12,7 +12,7 @@ import type { Renderer } from "./renderer.ts";
  * The name of the internal template function that collects the elements of the `for_each` pipeline. The prefix keeps it
  * from conflicting with other functions.
  */
-const collector = "disco_element";
+const collectorFunctionName = "disco_element";
 
 /**
  * The maximum length of a file name. File systems allow 255 bytes, but the name of a temporary file is 26 bytes longer
@@ -51,7 +51,7 @@ export async function forEachTemplate(
 	const { name, recorder } = renderer;
 	let elements: GoValue[] = [];
 	const functions = new Map(renderer.functions).set(
-		collector,
+		collectorFunctionName,
 		goFunc("func(any) string", (element: GoValue) => {
 			elements.push(element);
 			return "";
@@ -74,9 +74,9 @@ export async function forEachTemplate(
 		}
 	};
 
-	const range = parseField("for_each", `{{ range ${pipeline} }}{{ ${collector} . }}{{ end }}`);
+	const range = parseField("for_each", `{{ range ${pipeline} }}{{ ${collectorFunctionName} . }}{{ end }}`);
 	const destination = parseField("destination", config.destination);
-	let skipped: ReadonlySet<string> = new Set();
+	let previouslySkipped: ReadonlySet<string> = new Set();
 
 	return {
 		name,
@@ -92,13 +92,13 @@ export async function forEachTemplate(
 					const path = executeField("destination", destination, element);
 					if (isTooLong(path)) tooLong.add(path);
 					else files.push({ member: 0, destination: path, text: await renderer.render(element, pacer) });
-					if (pacer.due()) await pacer.rest();
+					if (pacer.isSliceOver()) await pacer.startNextSlice();
 				}
 
 				for (const path of tooLong) {
-					if (!skipped.has(path)) log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
+					if (!previouslySkipped.has(path)) log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
 				}
-				skipped = tooLong;
+				previouslySkipped = tooLong;
 
 				checkDestinations(name, config.destination, files);
 				return bundleText(files);

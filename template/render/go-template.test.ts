@@ -16,7 +16,7 @@ const config = {
 
 const big = "{{ range loop 2000 }}{{ . }} {{ end }}";
 
-async function rendered(text: string, due: () => boolean) {
+async function rendered(text: string, isSliceOver: () => boolean) {
 	let pieces = 1;
 	const template = await loadGoTemplate("t", text, config, {
 		environment: {},
@@ -26,8 +26,8 @@ async function rendered(text: string, due: () => boolean) {
 	});
 
 	const pacer = {
-		due,
-		rest: () => {
+		isSliceOver,
+		startNextSlice: () => {
 			pieces++;
 			return Promise.resolve();
 		},
@@ -104,7 +104,7 @@ it("repeats an iteration only if a field that it reads has changed, or if it exe
 	const Items = [counted, { Name: "b" }];
 
 	const render = async (data: object) => {
-		const execute = () => template.render(go.goPointer(whole, data), { due: () => false, rest: async () => {} });
+		const execute = () => template.render(go.goPointer(whole, data), { isSliceOver: () => false, startNextSlice: async () => {} });
 		return [(await template.recorder.render(() => undefined, execute)).result, reads];
 	};
 	expect(await render({ Mark: "-", Items })).toEqual([{ text: "--2" }, 1]);

@@ -1,6 +1,6 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { createFunctions, isPure, isRead, preloadFunctions } from "../functions/index.ts";
+import { createFunctions, isPure, isReadFunction, preloadFunctions } from "../functions/index.ts";
 import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingDependencies } from "./recorder.ts";
@@ -17,10 +17,10 @@ export async function loadGoTemplate(
 	deps: RenderingDependencies,
 ): Promise<Renderer> {
 	/** The partials that cannot be used, each with the reason. */
-	const broken = new Map<string, string>();
-	const isolates = deps.isolatesPartials === true;
-	const partials = readPartials(config, isolates ? (file, reason) => broken.set(file, reason) : undefined);
-	const texts = [text, ...partials.map((partial) => partial.text), ...broken.values()];
+	const brokenPartials = new Map<string, string>();
+	const isolatesPartials = deps.isolatesPartials === true;
+	const partials = readPartials(config, isolatesPartials ? (file, reason) => brokenPartials.set(file, reason) : undefined);
+	const texts = [text, ...partials.map((partial) => partial.text), ...brokenPartials.values()];
 	await preloadFunctions(texts.join("\n"));
 
 	let budget: Budget = newBudget();
@@ -29,7 +29,7 @@ export async function loadGoTemplate(
 		template: { text: texts.join("\n"), destination: config.destination },
 		sandboxPath: config.sandboxPath,
 		executeNamed(template, data) {
-			if (broken.has(template)) throw new Error(broken.get(template));
+			if (brokenPartials.has(template)) throw new Error(brokenPartials.get(template));
 			if (!parsed.templates.includes(template)) {
 				throw new Error(`template: no template ${JSON.stringify(template)} associated with template ""`);
 			}
@@ -43,25 +43,25 @@ export async function loadGoTemplate(
 	const syntax = { functions, leftDelimiter, rightDelimiter };
 	// Parse each partial separately, so that one with a syntax error can be left out instead of failing the whole
 	// template.
-	for (const partial of isolates ? partials : []) {
+	for (const partial of isolatesPartials ? partials : []) {
 		try {
 			parse({ ...syntax, name: partial.name, text: partial.text });
 		} catch (error) {
-			broken.set(partial.name, errorMessage(error));
+			brokenPartials.set(partial.name, errorMessage(error));
 		}
 	}
 
-	const shared = partials.filter((partial) => !broken.has(partial.name));
+	const shared = partials.filter((partial) => !brokenPartials.has(partial.name));
 	const parsed = withErrorPrefix(`${name}: parse`, "TEMPLATE_PARSE", () =>
 		parse({ ...syntax, name: "", text, shared }),
 	);
 	const onCall = (offset: number, source: Source | undefined) =>
-		recorder.called(source === undefined ? offset : { offset, source: source as Partial });
+		recorder.beforeCall(source === undefined ? offset : { offset, source: source as Partial });
 	const options = {
 		functions,
 		missingKey,
 		onCall,
-		memo: parsed.memo(isPure, { isRead, ...recorder.reads }),
+		memo: parsed.memo(isPure, { isRead: isReadFunction, ...recorder.reads }),
 	};
 
 	return {
@@ -74,17 +74,17 @@ export async function loadGoTemplate(
 			const withContext = <T>(run: () => T): T => withErrorPrefix(`${name}: execute`, "TEMPLATE_EXECUTE", run);
 			const execution = withContext(() => parsed.start({ ...options, data, budget }));
 			// Execute in time slices, so that a large template does not block the event loop.
-			while (!withContext(() => execution.advance(pacer.due))) await pacer.rest();
+			while (!withContext(() => execution.advance(pacer.isSliceOver))) await pacer.startNextSlice();
 			return execution.output();
 		},
 	};
 }
 
 /** Runs a function and rethrows any error as a `DiscoError` with this code, and with `prefix` before its message. */
-function withErrorPrefix<T>(where: string, code: string, run: () => T): T {
+function withErrorPrefix<T>(prefix: string, code: string, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {
-		throw new DiscoError(code, `${where}: ${errorMessage(error)}`, { cause: error });
+		throw new DiscoError(code, `${prefix}: ${errorMessage(error)}`, { cause: error });
 	}
 }

@@ -28,7 +28,7 @@ export interface SourceWatch {
 export function watchSources(
 	templates: readonly Replaceable[],
 	load: (template: TemplateConfig) => Promise<Template>,
-	reloaded: () => void,
+	onReloaded: () => void,
 	log: Logger,
 ): SourceWatch {
 	const paths = templates.flatMap(({ config }) => {
@@ -61,7 +61,7 @@ export function watchSources(
 
 			entry.replace(template);
 			if (!(isStartupCheck && isSame)) log.info(`reloaded ${name}`);
-			reloaded();
+			onReloaded();
 		} catch (error) {
 			// An empty text means that the template has never been loaded. The runner already reports that error, so do not
 			// log it twice.

@@ -30,11 +30,11 @@ export function readPartials(
 	onUnreadable?: (name: string, reason: string) => void,
 ): readonly Partial[] {
 	const paths = [...new Set(partials.flatMap(expandGlob))].sort();
-	const wanted = paths.filter((path) => handlebarsExtensions.has(extname(path)) === (engine === "handlebars"));
-	if (wanted.length > filesMax) fail(`${partials.join(" ")}: ${wanted.length} files match; the limit is ${filesMax}`);
+	const pathsInLanguage = paths.filter((path) => handlebarsExtensions.has(extname(path)) === (engine === "handlebars"));
+	if (pathsInLanguage.length > filesMax) fail(`${partials.join(" ")}: ${pathsInLanguage.length} files match; the limit is ${filesMax}`);
 
 	const byName = new Map<string, string>();
-	return wanted.flatMap((path) => {
+	return pathsInLanguage.flatMap((path) => {
 		const name = basename(path);
 		const other = byName.get(name);
 		if (other !== undefined)

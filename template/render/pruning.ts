@@ -12,7 +12,7 @@ export interface Ownership {
 	/** Removes owned files that are not in `destinations`, and returns their paths. */
 	prune(destinations: readonly string[]): Promise<readonly string[]>;
 	/** Returns the owned files that `prune` would remove. */
-	surplus(destinations: readonly string[]): Promise<readonly string[]>;
+	findObsolete(destinations: readonly string[]): Promise<readonly string[]>;
 }
 
 /**
@@ -28,13 +28,13 @@ export function createOwnership(pattern: string): Ownership {
 	const recordPath = join(dir, `.disco-template-${hash}.json`);
 	let cached: ReadonlySet<string> | undefined;
 
-	async function owned(): Promise<ReadonlySet<string>> {
+	async function loadOwnedPaths(): Promise<ReadonlySet<string>> {
 		cached ??= new Set(await readRecord(recordPath));
 		return cached;
 	}
 
 	async function store(paths: ReadonlySet<string>): Promise<void> {
-		const before = await owned();
+		const before = await loadOwnedPaths();
 		if (paths.size === before.size && [...paths].every((path) => before.has(path))) return;
 
 		try {
@@ -49,19 +49,19 @@ export function createOwnership(pattern: string): Ownership {
 		cached = paths;
 	}
 
-	async function surplus(destinations: readonly string[]): Promise<readonly string[]> {
-		const wanted = new Set(destinations.map((destination) => resolve(destination)));
-		return [...(await owned())].filter((path) => !wanted.has(path));
+	async function findObsolete(destinations: readonly string[]): Promise<readonly string[]> {
+		const currentPaths = new Set(destinations.map((destination) => resolve(destination)));
+		return [...(await loadOwnedPaths())].filter((path) => !currentPaths.has(path));
 	}
 
 	return {
-		surplus,
+		findObsolete,
 		async claim(destinations) {
-			await store(new Set([...(await owned()), ...destinations.map((destination) => resolve(destination))]));
+			await store(new Set([...(await loadOwnedPaths()), ...destinations.map((destination) => resolve(destination))]));
 		},
 		async prune(destinations) {
-			const gone = await surplus(destinations);
-			for (const path of gone) {
+			const obsolete = await findObsolete(destinations);
+			for (const path of obsolete) {
 				await unlink(path).catch((error: unknown) => {
 					// A file is recorded before it is written, so the record may list a file that could never be created.
 					if (["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(errorCode(error) ?? "")) return;
@@ -70,7 +70,7 @@ export function createOwnership(pattern: string): Ownership {
 			}
 
 			await store(new Set(destinations.map((destination) => resolve(destination))));
-			return gone;
+			return obsolete;
 		},
 	};
 }

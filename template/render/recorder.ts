@@ -30,19 +30,19 @@ export interface RenderingDependencies {
 }
 
 /** A position in a template's text. Lines and columns start at 1. */
-export interface Place {
+export interface SourcePosition {
 	readonly line: number;
 	readonly column: number;
 }
 
 /** A position in a partial, as an offset in its text. */
-interface PartialPlace {
+interface PartialPosition {
 	readonly offset: number;
 	readonly source: { readonly path: string; readonly text: string };
 }
 
 /** Where a template calls a function. A plain number is an offset in the template's own source. */
-type AnyPlace = Place | PartialPlace | number;
+type CallPosition = SourcePosition | PartialPosition | number;
 
 /** The maximum number of warnings that are remembered in order to log each only once. */
 const warnedMax = 10_000;
@@ -58,7 +58,7 @@ export interface Recorder {
 	 * Called before the template calls a function at `position`, so that the function's dependencies are attributed to
 	 * that position.
 	 */
-	called(place: AnyPlace): void;
+	beforeCall(position: CallPosition): void;
 	/**
 	 * Records which data a loop iteration reads, so that its output can be cached for as long as that data is unchanged.
 	 */
@@ -84,11 +84,11 @@ export function createRecorder(
 	 * executions have the same dependencies as the previous one.
 	 */
 	const uses = new Map<string, Use>();
-	let execution = 0;
+	let executionNumber = 0;
 	let used: Dependency[] = [];
 	let missing = new Map<string, Dependency>();
 	let scratch = new Map<string, GoValue>();
-	let lastCall: AnyPlace = 0;
+	let lastCallPosition: CallPosition = 0;
 	let recordedReads: RecordedRead[] | undefined;
 	const warned = new BoundedMap<string, true>({ entriesMax: warnedMax });
 
@@ -96,27 +96,27 @@ export function createRecorder(
 	function data(dependency: Dependency): unknown {
 		const { id } = dependency;
 		const use = uses.get(id);
-		if (use?.execution !== execution) {
+		if (use?.executionNumber !== executionNumber) {
 			used.push(dependency);
-			if (use === undefined) uses.set(id, { execution, place: lastCall });
+			if (use === undefined) uses.set(id, { executionNumber, position: lastCallPosition });
 			else {
-				use.execution = execution;
-				use.place = lastCall;
+				use.executionNumber = executionNumber;
+				use.position = lastCallPosition;
 			}
 		}
 
 		const received = lookup(dependency);
 		if (received === undefined) missing.set(id, dependency);
-		recordedReads?.push({ dependency, place: lastCall, received: received !== undefined, value: received?.value });
+		recordedReads?.push({ dependency, position: lastCallPosition, received: received !== undefined, value: received?.value });
 		return received?.value;
 	}
 
 	// Runs a partial and returns its text, or the reason why it has none. The partial's errors and missing data do not
 	// affect the including template.
 	function isolated(run: () => string): ReturnType<NonNullable<FunctionContext["isolated"]>> {
-		const outer = missing;
-		missing = new Map(outer);
-		const firstMissingId = () => [...missing.keys()].find((id) => !outer.has(id));
+		const outerMissing = missing;
+		missing = new Map(outerMissing);
+		const firstMissingId = () => [...missing.keys()].find((id) => !outerMissing.has(id));
 
 		try {
 			const text = run();
@@ -124,13 +124,13 @@ export function createRecorder(
 		} catch (error) {
 			return { reason: firstMissingId() === undefined ? errorMessage(error) : `it is waiting for ${firstMissingId()}` };
 		} finally {
-			missing = outer;
+			missing = outerMissing;
 		}
 	}
 
 	return {
-		called(place) {
-			lastCall = place;
+		beforeCall(position) {
+			lastCallPosition = position;
 		},
 		context: {
 			environment: deps.environment,
@@ -147,14 +147,14 @@ export function createRecorder(
 				warned.set(text, true);
 				deps.log.warn(text);
 			},
-			dataInUse: (dependency) => (uses.get(dependency.id)?.execution === execution ? data(dependency) : undefined),
+			dataInUse: (dependency) => (uses.get(dependency.id)?.executionNumber === executionNumber ? data(dependency) : undefined),
 			// A write to Vault that has not returned yet does not count as missing data here.
 			hasMissingData: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			// Checks whether the text appears as a string literal in the template's source.
-			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
-			execute(name, given) {
+			isTemplateLiteral: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
+			execute(name, templateData) {
 				try {
-					return options.executeNamed(name, given);
+					return options.executeNamed(name, templateData);
 				} finally {
 					// The other template may call any function, so the loop iteration that executed it must not be cached.
 					recordedReads = undefined;
@@ -174,9 +174,9 @@ export function createRecorder(
 				recordedReads = undefined;
 				return all?.every(({ received }) => received) === true ? all : undefined;
 			},
-			same(reads) {
-				for (const { dependency, place, value } of reads as readonly RecordedRead[]) {
-					lastCall = place;
+			isUnchanged(reads) {
+				for (const { dependency, position, value } of reads as readonly RecordedRead[]) {
+					lastCallPosition = position;
 					if (data(dependency) !== value) return false;
 				}
 				return true;
@@ -184,7 +184,7 @@ export function createRecorder(
 		},
 		async render(currentLookup, execute) {
 			lookup = currentLookup;
-			execution++;
+			executionNumber++;
 			used = [];
 			missing = new Map();
 			scratch = new Map();
@@ -192,20 +192,20 @@ export function createRecorder(
 
 			const result = await tryExecute(execute);
 			// Forget the dependencies that this execution no longer used.
-			if (uses.size > used.length) for (const [id, use] of uses) if (use.execution !== execution) uses.delete(id);
+			if (uses.size > used.length) for (const [id, use] of uses) if (use.executionNumber !== executionNumber) uses.delete(id);
 
 			return {
 				used,
 				missing: [...missing.values()],
 				result,
-				placeOf(id) {
-					const place = uses.get(id)?.place;
-					if (typeof place === "number") return placeAt(options.text, place);
-					return place !== undefined && "source" in place ? placeAt(place.source.text, place.offset) : place;
+				positionOf(id) {
+					const position = uses.get(id)?.position;
+					if (typeof position === "number") return positionAtOffset(options.text, position);
+					return position !== undefined && "source" in position ? positionAtOffset(position.source.text, position.offset) : position;
 				},
 				sourceOf(id) {
-					const place = uses.get(id)?.place;
-					return typeof place === "object" && "source" in place ? place.source.path : undefined;
+					const position = uses.get(id)?.position;
+					return typeof position === "object" && "source" in position ? position.source.path : undefined;
 				},
 			};
 		},
@@ -214,20 +214,20 @@ export function createRecorder(
 
 /** The number of the last execution that used a dependency, and the position of its first use in that execution. */
 interface Use {
-	execution: number;
-	place: AnyPlace;
+	executionNumber: number;
+	position: CallPosition;
 }
 
 /** One read of a dependency. */
 interface RecordedRead {
 	readonly dependency: Dependency;
-	readonly place: AnyPlace;
+	readonly position: CallPosition;
 	/** Whether the dependency's data had arrived. */
 	readonly received: boolean;
 	readonly value: unknown;
 }
 
-function placeAt(text: string, offset: number): Place {
+function positionAtOffset(text: string, offset: number): SourcePosition {
 	const before = text.slice(0, offset);
 	return { line: before.split("\n").length, column: offset - before.lastIndexOf("\n") };
 }

@@ -13,7 +13,7 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 	for (const dependency of secrets) redactor.add(dependency.id, lookup(dependency)?.value, dependency.secret);
 
 	// Go's errors have the form `... at <SOURCE EXCERPT>: REASON`.
-	const [, place = "", reason = error.message] = /^(.*? at <.*?>: )(.*)$/s.exec(error.message) ?? [];
+	const [, location = "", reason = error.message] = /^(.*? at <.*?>: )(.*)$/s.exec(error.message) ?? [];
 	// The name of a missing map key is not masked, because the user needs it to fix the template.
 	const quotesKeyName = /^(?:map has|nil data;) no entry for key/.test(reason);
 	const maskedReason = quotesKeyName
@@ -24,5 +24,5 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 
 	// The location quotes the source, which may contain the `name=value` arguments of a write to Vault, so mask those
 	// values too.
-	error.message = place.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(maskedReason);
+	error.message = location.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(maskedReason);
 }

@@ -29,19 +29,19 @@ const waitsMax = 20;
 export function announcedState(
 	{ Ready, Templates, Balancer }: Status,
 	reports: readonly TemplateReport[],
-	changes: boolean,
+	includesDiffs: boolean,
 ): ReturnType<AnnouncedTool["state"]> {
 	const rendered = Templates.filter(({ State }) => State === "rendered").length;
 	const files = Templates.slice(0, filesMax);
 	return {
 		Ready,
 		Summary: Balancer?.Problems[0] ?? `Templates up to date: ${rendered} of ${Templates.length}`,
-		Files: files.map((template, position) => toToolFile(template, reports[position], changes)),
+		Files: files.map((template, position) => toToolFile(template, reports[position], includesDiffs)),
 		...(Balancer && { Routes: Balancer.Routes, Problems: Balancer.Causes }),
 	};
 }
 
-function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, changes: boolean): ToolFile {
+function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, includesDiffs: boolean): ToolFile {
 	const { Name, Destination, State, WaitsFor, Dependencies, ChangedAt } = status;
 	return {
 		Name,
@@ -53,7 +53,7 @@ function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, 
 		Cause: report?.cause ?? "",
 		// Send only the error's code, because its message may quote the output of a command, which may contain secrets.
 		Error: report?.error === undefined ? "" : `failed (${report.error.code}); see the log of disco-template`,
-		Diff: changes ? (report?.change?.() ?? "") : "",
+		Diff: includesDiffs ? (report?.change?.() ?? "") : "",
 	};
 }
 

@@ -6,7 +6,7 @@ import { ChangeTimes } from "./change-times.ts";
 
 const web = { id: "health.service(web|passing)" } as Dependency;
 const key = { id: "kv.block(a)" } as Dependency;
-const pacer = { due: () => false, rest: async () => {} };
+const pacer = { isSliceOver: () => false, startNextSlice: async () => {} };
 
 function setUp() {
 	const clock = new FakeClock();
@@ -24,7 +24,7 @@ function setUp() {
 		runCommand: async () => clock.advance(7),
 	};
 
-	const measured = times.measured(template, "/etc/a");
+	const measured = times.withTiming(template, "/etc/a");
 	const render = async () => {
 		clock.advance(2);
 		await measured.template.execute(() => undefined, pacer);

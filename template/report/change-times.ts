@@ -61,10 +61,10 @@ export class ChangeTimes {
 	}
 
 	/** Wraps a template so that its changes are measured. `target` is its destination. */
-	measured(template: RunnerTemplate, target: string): RunnerTemplate {
+	withTiming(template: RunnerTemplate, target: string): RunnerTemplate {
 		/** The index of each dependency when the template was last written. */
 		const written = new BoundedMap<string, number>({ entriesMax: dependenciesMax });
-		let startedMs = 0;
+		let executionStartedAtMs = 0;
 		let used: Rendering["used"] = [];
 		// For each change in the last write, a function that adds the command's completion time to its log entry.
 		let commandRecorders: ((name: "command") => void)[] = [];
@@ -74,7 +74,7 @@ export class ChangeTimes {
 			template: {
 				...template.template,
 				execute: async (lookup, pacer) => {
-					startedMs = this.#clock.monotonicMs();
+					executionStartedAtMs = this.#clock.monotonicMs();
 					const rendering = await template.template.execute(lookup, pacer);
 					used = rendering.used;
 					return rendering;
@@ -88,9 +88,9 @@ export class ChangeTimes {
 					// Find the response that this text was rendered from. One that arrived during the execution will only be used
 					// by the next execution.
 					const responses = this.#received.peek(id);
-					const wasNewestUsed = responses !== undefined && responses.newest.atMs <= startedMs;
+					const wasNewestUsed = responses !== undefined && responses.newest.atMs <= executionStartedAtMs;
 					const response = wasNewestUsed ? responses.newest : responses?.previous;
-					if (response === undefined || response.atMs > startedMs) continue;
+					if (response === undefined || response.atMs > executionStartedAtMs) continue;
 
 					const since = written.peek(id);
 					if (since === response.index) continue;

@@ -183,15 +183,15 @@ function routeReadings(reports: readonly RouteReport[]) {
 		),
 		disco_route_errors_total: routes.map((route) => point(routeLabels(route), route.Traffic.Errors)),
 		disco_route_instance_errors_total: perInstance(({ Traffic }) => Traffic.Errors),
-		disco_route_instance_client_errors_total: perInstance(ifUsed("ClientErrors")),
+		disco_route_instance_client_errors_total: perInstance(readIfUsed("ClientErrors")),
 		disco_route_instance_ejected: perInstance(({ Ejected, Traffic }) =>
 			Traffic.Requests > 0 ? Number(Ejected === true) : undefined,
 		),
 		disco_route_instance_mean_response_seconds: perInstance(meanSeconds),
-		disco_route_instance_open_requests: perInstance(ifUsed("Open")),
-		disco_route_client_errors_total: perRoute(ifUsed("ClientErrors")),
+		disco_route_instance_open_requests: perInstance(readIfUsed("Open")),
+		disco_route_client_errors_total: perRoute(readIfUsed("ClientErrors")),
 		disco_route_mean_response_seconds: perRoute(meanSeconds),
-		disco_route_open_requests: perRoute(ifUsed("Open")),
+		disco_route_open_requests: perRoute(readIfUsed("Open")),
 		disco_route_instance_requests_total: perInstance(({ Traffic }) => Traffic.Requests),
 		disco_route_instances_ready: routes.map((route) => point(routeLabels(route), route.Ready)),
 		disco_route_problems: reports.map((route) =>
@@ -209,7 +209,7 @@ const meanSeconds: TrafficReading = ({ Traffic: { MeanMs } }) => (MeanMs === und
  * Returns a function that reads a traffic field. It yields no value for routes and instances that have received no
  * requests, because there may be thousands of them, and each would add a time series.
  */
-function ifUsed(field: "ClientErrors" | "Open"): TrafficReading {
+function readIfUsed(field: "ClientErrors" | "Open"): TrafficReading {
 	return ({ Traffic }) => (Traffic.Requests > 0 ? (Traffic[field] ?? 0) : undefined);
 }
 

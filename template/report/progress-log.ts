@@ -14,5 +14,5 @@ export function logRendered(log: Logger, destinations: readonly string[]): void 
 
 /** Formats a command for the log. */
 export function formatCommand(command: Command): string {
-	return toInvocation(command).shown;
+	return toInvocation(command).displayText;
 }

@@ -119,7 +119,7 @@ export function redactedStatus(status: Status, redact: (text: string) => string)
 }
 
 /** Formats a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
-function waitLine({ At, Dependency, Text }: WaitStatus): string {
+function formatWaitLine({ At, Dependency, Text }: WaitStatus): string {
 	return `${At} waits for ${Dependency}: ${Text}`;
 }
 
@@ -137,7 +137,7 @@ export function formatStatus(status: Status): string {
 		if (template.ChangedAt !== null) counts.push(`last ${template.ChangedAt}`);
 
 		lines.push(`${template.State.padEnd(8)}  ${name}  (${counts.join(", ")})`);
-		for (const wait of template.WaitsFor) lines.push(`          ${waitLine(wait)}`);
+		for (const wait of template.WaitsFor) lines.push(`          ${formatWaitLine(wait)}`);
 		if (template.Error !== null) lines.push(`          ${template.Error}`);
 	}
 

@@ -1,6 +1,6 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
+import { explainExhaustedAttempts, classifyCommandError } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
 
 /**
@@ -30,7 +30,7 @@ interface CommandOptions {
 	/** Called when a template's command and `verify` have finished. `isKept` is false if the new file was rolled back. */
 	readonly onDone: (state: TemplateState, isKept: boolean) => void;
 	/** Called when a command that continued in the background has finished. */
-	readonly onLateEnd: () => void;
+	readonly onBackgroundDone: () => void;
 }
 
 /**
@@ -76,20 +76,20 @@ export class TemplateCommands {
 
 		for (const batch of groupIntoBatches(due)) {
 			if (batch.every((state) => state.attempts.isExhausted)) {
-				for (const state of batch) await this.#skip(state);
+				for (const state of batch) await this.#skipExhausted(state);
 				continue;
 			}
 
 			const command = this.#runCommand(batch);
 			if (await this.#finishesSoon(command)) finished.push([batch, await command]);
 			else {
-				const concluded = command.then((error) => this.#conclude(batch, error));
+				const concluded = command.then((error) => this.#verifyOrRollBack(batch, error));
 				this.#continueInBackground(batch, concluded);
 			}
 		}
 
 		for (const [batch, error] of finished) {
-			const concluded = this.#conclude(batch, error);
+			const concluded = this.#verifyOrRollBack(batch, error);
 			if (!(await this.#finishesSoon(concluded))) this.#continueInBackground(batch, concluded);
 		}
 	}
@@ -110,7 +110,7 @@ export class TemplateCommands {
 			.catch((thrown: unknown) => this.#options.onError(asDiscoError(thrown), batch))
 			.then(() => {
 				this.#background.delete(batch);
-				this.#options.onLateEnd();
+				this.#options.onBackgroundDone();
 			});
 		this.#background.set(batch, done);
 	}
@@ -119,11 +119,11 @@ export class TemplateCommands {
 	 * Skips a command because an earlier run of disco-template has used up its attempts for this change, and reports
 	 * that.
 	 */
-	async #skip(state: TemplateState): Promise<void> {
+	async #skipExhausted(state: TemplateState): Promise<void> {
 		const { template, markPath = "", rollBack } = state.spec;
 		const error = new DiscoError(
 			"COMMAND_EXHAUSTED",
-			`${template.name}: not running the command because ${exhaustedText(markPath)}`,
+			`${template.name}: not running the command because ${explainExhaustedAttempts(markPath)}`,
 		);
 
 		// Report this only as a notice, because an error would make disco-template exit if `error_fatal` is set, and the
@@ -133,7 +133,7 @@ export class TemplateCommands {
 
 		const isRolledBack = rollBack !== undefined && state.canRollBack;
 		if (isRolledBack) {
-			await this.#attempt(() => rollBack({ runsCommand: false }), [state]);
+			await this.#runAndReportError(() => rollBack({ runsCommand: false }), [state]);
 			state.rolledBack(error);
 			if (this.#options.once) state.giveUp(error);
 		}
@@ -149,24 +149,24 @@ export class TemplateCommands {
 		if (spec?.commandKey === undefined) return undefined;
 
 		for (const { attempts } of batch) await attempts.begin();
-		return this.#attempt(spec.runCommand, batch);
+		return this.#runAndReportError(spec.runCommand, batch);
 	}
 
 	/** Verifies the files after their command has run, and then keeps them or rolls them back. */
-	async #conclude(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
+	async #verifyOrRollBack(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
 		for (const state of batch) {
 			const { verify, rollBack } = state.spec;
-			const error = commandError ?? (verify && (await this.#attempt(verify, [state])));
+			const error = commandError ?? (verify && (await this.#runAndReportError(verify, [state])));
 
 			// A command that was killed while disco-template is stopping may have caused that stop itself, for example by
 			// restarting its service. The new file is then not to blame, so it is kept.
-			const isInterrupted = this.#options.isStopping() && outcomeOfError(error) === "unknown";
+			const isInterrupted = this.#options.isStopping() && classifyCommandError(error) === "unknown";
 			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
 
 			const hasCommandFailed = commandError !== undefined;
 			if (error === undefined) await this.#succeed(state);
 			else if (isRolledBack) await this.#rollBack(state, rollBack, error, hasCommandFailed);
-			else await this.#keep(state, error, hasCommandFailed);
+			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
 
 			this.#options.onDone(state, !isRolledBack);
 		}
@@ -178,9 +178,9 @@ export class TemplateCommands {
 	}
 
 	/** Keeps a new file although its command or `verify` failed, and schedules a retry if one is allowed. */
-	async #keep(state: TemplateState, error: DiscoError, hasCommandFailed: boolean): Promise<void> {
+	async #keepDespiteFailure(state: TemplateState, error: DiscoError, hasCommandFailed: boolean): Promise<void> {
 		const { once, isStopping } = this.#options;
-		const failureOutcome = hasCommandFailed ? outcomeOfError(error) : "failed";
+		const failureOutcome = hasCommandFailed ? classifyCommandError(error) : "failed";
 		const outcome = isStopping() ? "unknown" : failureOutcome;
 		const pauseMs = await state.attempts.end(outcome);
 
@@ -200,13 +200,13 @@ export class TemplateCommands {
 		hasCommandFailed: boolean,
 	): Promise<void> {
 		const { attempts } = state;
-		const isUnknown = hasCommandFailed && (outcomeOfError(error) === "unknown" || this.#options.isStopping());
+		const isUnknown = hasCommandFailed && (classifyCommandError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
 
 		// After an unknown outcome, only one more attempt is allowed. Running the command with the old file uses up that
 		// attempt.
 		if (isUnknown) await attempts.begin();
-		const rollbackError = await this.#attempt(() => rollBack({ runsCommand: true }), [state]);
+		const rollbackError = await this.#runAndReportError(() => rollBack({ runsCommand: true }), [state]);
 		state.commandRetry.reset();
 		state.rolledBack(error);
 
@@ -216,15 +216,15 @@ export class TemplateCommands {
 		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts. If
 		// the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
 		const isWorthRetrying =
-			rollbackError === undefined ? state.rollbacks < rollbacksMax : outcomeOfError(rollbackError) === "failed";
-		const nextMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
+			rollbackError === undefined ? state.rollbacks < rollbacksMax : classifyCommandError(rollbackError) === "failed";
+		const retryInMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
 
-		state.retryText(error, nextMs);
-		if (nextMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
+		state.retryText(error, retryInMs);
+		if (retryInMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
 	/** Runs an action. If it fails, reports the error for these templates and returns it. */
-	async #attempt(action: () => Promise<void>, states: Batch): Promise<DiscoError | undefined> {
+	async #runAndReportError(action: () => Promise<void>, states: Batch): Promise<DiscoError | undefined> {
 		try {
 			await action();
 			return undefined;

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { CommandAttempts, exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
+import { CommandAttempts, explainExhaustedAttempts, classifyCommandError } from "../../lib/process/attempts.ts";
 import { lastAttemptError } from "./commands.ts";
 import { Retry } from "./retry.ts";
 import type { RunnerSettings } from "./types.ts";
@@ -49,7 +49,7 @@ export class ExecRuns {
 
 		if (isFirst || hasChanged) {
 			this.#attempts = new CommandAttempts({ clock, retries: retriesCommands, record: execMark?.recordFor(texts) });
-			if (this.#attempts.isExhausted) return this.#skip();
+			if (this.#attempts.isExhausted) return this.#skipExhausted();
 		}
 		if (isFirst || isDue) await this.#attempts?.begin();
 
@@ -70,7 +70,7 @@ export class ExecRuns {
 		const isStopping = this.#options.isStopping();
 		this.#options.onError(error);
 
-		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : outcomeOfError(error));
+		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : classifyCommandError(error));
 		this.#retry.failed(error, isStopping ? undefined : pauseMs);
 		if (pauseMs === undefined && !isStopping) this.#settings.onError(lastAttemptError("exec"));
 	}
@@ -79,8 +79,8 @@ export class ExecRuns {
 	 * Skips the command because an earlier run of disco-template has used up its attempts for these texts, and reports
 	 * that.
 	 */
-	async #skip(): Promise<false> {
-		const reason = exhaustedText(this.#settings.execMark?.path ?? "");
+	async #skipExhausted(): Promise<false> {
+		const reason = explainExhaustedAttempts(this.#settings.execMark?.path ?? "");
 		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: not running the command because ${reason}`);
 
 		this.#stage = "done";

@@ -11,8 +11,8 @@ const sliceMs = 15;
 export function createPacer(clock: Clock): Pacer {
 	let sliceEndMs = clock.monotonicMs() + sliceMs;
 	return {
-		due: () => clock.monotonicMs() >= sliceEndMs,
-		async rest() {
+		isSliceOver: () => clock.monotonicMs() >= sliceEndMs,
+		async startNextSlice() {
 			await pause(0, clock);
 			sliceEndMs = clock.monotonicMs() + sliceMs;
 		},

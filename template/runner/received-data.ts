@@ -17,7 +17,7 @@ interface Options {
 export class ReceivedData {
 	readonly #values = new Map<string, Received>();
 	/** Dependencies whose last read failed, with the time of the first of the consecutive failures. */
-	readonly #unconfirmed = new Map<string, number>();
+	readonly #failingSinceMs = new Map<string, number>();
 	/** Buffers the data that arrives while a template is being executed. Undefined between executions. */
 	#held: (readonly [id: string, value: unknown])[] | undefined;
 	readonly #options: Options;
@@ -59,12 +59,12 @@ export class ReceivedData {
 	}
 
 	/** Records whether the last read of a dependency succeeded. Returns true if this differs from the previous read. */
-	confirm(id: string, succeeded: boolean): boolean {
-		const wasHealthy = !this.#unconfirmed.has(id);
+	recordRead(id: string, succeeded: boolean): boolean {
+		const wasHealthy = !this.#failingSinceMs.has(id);
 		if (succeeded === wasHealthy) return false;
 
-		if (succeeded) this.#unconfirmed.delete(id);
-		else this.#unconfirmed.set(id, this.#options.clock.monotonicMs());
+		if (succeeded) this.#failingSinceMs.delete(id);
+		else this.#failingSinceMs.set(id, this.#options.clock.monotonicMs());
 		return true;
 	}
 
@@ -72,13 +72,13 @@ export class ReceivedData {
 	 * Returns the earliest monotonic time since which one of these dependencies has been failing, or undefined if none is
 	 * failing.
 	 */
-	unconfirmedSinceMs(ids: ReadonlySet<string>): number | undefined {
-		const since = [...this.#unconfirmed].flatMap(([id, sinceMs]) => (ids.has(id) ? [sinceMs] : []));
+	earliestFailureAtMs(ids: ReadonlySet<string>): number | undefined {
+		const since = [...this.#failingSinceMs].flatMap(([id, sinceMs]) => (ids.has(id) ? [sinceMs] : []));
 		return since.length === 0 ? undefined : Math.min(...since);
 	}
 
 	forget(id: string): void {
 		this.#values.delete(id);
-		this.#unconfirmed.delete(id);
+		this.#failingSinceMs.delete(id);
 	}
 }

@@ -435,11 +435,11 @@ describe("data that is too old", () => {
 		const { give, runner } = start([template("t", (key) => key("a"), aging("keep")), template("u", (key) => key("b"))]);
 		await give(["a", "1"], ["b", "1"]);
 		log.length = 0;
-		runner.confirmed("b", false);
+		runner.readFinished("b", false);
 		await clock.advanceAsync(5_000);
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(900);
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 
 		expect(log).toEqual([]);
 		await clock.advanceAsync(200);
@@ -447,7 +447,7 @@ describe("data that is too old", () => {
 		expect(runner.report().map(({ state }) => state)).toEqual(["stale", "rendered"]);
 		expect(files.get("t")).toBe("1");
 
-		runner.confirmed("a", true);
+		runner.readFinished("a", true);
 		expect(log).toEqual(["t is stale", "t is fresh"]);
 		expect(runner.report()[0]?.state).toBe("rendered");
 	});
@@ -456,10 +456,10 @@ describe("data that is too old", () => {
 		const { template, start, clock, log } = world();
 		const { give, runner, end } = start([template("t", (key) => key("a"), aging("fail"))]);
 		await give(["a", "1"]);
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(900);
-		runner.confirmed("a", true);
-		runner.confirmed("a", false);
+		runner.readFinished("a", true);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(900);
 		expect(log).not.toContain("t is stale");
 		await clock.advanceAsync(200);
@@ -471,11 +471,11 @@ describe("data that is too old", () => {
 		const { template, start, clock, files, log } = world();
 		const { give, runner } = start([template("t", (key) => key("a"), { ...aging("empty"), commandKey: "c" })]);
 		await give(["a", "1"]);
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(1_001);
 		await settle();
 		expect(files.get("t")).toBe("");
-		runner.confirmed("a", true);
+		runner.readFinished("a", true);
 		await clock.advanceAsync(1);
 		await settle();
 		expect(files.get("t")).toBe("1");
@@ -490,7 +490,7 @@ describe("data that is too old", () => {
 		};
 		const { give, runner, end } = start([template("t", (key) => key("a"), { ...aging("fail"), write })]);
 		await give(["a", "1"]);
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(2_500);
 		await settle();
 		expect(log).toContain("t is stale");
@@ -501,7 +501,7 @@ describe("data that is too old", () => {
 		const { template, start, clock, log } = world();
 		const { runner, end } = start([template("t", (key) => key("a"), aging("fail"))]);
 		await settle();
-		runner.confirmed("a", false);
+		runner.readFinished("a", false);
 		await clock.advanceAsync(2_000);
 		expect([end(), log]).toEqual([undefined, []]);
 	});

@@ -72,7 +72,7 @@ class PassRunner implements Runner {
 			data: this.#data,
 			retriesCommands,
 			isBusy: settings.watches.isBusy,
-			ages: !once && !parseOnly,
+			tracksStaleness: !once && !parseOnly,
 			onDue: () => this.#requestPass(),
 			onStale: (state: TemplateState, stale: boolean) => this.#stalenessChanged(state, stale),
 		};
@@ -90,7 +90,7 @@ class PassRunner implements Runner {
 				this.#starting.delete(state);
 				if (this.#changed.delete(state) && isKept) this.#changedForExec.add(state);
 			},
-			onLateEnd: stateOptions.onDue,
+			onBackgroundDone: stateOptions.onDue,
 		});
 		this.#exec = new ExecRuns(settings, {
 			isStopping,
@@ -105,7 +105,7 @@ class PassRunner implements Runner {
 		while (this.#end === undefined) {
 			if (this.#isDue) {
 				this.#isDue = false;
-				await this.#pass();
+				await this.#runPass();
 				continue;
 			}
 
@@ -136,24 +136,24 @@ class PassRunner implements Runner {
 		this.#requestPass();
 	}
 
-	async #pass(): Promise<void> {
+	async #runPass(): Promise<void> {
 		const { compat, once, parseOnly } = this.#settings;
 
 		let hasExecuted = false;
 		for (const state of this.#states) {
 			if (this.#end !== undefined) return;
 
-			const isSettled = state.dead !== undefined || (once && state.text !== undefined);
+			const isFinished = state.permanentError !== undefined || (once && state.text !== undefined);
 			const needsExecution = state.dirty || compat;
-			if (isSettled || !needsExecution || this.#commands.blocks(state)) continue;
+			if (isFinished || !needsExecution || this.#commands.blocks(state)) continue;
 			hasExecuted = true;
 
-			const isFirst = state.text === undefined;
+			const isFirstWrite = state.text === undefined;
 			const needsCommand = await this.#render(state);
 			if (!needsCommand) continue;
 
 			this.#changed.add(state);
-			if (isFirst) this.#starting.add(state);
+			if (isFirstWrite) this.#starting.add(state);
 		}
 
 		if (hasExecuted && !parseOnly) this.#releaseUnused();
@@ -171,9 +171,9 @@ class PassRunner implements Runner {
 			(this.#changed.has(state) || state.commandRetry.isDue) && !this.#commands.blocks(state);
 		const keys = new Set(this.#states.filter(isDue).flatMap(({ spec }) => spec.commandKey ?? []));
 
-		const sharesDueCommand = ({ spec, commandRetry, text }: TemplateState) =>
+		const failedWithDueCommand = ({ spec, commandRetry, text }: TemplateState) =>
 			commandRetry.error !== undefined && text !== undefined && keys.has(spec.commandKey ?? "");
-		return this.#states.filter((state) => isDue(state) || sharesDueCommand(state));
+		return this.#states.filter((state) => isDue(state) || failedWithDueCommand(state));
 	}
 
 	#commandFailed(error: DiscoError, states: readonly TemplateState[]): void {
@@ -194,7 +194,7 @@ class PassRunner implements Runner {
 		const { aging } = state.spec;
 
 		const rendering = await state.execute(this.#pacer);
-		if (!parseOnly) for (const dependency of this.#watchedBy(state)) watches.ensure(dependency);
+		if (!parseOnly) for (const dependency of this.#dependenciesToWatch(state)) watches.ensure(dependency);
 
 		const failure = reportableFailure(rendering, compat);
 		if (failure !== undefined) {
@@ -205,9 +205,9 @@ class PassRunner implements Runner {
 
 		if (rendering.missing.length > 0 || !("text" in rendering.result)) return false;
 		const text = state.stale && aging?.onStale === "empty" ? "" : rendering.result.text;
-		if (sharing?.leads(state.position) === true) sharing.publish(state.position, this.#shareableData(state));
+		if (sharing?.isLeader(state.position) === true) sharing.publish(state.position, this.#shareableData(state));
 
-		if (state.refuses(text) || state.waitsForQuiescence(text)) return false;
+		if (state.isBlockedAfterRollback(text) || state.waitsForQuiescence(text)) return false;
 		if (text !== state.text && !(await this.#usedConsistentData(state))) return false;
 		return this.#write(state, text);
 	}
@@ -217,17 +217,17 @@ class PassRunner implements Runner {
 
 		try {
 			const { changed, silent = false, isPending = false, change } = await write(text);
-			const isFirst = state.text === undefined;
+			const isFirstWrite = state.text === undefined;
 			state.written(text, changed, change);
 
-			if (isFirst && isPending) {
+			if (isFirstWrite && isPending) {
 				state.commandRetry.retryNow(
 					new DiscoError("COMMAND_FAILED", "the command for the last change has not succeeded yet"),
 				);
 			}
 
 			// Staleness is not reported before the first write, so if the data became stale before then, report it now.
-			if (isFirst && state.stale) this.#stalenessChanged(state, true);
+			if (isFirstWrite && state.stale) this.#stalenessChanged(state, true);
 
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
 			return changed && !silent;
@@ -281,9 +281,9 @@ class PassRunner implements Runner {
 	 * Returns the dependencies of a template that this program must query itself. With deduplication (`sharing`), a
 	 * program that is not the leader queries only those that are local to its machine.
 	 */
-	#watchedBy({ position, used }: TemplateState): readonly Dependency[] {
+	#dependenciesToWatch({ position, used }: TemplateState): readonly Dependency[] {
 		const { sharing } = this.#settings;
-		if (sharing === undefined || sharing.leads(position)) return used;
+		if (sharing === undefined || sharing.isLeader(position)) return used;
 		return used.filter(({ local }) => local === true);
 	}
 
@@ -294,7 +294,7 @@ class PassRunner implements Runner {
 
 	/** Stops the watches that no template uses anymore, and forgets their data. */
 	#releaseUnused(): void {
-		const alive = this.#states.filter(({ dead }) => dead === undefined);
+		const alive = this.#states.filter(({ permanentError }) => permanentError === undefined);
 		const before = this.#watchedIds;
 		this.#watchedIds = alive.map(({ usedIds }) => usedIds);
 
@@ -302,15 +302,15 @@ class PassRunner implements Runner {
 		// With `sharing`, the set of watched dependencies also changes when the leader does.
 		if (isSame && this.#settings.sharing === undefined) return;
 
-		const used = new Set(alive.flatMap((state) => this.#watchedBy(state).map(({ id }) => id)));
+		const used = new Set(alive.flatMap((state) => this.#dependenciesToWatch(state).map(({ id }) => id)));
 		for (const id of this.#settings.watches.release(used)) this.#data.forget(id);
 	}
 
 	/** Stops the runner if nothing is left to do. Otherwise, runs the `-exec` command once all templates are rendered. */
 	async #afterPass(): Promise<void> {
 		const { once, parseOnly, reloads } = this.#settings;
-		const errors = this.#states.flatMap((state) => state.dead ?? []);
-		const unrendered = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
+		const errors = this.#states.flatMap((state) => state.permanentError ?? []);
+		const unrendered = this.#states.filter((state) => state.permanentError === undefined && state.text === undefined);
 		const [error] = errors;
 
 		const hasSingleRunFailed = once && unrendered.length === 0 && error !== undefined;
@@ -393,8 +393,8 @@ class PassRunner implements Runner {
 		this.#data.receive(id, value);
 	}
 
-	confirmed(id: string, succeeded: boolean): void {
-		if (this.#data.confirm(id, succeeded)) for (const state of this.#states) state.reviewAge();
+	readFinished(id: string, succeeded: boolean): void {
+		if (this.#data.recordRead(id, succeeded)) for (const state of this.#states) state.reviewAge();
 	}
 
 	watchFailed(dependency: Dependency, error: DiscoError): void {

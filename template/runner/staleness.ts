@@ -9,7 +9,7 @@ export interface Staleness {
 	 * Updates the state. `failingSinceMs` is the monotonic time since which reads of the data have been failing, or
 	 * undefined if they are succeeding.
 	 */
-	review(unconfirmedSinceMs: number | undefined): void;
+	review(failingSinceMs: number | undefined): void;
 	stale(): boolean;
 	close(): void;
 }
@@ -29,9 +29,9 @@ export function createStaleness(clock: Clock, maxAgeMs: number, onChange: (stale
 	};
 
 	return {
-		review(unconfirmedSinceMs) {
-			if (unconfirmedSinceMs === sinceMs) return;
-			sinceMs = unconfirmedSinceMs;
+		review(failingSinceMs) {
+			if (failingSinceMs === sinceMs) return;
+			sinceMs = failingSinceMs;
 			timer?.cancel();
 			timer = undefined;
 

@@ -7,7 +7,7 @@ it("is busy while first reads wait for their turn, and for a moment after the la
 	const order = createStartOrder(clock);
 	const responses: (() => void)[] = [];
 	const reads = Array.from({ length: 66 }, () =>
-		order.first(() => new Promise<void>((resolve) => void responses.push(resolve))),
+		order.runInitialRead(() => new Promise<void>((resolve) => void responses.push(resolve))),
 	);
 
 	await settle();

@@ -11,7 +11,7 @@ const batchPauseMs = 5;
 /**
  * How long the last batch of initial reads counts as busy after it has started. Most agents respond within this time.
  */
-const lastReadsMs = 50;
+const lastBatchBusyMs = 50;
 /** After this time, blocking reads start even if the initial reads of other watches are still in progress. */
 const longestWaitMs = 500;
 
@@ -27,12 +27,12 @@ export interface StartOrder {
 	 * Runs an initial read, after waiting in a queue if too many are in progress. A `joined` read is combined with others
 	 * into one request, so it needs no connection of its own and skips the queue.
 	 */
-	first<T>(read: () => Promise<T>, joined?: boolean): Promise<T>;
+	runInitialRead<T>(read: () => Promise<T>, joined?: boolean): Promise<T>;
 	/**
 	 * Resolves when blocking reads may start: when no initial read is in progress, or after half a second at the latest.
 	 * Callers are released in batches.
 	 */
-	followers(): Promise<void>;
+	waitToStartBlocking(): Promise<void>;
 	/** Returns whether initial reads are still queued, or the last of them have only just started. */
 	isBusy(): boolean;
 	/** Stops ordering reads, so that all of them can start immediately. */
@@ -42,51 +42,51 @@ export interface StartOrder {
 export function createStartOrder(clock: Clock): StartOrder {
 	const queuedInitialReads: (() => void)[] = [];
 	const queuedBlockingReads: (() => void)[] = [];
-	let running = 0;
+	let initialReadsInProgress = 0;
 	let lastBeganAtMs = Number.NEGATIVE_INFINITY;
 	let timer: Timer | undefined;
 	let closed = false;
 
-	function release(): void {
+	function releaseBatch(): void {
 		timer = undefined;
 		for (const resume of queuedBlockingReads.splice(0, closed ? queuedBlockingReads.length : batchSize)) resume();
-		if (queuedBlockingReads.length > 0) timer = clock.after(batchPauseMs, release);
+		if (queuedBlockingReads.length > 0) timer = clock.after(batchPauseMs, releaseBatch);
 	}
 
 	function initialReadEnded(): void {
-		running--;
+		initialReadsInProgress--;
 		const next = queuedInitialReads.shift();
 		if (next !== undefined && queuedInitialReads.length === 0) lastBeganAtMs = clock.monotonicMs();
 		next?.();
 
-		if (running > 0 || queuedBlockingReads.length === 0) return;
+		if (initialReadsInProgress > 0 || queuedBlockingReads.length === 0) return;
 		timer?.cancel();
-		timer = clock.after(batchPauseMs, release);
+		timer = clock.after(batchPauseMs, releaseBatch);
 	}
 
 	return {
-		async first(read, joined = false) {
+		async runInitialRead(read, joined = false) {
 			if (joined) lastBeganAtMs = clock.monotonicMs();
-			else if (running >= initialReadsMax && !closed)
+			else if (initialReadsInProgress >= initialReadsMax && !closed)
 				await new Promise<void>((resolve) => queuedInitialReads.push(resolve));
 
-			running++;
+			initialReadsInProgress++;
 			try {
 				return await read();
 			} finally {
 				initialReadEnded();
 			}
 		},
-		followers() {
-			if (closed || (running === 0 && queuedBlockingReads.length === 0)) return Promise.resolve();
-			timer ??= clock.after(longestWaitMs, release);
+		waitToStartBlocking() {
+			if (closed || (initialReadsInProgress === 0 && queuedBlockingReads.length === 0)) return Promise.resolve();
+			timer ??= clock.after(longestWaitMs, releaseBatch);
 			return new Promise((resolve) => queuedBlockingReads.push(resolve));
 		},
-		isBusy: () => queuedInitialReads.length > 0 || (running > 0 && clock.monotonicMs() < lastBeganAtMs + lastReadsMs),
+		isBusy: () => queuedInitialReads.length > 0 || (initialReadsInProgress > 0 && clock.monotonicMs() < lastBeganAtMs + lastBatchBusyMs),
 		close() {
 			closed = true;
 			timer?.cancel();
-			release();
+			releaseBatch();
 			for (const resume of queuedInitialReads.splice(0)) resume();
 		},
 	};

@@ -23,7 +23,7 @@ interface StateOptions {
 	/** Returns whether reads are queued, in which case reads of additional data would have to wait too. */
 	readonly isBusy: () => boolean;
 	/** Whether to track if the template's data becomes stale. */
-	readonly ages: boolean;
+	readonly tracksStaleness: boolean;
 	/** Called when the template must be executed again, even though no new data has arrived. */
 	readonly onDue: () => void;
 	/**
@@ -76,7 +76,7 @@ export class TemplateState {
 	#cause: string | undefined;
 	#change: TemplateReport["change"];
 	#error: DiscoError | undefined;
-	#dead: DiscoError | undefined;
+	#permanentError: DiscoError | undefined;
 
 	#quiescence: Quiescence | undefined;
 	/** Whether the quiescence wait is over, so that the next text is written immediately. */
@@ -93,7 +93,7 @@ export class TemplateState {
 			options.onDue();
 		});
 
-		if (spec.aging === undefined || !options.ages) return;
+		if (spec.aging === undefined || !options.tracksStaleness) return;
 		this.#staleness = createStaleness(options.clock, spec.aging.maxAgeMs, (stale) => {
 			// A template that was never rendered is not stale: it is reported as waiting.
 			if (this.#text !== undefined) options.onStale(this, stale);
@@ -118,8 +118,8 @@ export class TemplateState {
 	}
 
 	/** The error that stopped the template permanently, because no change of data can resolve it. */
-	get dead(): DiscoError | undefined {
-		return this.#dead;
+	get permanentError(): DiscoError | undefined {
+		return this.#permanentError;
 	}
 
 	/** Whether there is something to roll back, which is the case if the last write changed a file. */
@@ -196,14 +196,14 @@ export class TemplateState {
 
 		const wasMissing = this.#pending.delete(id);
 		if (!wasMissing || this.#pending.size === 0) this.#dirty = true;
-		else if (this.#partialTimer === undefined) this.#executeSoon();
+		else if (this.#partialTimer === undefined) this.#schedulePartialExecution();
 	}
 
 	/**
 	 * Schedules an execution although some data is still missing. It waits until the pause required by
 	 * `partialTimeDivisor` is over and no reads are queued.
 	 */
-	#executeSoon(): void {
+	#schedulePartialExecution(): void {
 		const { clock, onDue, isBusy } = this.#options;
 		const pauseMs = this.#executedAtMs + this.#executionMs * (partialTimeDivisor - 1) - clock.monotonicMs();
 		if (pauseMs <= 0 && !isBusy()) {
@@ -213,14 +213,14 @@ export class TemplateState {
 
 		this.#partialTimer = clock.after(Math.max(pauseMs, busyPauseMs), () => {
 			this.#partialTimer = undefined;
-			this.#executeSoon();
+			this.#schedulePartialExecution();
 			if (this.#dirty) onDue();
 		});
 	}
 
 	/** Checks whether the template's data has become too old or is up to date again. */
 	reviewAge(): void {
-		this.#staleness?.review(this.#options.data.unconfirmedSinceMs(this.#usedIds));
+		this.#staleness?.review(this.#options.data.earliestFailureAtMs(this.#usedIds));
 	}
 
 	/** Makes all later renderings wait until the data has stopped changing, if `wait` is configured. */
@@ -316,20 +316,20 @@ export class TemplateState {
 	 * Returns whether this text must not be written, because it was rolled back after a failed command and is not due for
 	 * another attempt.
 	 */
-	refuses(text: string): boolean {
+	isBlockedAfterRollback(text: string): boolean {
 		const retry = this.#textRetry;
 		return text === this.#rolledBackText && retry.error !== undefined && !retry.isDue;
 	}
 
 	/** Stops executing the template, until `revive` is called. */
 	giveUp(error: DiscoError): void {
-		this.#dead = error;
+		this.#permanentError = error;
 	}
 
 	/** Allows the template to be executed again after its source has changed. */
 	revive(): void {
 		this.#dirty = true;
-		this.#dead = undefined;
+		this.#permanentError = undefined;
 	}
 
 	/** Returns the data that the template is still waiting for. */
@@ -344,7 +344,7 @@ export class TemplateState {
 	report(exec: { readonly error: DiscoError | undefined; readonly isAwaited: boolean }): TemplateReport {
 		const retryError = this.commandRetry.error ?? this.#textRetry.error;
 		// Report the most serious error: the template's own, then that of its command, then that of `-exec`.
-		const error = this.#dead ?? this.#error ?? retryError ?? exec.error;
+		const error = this.#permanentError ?? this.#error ?? retryError ?? exec.error;
 
 		const waits = this.openWaits();
 		const isWaiting = this.#text === undefined || waits.length > 0 || exec.isAwaited;
@@ -388,6 +388,6 @@ function haveSameIds(left: readonly Dependency[], right: readonly Dependency[]):
  */
 function formatPosition(template: Template, rendering: Rendering, id: string): string {
 	const source = rendering.sourceOf?.(id) ?? template.name;
-	const place = rendering.placeOf?.(id);
-	return place === undefined ? source : `${source}:${place.line}:${place.column}`;
+	const position = rendering.positionOf?.(id);
+	return position === undefined ? source : `${source}:${position.line}:${position.column}`;
 }

@@ -13,7 +13,7 @@ export interface Rendering {
 	 * Returns the position at which the source uses this dependency, or undefined if it is unknown. Lines and columns
 	 * start at 1.
 	 */
-	readonly placeOf?: (id: string) => { readonly line: number; readonly column: number } | undefined;
+	readonly positionOf?: (id: string) => { readonly line: number; readonly column: number } | undefined;
 	/**
 	 * Returns the name of the file that uses this dependency, if the template consists of several files (partials or
 	 * group members).
@@ -26,9 +26,9 @@ export interface Rendering {
 /** Divides long work into slices, so that the rest of the program can run in between. */
 export interface Pacer {
 	/** Returns whether the current slice is over. */
-	due(): boolean;
+	isSliceOver(): boolean;
 	/** Lets other work run, then starts a new slice. */
-	rest(): Promise<void>;
+	startNextSlice(): Promise<void>;
 }
 
 /** A loaded template in any of the supported languages. */

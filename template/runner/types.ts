@@ -114,7 +114,7 @@ export interface RunnerSettings {
 	 */
 	readonly sharing?: {
 		/** Returns whether this program is the leader for the template at `position`, and therefore queries its data. */
-		leads(position: number): boolean;
+		isLeader(position: number): boolean;
 		/** Publishes the data that a template was rendered from, if this program queries it. */
 		publish(position: number, data: ReadonlyMap<string, unknown>): void;
 	};
@@ -188,7 +188,7 @@ export interface Runner {
 	 */
 	refresh(): void;
 	/** Reports whether the last read of the dependency succeeded. */
-	confirmed(id: string, succeeded: boolean): void;
+	readFinished(id: string, succeeded: boolean): void;
 	/** Reports a dependency that will not be read again. */
 	watchFailed(dependency: Dependency, error: DiscoError): void;
 	/** Reports that the `-exec` command has failed, so that it is retried. */

@@ -27,7 +27,7 @@ function world(more: Partial<WatchSettings> = {}) {
 		onAbsent: () => {},
 		onValue: (_dependency, value) => log.push(`value ${String(value)}`),
 		onRetry: () => {},
-		onAnswer: () => log.push("answer"),
+		onResponse: () => log.push("answer"),
 		onHang: ({ id }) => log.push(`${id} hung`),
 		onFailed: () => {},
 		...more,

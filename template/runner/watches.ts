@@ -70,7 +70,7 @@ export interface WatchSettings {
 	readonly onValue: (dependency: Dependency, value: unknown, index: number) => void;
 	readonly onRetry: (dependency: Dependency, error: DiscoError, attempt: number, retryInMs: number) => void;
 	/** Called after each successful read. */
-	readonly onAnswer: (dependency: Dependency) => void;
+	readonly onResponse: (dependency: Dependency) => void;
 	/** Called when a read has taken too long and the watch was restarted. */
 	readonly onHang: (dependency: Dependency) => void;
 	/** Called when a dependency has failed and will not be read again. */
@@ -101,25 +101,25 @@ export function createWatches(settings: WatchSettings): Watches {
 
 	function startWatch(dependency: Dependency): void {
 		const abort = new AbortController();
-		const pulse: Heartbeat = {
-			dueMs: Number.POSITIVE_INFINITY,
+		const heartbeat: Heartbeat = {
+			deadlineMs: Number.POSITIVE_INFINITY,
 			hasEnded: false,
-			beat(pauseMs = 0) {
-				pulse.dueMs = settings.clock.monotonicMs() + pauseMs + longestReadMs;
+			extendDeadline(pauseMs = 0) {
+				heartbeat.deadlineMs = settings.clock.monotonicMs() + pauseMs + longestReadMs;
 			},
 		};
 
 		// Start the loop in a later microtask, so that no callback is called synchronously from `ensure`, in the middle of
 		// a runner's pass.
-		const ended = Promise.resolve().then(() => runWatch(dependency, settings, order, abort.signal, pulse));
-		running.set(dependency.id, { dependency, abort, ended, pulse });
+		const ended = Promise.resolve().then(() => runWatch(dependency, settings, order, abort.signal, heartbeat));
+		running.set(dependency.id, { dependency, abort, ended, heartbeat });
 	}
 
 	function restartHungWatches(): void {
 		hangCheckTimer = settings.clock.after(hangCheckIntervalMs, restartHungWatches);
 		const nowMs = settings.clock.monotonicMs();
-		for (const { dependency, abort, pulse } of [...running.values()]) {
-			if (pulse.hasEnded || nowMs < pulse.dueMs) continue;
+		for (const { dependency, abort, heartbeat } of [...running.values()]) {
+			if (heartbeat.hasEnded || nowMs < heartbeat.deadlineMs) continue;
 			abort.abort(abortReason);
 			startWatch(dependency);
 			settings.onHang(dependency);
@@ -149,7 +149,7 @@ export function createWatches(settings: WatchSettings): Watches {
 
 			const all = [...running.values()];
 			running.clear();
-			for (const { abort, pulse } of all) if (!pulse.hasEnded) abort.abort(abortReason);
+			for (const { abort, heartbeat } of all) if (!heartbeat.hasEnded) abort.abort(abortReason);
 			order.close();
 			await Promise.all(all.map(({ ended }) => ended));
 		},
@@ -160,7 +160,7 @@ interface RunningWatch {
 	readonly dependency: Dependency;
 	readonly abort: AbortController;
 	readonly ended: Promise<void>;
-	readonly pulse: Heartbeat;
+	readonly heartbeat: Heartbeat;
 }
 
 /**
@@ -168,10 +168,10 @@ interface RunningWatch {
  */
 interface Heartbeat {
 	/** The monotonic time after which the watch counts as hung. */
-	dueMs: number;
+	deadlineMs: number;
 	hasEnded: boolean;
 	/** Moves the deadline so that it allows for one more read, which starts now or after `pauseMs`. */
-	beat(pauseMs?: number): void;
+	extendDeadline(pauseMs?: number): void;
 }
 
 /** Runs the read loop of one dependency until it is aborted or fails permanently. */
@@ -180,7 +180,7 @@ async function runWatch(
 	settings: WatchSettings,
 	order: StartOrder,
 	signal: AbortSignal,
-	pulse: Heartbeat,
+	heartbeat: Heartbeat,
 ): Promise<void> {
 	const { clock } = settings;
 	const retry = dependency.server === "nomad" ? settings.nomadRetry : settings.retry;
@@ -190,14 +190,14 @@ async function runWatch(
 
 	try {
 		const readNow = async (query: Query) => {
-			pulse.beat();
-			const response = await read(dependency, settings, query, pulse);
-			if (!signal.aborted) settings.onAnswer(dependency);
+			heartbeat.extendDeadline();
+			const response = await read(dependency, settings, query, heartbeat);
+			if (!signal.aborted) settings.onResponse(dependency);
 			return response;
 		};
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
 		const readInOrder = (query: Query) =>
-			query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined);
+			query.index > 0 ? readNow(query) : order.runInitialRead(() => readNow(query), isJoined);
 
 		const responses = watch(readInOrder, {
 			clock,
@@ -211,7 +211,7 @@ async function runWatch(
 				if (settings.waitsForPermissions === false && error.code === "READ_DENIED") return "stop";
 				if (retry.attempts > 0 && attempt > retry.attempts) return "stop";
 				retries = attempt;
-				pulse.beat(retryInMs);
+				heartbeat.extendDeadline(retryInMs);
 				settings.onRetry(dependency, error, attempt, retryInMs);
 				return "retry";
 			},
@@ -229,9 +229,9 @@ async function runWatch(
 			settings.onValue(dependency, response.value, response.index);
 			if (settings.firstValueOnly) return;
 
-			const leftMs = receivedAtMs + responseGapMs - clock.monotonicMs();
-			if (isFirst) await order.followers();
-			else if (leftMs > 0) await pause(leftMs, clock, signal);
+			const remainingGapMs = receivedAtMs + responseGapMs - clock.monotonicMs();
+			if (isFirst) await order.waitToStartBlocking();
+			else if (remainingGapMs > 0) await pause(remainingGapMs, clock, signal);
 			isFirst = false;
 		}
 	} catch (thrown) {
@@ -240,7 +240,7 @@ async function runWatch(
 		const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
 		settings.onFailed(dependency, new DiscoError(error.code, `${dependency.id}: ${error.message}${suffix}`));
 	} finally {
-		pulse.hasEnded = true;
+		heartbeat.hasEnded = true;
 	}
 }
 
@@ -254,13 +254,13 @@ interface Query {
  * Reads a dependency once. If stale reads are allowed and the server that responded is too far behind the leader, reads
  * it again from the leader.
  */
-async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Heartbeat) {
+async function read(dependency: Dependency, settings: WatchSettings, query: Query, heartbeat: Heartbeat) {
 	const stale = settings.maxStaleMs > 0;
 	const { index, waitMs, signal } = query;
 
 	let fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: stale ? "stale" : "default" });
 	if (stale && fetched.lastContactMs > settings.maxStaleMs) {
-		pulse.beat();
+		heartbeat.extendDeadline();
 		fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: "default" });
 	}
 

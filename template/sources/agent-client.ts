@@ -18,7 +18,7 @@ export interface Source {
 	 * Wraps a client so that it fails instead of returning a list that is empty only because the token may not read its
 	 * entries. With `-compat`, returns the client unchanged.
 	 */
-	readonly checked: (client: Client) => Client;
+	readonly withHiddenReadCheck: (client: Client) => Client;
 	/** The environment variables that pass the agent's address and credentials to child processes. */
 	readonly variables: Readonly<Record<string, string>>;
 }
@@ -37,14 +37,14 @@ export async function openSource(
 		const { createEtcdClient } = await import("./etcd-source.ts");
 		// The agent's token must not be sent to etcd, so only the TLS settings are shared.
 		const client = createEtcdClient({ address: etcdAddress, ...tlsOptions(consul) });
-		return { client, checked: (unwrapped) => unwrapped, variables: agentVariables(consul) };
+		return { client, withHiddenReadCheck: (unwrapped) => unwrapped, variables: agentVariables(consul) };
 	}
 
 	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
 	const hasToken = Boolean(options.token ?? options.tokenFile);
 	return {
 		client: createClient({ ...options, quickReads: true, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
-		checked: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
+		withHiddenReadCheck: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
 		// The address may come from the user's login profile. Child processes receive that address, but not the profile's
 		// token.
 		variables: agentVariables({ ...consul, address: options.address ?? consul.address }),
@@ -58,7 +58,7 @@ function agentOptions(config: ConsulConfig): ClientOptions {
 
 	const basicAuth = parseBasicAuth(config.auth);
 	return {
-		...(config.isAddressGiven === true ? { address: config.address } : {}),
+		...(config.isAddressExplicit === true ? { address: config.address } : {}),
 		...(tokenFile === undefined ? {} : { tokenFile }),
 		// A token file takes precedence over a token.
 		...(token === undefined || tokenFile !== undefined ? {} : { token }),

@@ -48,26 +48,26 @@ interface Range {
  */
 export function createEtcdClient(options: ClientOptions): Client {
 	// The regular agent client is reused for its HTTP transport. Its API methods are replaced below.
-	const agent = createClient(options);
+	const httpClient = createClient(options);
 
 	const throwUnreachable = (error: unknown): never => {
 		if (!isClientError(error, "AGENT_UNREACHABLE")) throw error;
-		const text = `cannot reach etcd at ${agent.address}: ${errorMessage(error.cause)}; is etcd running there?`;
+		const text = `cannot reach etcd at ${httpClient.address}: ${errorMessage(error.cause)}; is etcd running there?`;
 		throw new DiscoError(error.code, text, { cause: error, retryable: true });
 	};
 
-	const call = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnResponse> => {
+	const postJson = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnResponse> => {
 		const options = { method: "POST", path, json: body, ...(signal === undefined ? {} : { signal }) } as const;
-		const response = await agent.request(options).catch(throwUnreachable);
+		const response = await httpClient.request(options).catch(throwUnreachable);
 		const text = response.body.toString("utf8");
 		if (response.status === 200) return JSON.parse(text) as TxnResponse;
-		throw statusError(agent.address, response.status, text);
+		throw statusError(httpClient.address, response.status, text);
 	};
 
 	/** Resolves when a key in the ranges is newer than the revision, or after `waitMs`. */
 	async function waitForChange(ranges: readonly Range[], revision: number, waitMs: number, signal?: AbortSignal) {
 		const creates = ranges.map((range) => ({ create_request: { ...range, start_revision: String(revision + 1) } }));
-		const response = await agent
+		const response = await httpClient
 			.stream({
 				method: "POST",
 				path: "/v3/watch",
@@ -90,7 +90,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 				// etcd sends if the revision was compacted.
 				if (lines.some(reportsChange)) return;
 			}
-			if (response.status !== 200) throw statusError(agent.address, response.status, text.slice(0, 4000));
+			if (response.status !== 200) throw statusError(httpClient.address, response.status, text.slice(0, 4000));
 		} catch (error) {
 			if (errorCode(error) !== "REQUEST_TIMEOUT") throw error;
 		} finally {
@@ -110,13 +110,13 @@ export function createEtcdClient(options: ClientOptions): Client {
 		const serializable = options.consistency === "stale";
 		// etcd runs the `success` operations of a transaction if its conditions hold, and this one has no conditions.
 		const success = ranges.map((range) => ({ request_range: { ...range, serializable } }));
-		const { header, responses = [] } = await call("/v3/kv/txn", { success }, signal);
+		const { header, responses = [] } = await postJson("/v3/kv/txn", { success }, signal);
 
 		const found = new Map<string, KvPair>();
 		for (const { response_range: range } of responses) {
 			for (const pair of range?.kvs ?? []) {
-				const read = toKvPair(pair);
-				if (!found.has(read.Key)) found.set(read.Key, read);
+				const kvPair = toKvPair(pair);
+				if (!found.has(kvPair.Key)) found.set(kvPair.Key, kvPair);
 			}
 		}
 
@@ -149,7 +149,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 	};
 
 	return {
-		...agent,
+		...httpClient,
 		acl: unsupported("permissions"),
 		agent: unsupported("agent information"),
 		catalog: unsupported("services and nodes"),

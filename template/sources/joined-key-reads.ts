@@ -19,7 +19,7 @@ export function joinKeyReads(client: Client, clock: Clock): Get {
 		readsMax: keysMax,
 		// Only non-blocking reads from the local datacenter can be joined, and only with reads of the same consistency
 		// mode.
-		groupOf: ({ index = 0, datacenter, consistency = "default" }) =>
+		groupKey: ({ index = 0, datacenter, consistency = "default" }) =>
 			index > 0 || datacenter !== undefined ? undefined : consistency,
 		readAlone: client.kv.get,
 		async readTogether(keys, { consistency = "default" }) {

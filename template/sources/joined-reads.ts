@@ -18,7 +18,7 @@ interface JoinSettings<Options, Reply> {
 	 * Returns a key for a read's options. Only reads with the same key can share a request. Returns undefined if the read
 	 * must be sent alone.
 	 */
-	readonly groupOf: (options: Options) => string | undefined;
+	readonly groupKey: (options: Options) => string | undefined;
 	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
 	/**
 	 * Sends several reads in one request, and returns one result per name. Returns undefined if the agent, or a proxy in
@@ -49,14 +49,14 @@ interface PendingRead<Options, Result> {
  */
 export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Response>(
 	clock: Clock,
-	{ readsMax, groupOf, readAlone, readTogether }: JoinSettings<Options, Response>,
+	{ readsMax, groupKey, readAlone, readTogether }: JoinSettings<Options, Response>,
 ): (name: string, options?: Options) => Promise<Response> {
 	type Read = PendingRead<Options, Response>;
 	let waiting: Read[] = [];
 	let running = 0;
 	let isUnsupported = false;
 
-	function start(): void {
+	function sendWaitingReads(): void {
 		while (waiting.length > 0 && running < requestsMax) {
 			const group = waiting[0]?.group;
 			const batch = new Set(waiting.filter((read) => read.group === group).slice(0, readsMax));
@@ -65,7 +65,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 			running++;
 			void readAll([...batch]).finally(() => {
 				running--;
-				start();
+				sendWaitingReads();
 			});
 		}
 	}
@@ -75,14 +75,14 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 	 * retried individually.
 	 */
 	async function readAll(reads: readonly Read[]): Promise<void> {
-		const parts = await tryReadTogether(reads);
+		const results = await tryReadTogether(reads);
 
 		const retries: Read[] = [];
 		for (const [at, read] of reads.entries()) {
-			const part = parts?.[at] ?? "alone";
-			if (part === "alone") read.readAlone();
-			else if (part === "together") retries.push(read);
-			else read.resolve(part.response);
+			const result = results?.[at] ?? "alone";
+			if (result === "alone") read.readAlone();
+			else if (result === "together") retries.push(read);
+			else read.resolve(result.response);
 		}
 
 		if (retries.length > 0) await readAll(retries);
@@ -96,9 +96,9 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 			// Drop the signal, so that a caller that cancels its read does not cancel the others.
 			const { signal: _, ...options } = first.options;
 			const names = reads.map(({ name }) => name);
-			const parts = await readTogether(names, options as Options);
-			isUnsupported ||= parts === undefined;
-			return parts;
+			const results = await readTogether(names, options as Options);
+			isUnsupported ||= results === undefined;
+			return results;
 		} catch {
 			// The caller then sends each read individually, so that each reports its own error.
 			return undefined;
@@ -107,7 +107,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 
 	return (name, options = {} as Options) => {
 		const { signal } = options;
-		const group = isUnsupported || signal?.aborted === true ? undefined : groupOf(options);
+		const group = isUnsupported || signal?.aborted === true ? undefined : groupKey(options);
 		if (group === undefined) return readAlone(name, options);
 
 		return new Promise((resolve) => {
@@ -126,7 +126,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 			signal?.addEventListener("abort", sendAlone);
 			const waitingCount = waiting.push({ name, options, group, resolve: end, readAlone: sendAlone });
 			// The first waiting read schedules the request, so that all reads that start in the same tick can join it.
-			if (waitingCount === 1) clock.after(0, start);
+			if (waitingCount === 1) clock.after(0, sendWaitingReads);
 		});
 	};
 }

@@ -19,9 +19,9 @@ const servicesMax = 32;
 export function joinServiceReads({ health }: Client, clock: Clock): Service {
 	return joinReads<NonNullable<Parameters<Service>[1]>, Awaited<ReturnType<Service>>>(clock, {
 		readsMax: servicesMax,
-		groupOf({ index = 0, tags, near, nodeMeta, filter, passing = false, consistency = "default", datacenter = "" }) {
-			const isUnusual = [tags, near, nodeMeta, filter].some((option) => option !== undefined);
-			return index > 0 || isUnusual ? undefined : `${passing} ${consistency} ${datacenter}`;
+		groupKey({ index = 0, tags, near, nodeMeta, filter, passing = false, consistency = "default", datacenter = "" }) {
+			const hasSelectors = [tags, near, nodeMeta, filter].some((option) => option !== undefined);
+			return index > 0 || hasSelectors ? undefined : `${passing} ${consistency} ${datacenter}`;
 		},
 		readAlone: health.service,
 		async readTogether(names, { passing = false, consistency = "default", datacenter }) {

@@ -13,19 +13,19 @@ const responseTimeoutMs = 15_000;
  *
  * Read errors: `READ_DENIED`, `NOMAD_STATUS`, `ANSWER_INVALID`, and connection errors.
  */
-export function nomadReader(layer: NomadLayer, variables: Variables, compat: boolean): NomadRead {
+export function nomadReader(config: NomadLayer, variables: Variables, compat: boolean): NomadRead {
 	const variable = (name: string) => variables[`NOMAD_${name}`]?.trim() || undefined;
-	const address = layer.address || (variable("ADDR") ?? "127.0.0.1:4646");
-	const connection = openConnection(connectionSettings("Nomad", { ...layer, address }, variable, variables));
+	const address = config.address || (variable("ADDR") ?? "127.0.0.1:4646");
+	const connection = openConnection(connectionSettings("Nomad", { ...config, address }, variable, variables));
 
-	const token = layer.token || variable("TOKEN");
-	const { auth_username: user = "", auth_password: password = "" } = layer;
+	const token = config.token || variable("TOKEN");
+	const { auth_username: user = "", auth_password: password = "" } = config;
 	const auth = user === "" && password === "" ? variable("HTTP_AUTH") : `${user}:${password}`;
 	const headers = {
 		...(token === undefined ? {} : { "X-Nomad-Token": token }),
 		...(auth === undefined ? {} : { Authorization: `Basic ${Buffer.from(auth).toString("base64")}` }),
 	};
-	const defaults = { namespace: layer.namespace || variable("NAMESPACE"), region: variable("REGION") };
+	const defaults = { namespace: config.namespace || variable("NAMESPACE"), region: variable("REGION") };
 
 	return async (path, parameters, { index, waitMs, consistency, signal }) => {
 		const query = new URLSearchParams(index > 0 ? { index: String(index), wait: `${waitMs}ms` } : {});

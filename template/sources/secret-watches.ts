@@ -78,7 +78,7 @@ function withReadCallback(listener: SecretListener, onRead: () => void): SecretL
 
 	return {
 		onValue: wrap((value: unknown, endMs: number | undefined) => listener.onValue(value, endMs)),
-		onTrouble: wrap((error: DiscoError) => listener.onTrouble(error)),
+		onTransientError: wrap((error: DiscoError) => listener.onTransientError(error)),
 		onFailure: wrap((error: DiscoError) => listener.onFailure(error)),
 	};
 }

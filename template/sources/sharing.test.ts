@@ -36,12 +36,12 @@ it("uses one session to lead all templates", async () => {
 		waitMs: 60_000,
 		log: silentLogger,
 		onData: () => {},
-		onLead: () => {},
+		onLeadershipChange: () => {},
 	});
 
 	sharing.start();
 	await settle();
-	expect(destinations.map((_, position) => sharing.leads(position))).toEqual([true, true, true]);
+	expect(destinations.map((_, position) => sharing.isLeader(position))).toEqual([true, true, true]);
 	expect(sessions).toHaveLength(1);
 
 	await sharing.close();

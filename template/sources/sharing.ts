@@ -6,7 +6,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import { type Clock, pause, type Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { createRefusals } from "../../lib/tools/refusals.ts";
+import { createDenialTracker } from "../../lib/tools/refusals.ts";
 import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 
 /** The data that a template was rendered from, by dependency ID. */
@@ -19,7 +19,7 @@ export type SharedData = ReadonlyMap<string, unknown>;
  */
 export interface Sharing {
 	/** Returns whether this program is the leader for the template at `position`, and therefore queries its data. */
-	leads(position: number): boolean;
+	isLeader(position: number): boolean;
 	/** Publishes the data from which the leader has rendered a template. */
 	publish(position: number, data: SharedData): void;
 	/** Starts competing for the leadership of each template. */
@@ -45,7 +45,7 @@ export interface SharingSettings {
 	/** Called with the data that another program has published as the leader. */
 	readonly onData: (data: SharedData) => void;
 	/** Called when this program has gained or lost the leadership of a template. */
-	readonly onLead: () => void;
+	readonly onLeadershipChange: () => void;
 }
 
 export function createSharing(settings: SharingSettings): Sharing {
@@ -61,10 +61,10 @@ export function createSharing(settings: SharingSettings): Sharing {
 	const { signal } = abort;
 	const loops: Promise<void>[] = [];
 
-	const refusals = createRefusals();
+	const refusals = createDenialTracker();
 	// A permission error that was already logged is repeated only at debug level.
 	const warn = (subject: string, error: unknown) => {
-		const isNews = !(error instanceof Error) || refusals.isNews(subject, error);
+		const isNews = !(error instanceof Error) || refusals.shouldLog(subject, error);
 		log[isNews ? "warn" : "debug"](`(dedup) ${subject}: ${errorMessage(error)}`);
 	};
 
@@ -72,19 +72,19 @@ export function createSharing(settings: SharingSettings): Sharing {
 	let sessionRequest: Promise<void> | undefined;
 	let renewal: Timer | undefined;
 
-	function setLeading(position: number, leads: boolean): void {
-		if (leading.has(position) === leads) return;
+	function setLeading(position: number, isLeader: boolean): void {
+		if (leading.has(position) === isLeader) return;
 
-		if (leads) leading.add(position);
+		if (isLeader) leading.add(position);
 		else leading.delete(position);
 		published.delete(position);
 
-		log.info(`(dedup) ${leads ? "leader" : "not the leader"} for ${keys[position]}`);
-		settings.onLead();
+		log.info(`(dedup) ${isLeader ? "leader" : "not the leader"} for ${keys[position]}`);
+		settings.onLeadershipChange();
 	}
 
 	/** Renews the session, or creates one. All templates share the session, so concurrent calls share one request. */
-	function keepSession(): Promise<void> {
+	function ensureSession(): Promise<void> {
 		sessionRequest ??= renewOrCreate().finally(() => {
 			sessionRequest = undefined;
 		});
@@ -105,7 +105,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 
 	function renewLater(): void {
 		renewal = clock.after(config.ttlMs / 2, () => {
-			void keepSession()
+			void ensureSession()
 				.catch((error: unknown) => warn("session", error))
 				.finally(() => {
 					if (!signal.aborted) renewLater();
@@ -117,12 +117,12 @@ export function createSharing(settings: SharingSettings): Sharing {
 	 * Watches the key of one template. Acquires the lock if it is free, and otherwise uses the data of the program that
 	 * holds it.
 	 */
-	async function compete(position: number): Promise<void> {
+	async function competeForLock(position: number): Promise<void> {
 		const key = keys[position] ?? "";
 		let index = 0;
 		while (!signal.aborted) {
 			try {
-				if (session === undefined) await keepSession();
+				if (session === undefined) await ensureSession();
 				const response = await client.kv.get(key, { index, waitMs: settings.waitMs, signal });
 				index = response.index;
 
@@ -150,7 +150,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 	}
 
 	return {
-		leads: (position) => leading.has(position),
+		isLeader: (position) => leading.has(position),
 		publish(position, data) {
 			const key = keys[position];
 			const text = encodeShared(data);
@@ -164,7 +164,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 		},
 		start() {
 			renewLater();
-			for (const position of keys.keys()) loops.push(compete(position));
+			for (const position of keys.keys()) loops.push(competeForLock(position));
 		},
 		async close() {
 			abort.abort();

@@ -67,71 +67,71 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 	};
 
 	// `data` is either an inline map or the name of a file that contains one.
-	const loadData = async (given: SpecValue, where: string): Promise<Readonly<Record<string, unknown>>> => {
-		const name = given.value;
-		const data = typeof name === "string" ? await parseFile(resolve(dir, name), name) : given;
+	const loadData = async (node: SpecValue, location: string): Promise<Readonly<Record<string, unknown>>> => {
+		const name = node.value;
+		const data = typeof name === "string" ? await parseFile(resolve(dir, name), name) : node;
 		if (data.value === undefined) return {};
 		if (isMap(data.value)) return withTextValues(data.value, data.written);
-		throw invalid(`${where}: data must be a map or the name of a file that contains a map`);
+		throw invalid(`${location}: data must be a map or the name of a file that contains a map`);
 	};
 
-	const top = await parseFile(resolve(path), path);
-	if (!isMap(top.value) || !Array.isArray(top.value["cases"]))
+	const root = await parseFile(resolve(path), path);
+	if (!isMap(root.value) || !Array.isArray(root.value["cases"]))
 		throw invalid("expected a list of cases, such as cases: [{ name: one }]");
-	rejectUnknownKeys(top.value, fileKeys, (reason) => invalid(`top level: ${reason}`));
-	const topData = await loadData(member(top, "data"), "top level");
+	rejectUnknownKeys(root.value, fileKeys, (reason) => invalid(`top level: ${reason}`));
+	const sharedData = await loadData(member(root, "data"), "top level");
 
 	const cases: SpecCase[] = [];
-	for (const position of top.value["cases"].keys()) {
-		const given = member(member(top, "cases"), position);
-		if (!isMap(given.value)) throw invalid(`case ${position + 1}: expected a map`);
+	for (const position of root.value["cases"].keys()) {
+		const node = member(member(root, "cases"), position);
+		if (!isMap(node.value)) throw invalid(`case ${position + 1}: expected a map`);
 
 		const invalidAt =
-			(where: string): ErrorFactory =>
+			(location: string): ErrorFactory =>
 			(reason) =>
-				invalid(`${where}: ${reason}`);
+				invalid(`${location}: ${reason}`);
 		const name =
-			parseString(member(given, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
+			parseString(member(node, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
 		const invalidInCase = invalidAt(name);
-		rejectUnknownKeys(given.value, caseKeys, invalidInCase);
+		rejectUnknownKeys(node.value, caseKeys, invalidInCase);
 
-		const inherited = (key: string) => (member(given, key).value === undefined ? member(top, key) : member(given, key));
+		const inherited = (key: string) => (member(node, key).value === undefined ? member(root, key) : member(node, key));
 		cases.push({
 			name,
 			template: parseTemplateConfig(inherited("template").value, dir, invalidInCase),
-			data: { ...topData, ...(await loadData(member(given, "data"), name)) },
+			data: { ...sharedData, ...(await loadData(member(node, "data"), name)) },
 			environment: {
-				...parseStringMap(member(top, "environment"), "environment", invalidInCase),
-				...parseStringMap(member(given, "environment"), "environment", invalidInCase),
+				...parseStringMap(member(root, "environment"), "environment", invalidInCase),
+				...parseStringMap(member(node, "environment"), "environment", invalidInCase),
 			},
 			nowMs: parseSpecTime(
 				parseString(inherited("time"), "time", invalidInCase) ?? "2000-01-01T00:00:00Z",
 				invalidInCase,
 			),
-			expected: parseExpected(given, dir, invalidInCase),
+			expected: parseExpected(node, dir, invalidInCase),
 		});
 	}
 
 	return cases;
 }
 
-function parseExpected(given: SpecValue, dir: string, invalid: ErrorFactory): Expected {
-	const text = (key: string) => parseString(member(given, key), key, invalid);
+function parseExpected(node: SpecValue, dir: string, invalid: ErrorFactory): Expected {
+	const text = (key: string) => parseString(member(node, key), key, invalid);
 	const expect = text("expect");
 	const file = expect === undefined ? undefined : resolve(dir, expect);
-	const wholeText = text("text") ?? (file === undefined ? undefined : readExpectedFile(file, invalid));
+	const expectedText = text("text") ?? (file === undefined ? undefined : readExpectedFile(file, invalid));
 	const error = text("error");
 
-	const files = member(given, "files");
-	const waits = member(given, "waits");
+	const files = member(node, "files");
+	const waits = member(node, "waits");
 	return {
-		text: wholeText,
+		text: expectedText,
 		file,
 		...(files.value === undefined ? {} : { files: parseStringMap(files, "files", invalid) }),
-		contains: parseStringList(member(given, "contains"), "contains", invalid),
+		contains: parseStringList(member(node, "contains"), "contains", invalid),
 		error,
 		...(waits.value === undefined ? {} : { waits: parseStringList(waits, "waits", invalid) }),
-		check: parseBoolean(member(given, "check").value, "check", invalid),
+		check: parseBoolean(member(node, "check").value, "check", invalid),
 	};
 }
 
@@ -156,8 +156,8 @@ function rejectUnknownKeys(map: PlainMap, known: readonly string[], invalid: Err
 }
 
 /** Builds a template's configuration from a path, or from the keys of a `template` block. */
-function parseTemplateConfig(given: unknown, dir: string, invalid: ErrorFactory): TemplateConfig {
-	const keys = typeof given === "string" ? { source: given } : given;
+function parseTemplateConfig(node: unknown, dir: string, invalid: ErrorFactory): TemplateConfig {
+	const keys = typeof node === "string" ? { source: node } : node;
 	if (!isMap(keys)) throw invalid("template must be a path or a map with the keys of a template block");
 
 	const { source, partials } = keys;
@@ -200,19 +200,19 @@ function parseString({ value, written }: SpecValue, key: string, invalid: ErrorF
 	throw invalid(`${key}: expected a string, got ${found}; put the text in quotes`);
 }
 
-function parseStringMap(given: SpecValue, key: string, invalid: ErrorFactory): Readonly<Record<string, string>> {
-	if (given.value === undefined) return {};
-	if (!isMap(given.value)) throw invalid(`${key}: expected a map of strings`);
-	const names = Object.keys(given.value);
+function parseStringMap(node: SpecValue, key: string, invalid: ErrorFactory): Readonly<Record<string, string>> {
+	if (node.value === undefined) return {};
+	if (!isMap(node.value)) throw invalid(`${key}: expected a map of strings`);
+	const names = Object.keys(node.value);
 	return Object.fromEntries(
-		names.map((name) => [name, parseString(member(given, name), `${key}: ${name}`, invalid) ?? ""]),
+		names.map((name) => [name, parseString(member(node, name), `${key}: ${name}`, invalid) ?? ""]),
 	);
 }
 
-function parseStringList(given: SpecValue, key: string, invalid: ErrorFactory): readonly string[] {
-	if (given.value === undefined) return [];
-	if (!Array.isArray(given.value)) return [parseString(given, key, invalid) ?? ""];
-	return given.value.map((_, position) => parseString(member(given, position), key, invalid) ?? "");
+function parseStringList(node: SpecValue, key: string, invalid: ErrorFactory): readonly string[] {
+	if (node.value === undefined) return [];
+	if (!Array.isArray(node.value)) return [parseString(node, key, invalid) ?? ""];
+	return node.value.map((_, position) => parseString(member(node, position), key, invalid) ?? "");
 }
 
 function parseBoolean(value: unknown, key: string, invalid: ErrorFactory): boolean {

@@ -109,10 +109,10 @@ function textDifference({ expected }: SpecCase, text: string): string {
  * match.
  */
 function filesDifference({ expected }: SpecCase, bundle: string): string {
-	const found = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));
-	const wanted = expected.files ?? {};
-	const names = [...new Set([...found.keys(), ...Object.keys(wanted)])].sort();
-	return names.map((name) => unifiedDiff(name, wanted[name], found.get(name))).join("");
+	const actualFiles = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));
+	const expectedFiles = expected.files ?? {};
+	const names = [...new Set([...actualFiles.keys(), ...Object.keys(expectedFiles)])].sort();
+	return names.map((name) => unifiedDiff(name, expectedFiles[name], actualFiles.get(name))).join("");
 }
 
 /** Applies the template's limits and check to the text. Returns the error message if the text is rejected. */

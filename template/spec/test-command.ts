@@ -43,13 +43,13 @@ export async function testCommand(args: readonly string[], print: (text: string)
 		for (const spec of await readSpec(file)) {
 			const { failure, text } = await runCase(spec);
 
-			const target = spec.expected.file;
-			const updated = values.update === true && target !== undefined && text !== undefined && failure !== undefined;
-			if (updated) writeFileSync(target, bytesOfText(text));
-			outcomes.push({ file, name: spec.name, failure: updated ? undefined : failure });
+			const expectedFile = spec.expected.file;
+			const isUpdated = values.update === true && expectedFile !== undefined && text !== undefined && failure !== undefined;
+			if (isUpdated) writeFileSync(expectedFile, bytesOfText(text));
+			outcomes.push({ file, name: spec.name, failure: isUpdated ? undefined : failure });
 
-			print(failure === undefined || updated ? `ok    ${file}: ${spec.name}\n` : `FAIL  ${file}: ${spec.name}\n`);
-			if (failure !== undefined && !updated) {
+			print(failure === undefined || isUpdated ? `ok    ${file}: ${spec.name}\n` : `FAIL  ${file}: ${spec.name}\n`);
+			if (failure !== undefined && !isUpdated) {
 				print(`${showInvisible(failure).replace(/^/gm, "      ").trimEnd()}\n`);
 			}
 		}

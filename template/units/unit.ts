@@ -77,7 +77,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const secretFiles = new SecretFiles(original.members.map(({ template }) => template));
 	const unit = {
 		...original,
-		members: original.members.map((member, at) => ({ ...member, template: secretFiles.observed(at) })),
+		members: original.members.map((member, at) => ({ ...member, template: secretFiles.trackedTemplate(at) })),
 	};
 
 	const { actions, wait } = unit;
@@ -87,8 +87,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const template = isBundle ? bundleTemplates(unit) : (unit.members[0] as Member).template;
 	const label = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 
-	// For each member that removes its obsolete files (`prune`), the record of the files that it has written.
-	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
+	// For each member that removes its obsolete files (`pruneFiles`), the record of the files that it has written.
+	const ownerships = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
 	let lastWrite: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
@@ -106,7 +106,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		};
 	}
 
-	async function check(file: PreparedFile, { settings, text, isSecret }: PublishedFile): Promise<void> {
+	async function checkFile(file: PreparedFile, { settings, text, isSecret }: PublishedFile): Promise<void> {
 		const { destination, temporary } = file;
 		const candidate = { destination, temporary, text };
 		try {
@@ -117,7 +117,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		}
 	}
 
-	async function run(errorPrefix: string, action: Command | undefined, timeoutMs: number): Promise<void> {
+	async function runAction(errorPrefix: string, action: Command | undefined, timeoutMs: number): Promise<void> {
 		if (action === undefined) return;
 
 		// The output of `verify` is captured for the error message, whereas a command's output is passed through.
@@ -135,7 +135,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const { haproxy } = deps;
 	// The marker file records that the command is still due, so that it runs even if we are killed after writing.
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
-	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
+	const pendingMark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
 	/**
 	 * Compares the new text of each destination with the file that HAProxy has loaded. The result is `same` if no reload
@@ -144,10 +144,10 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	async function compareWithLoaded(
 		files: readonly BundledFile[],
 	): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
-		const marks = command !== undefined && runsCommands;
+		const writesMarker = command !== undefined && runsCommands;
 		const comparisons = new Map<string, "foreign" | "same" | "other">();
 		for (const { destination, text } of files) {
-			comparisons.set(destination, (await haproxy?.files.compare(destination, text, marks)) ?? "foreign");
+			comparisons.set(destination, (await haproxy?.files.compare(destination, text, writesMarker)) ?? "foreign");
 		}
 		return comparisons;
 	}
@@ -166,16 +166,16 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			try {
 				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
 				if (deps.dry)
-					return { changed: await printDryRun(files.map(toPublishedFile), destinations, owners, secretFiles, deps) };
+					return { changed: await printDryRun(files.map(toPublishedFile), destinations, ownerships, secretFiles, deps) };
 
-				const isPending = lastWrite === undefined && mark?.exists() === true;
-				await claim(owners, destinations);
-				const loaded = await compareWithLoaded(files);
+				const isPending = lastWrite === undefined && pendingMark?.exists() === true;
+				await claimFiles(ownerships, destinations);
+				const comparisons = await compareWithLoaded(files);
 
-				const publication = await publishFiles(files.map(toPublishedFile), check, fileCache, async (changing) => {
+				const publication = await publishFiles(files.map(toPublishedFile), checkFile, fileCache, async (changing) => {
 					// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
 					// anyway.
-					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
+					if (changing.some((file) => !file.isStream && comparisons.get(file.destination) !== "same")) await pendingMark?.set();
 				});
 				logRendered(
 					deps.log,
@@ -193,15 +193,15 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 					if (isExposed && deps.warnsAboutReadableSecrets) secretFiles.warnOnce(member, destination, deps.log);
 				}
 
-				const pruned = await prune(owners, destinations);
-				if (pruned.length > 0) await mark?.set();
+				const pruned = await pruneFiles(ownerships, destinations);
+				if (pruned.length > 0) await pendingMark?.set();
 				for (const path of pruned) deps.log.info(`removed ${path}`);
 				lastWrite = { publication, files: files.map(({ destination }) => destination) };
 
-				const needingReload = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
+				const needingReload = publication.changed.filter(({ destination }) => comparisons.get(destination) !== "same");
 				// HAProxy may need a reload even if no file has changed now, because an earlier process may have been killed
 				// after writing the file but before running the command.
-				const hasUnloadedFile = [...loaded.values()].includes("other");
+				const hasUnloadedFile = [...comparisons.values()].includes("other");
 				return {
 					changed: publication.changed.length > 0 || pruned.length > 0 || hasUnloadedFile,
 					isPending,
@@ -216,19 +216,19 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				throw new DiscoError(code, `${template.name}: ${errorMessage(error)}`, { cause: error });
 			}
 		},
-		...(mark && { markPath: mark.path, recordFor: (text: string) => attemptRecord(mark, actions, text) }),
-		runCommand: () => run("", command, actions.commandTimeoutMs),
+		...(pendingMark && { markPath: pendingMark.path, recordFor: (text: string) => attemptRecord(pendingMark, actions, text) }),
+		runCommand: () => runAction("", command, actions.commandTimeoutMs),
 		async settled() {
 			if (!runsCommands) return;
 			const { files = [] } = lastWrite ?? {};
 
 			await haproxy?.files.loaded(files);
 			if (command !== undefined) haproxy?.reloaded(files);
-			await mark?.clear();
+			await pendingMark?.clear();
 		},
 		...(verify === undefined || !runsCommands
 			? {}
-			: { verify: () => run("verify: ", verify, actions.verifyTimeoutMs) }),
+			: { verify: () => runAction("verify: ", verify, actions.verifyTimeoutMs) }),
 		...(actions.onFail === "keep" || !runsCommands
 			? {}
 			: {
@@ -244,10 +244,10 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 						// If no previous file existed, there is no need to run the command again.
 						if (changed.some(({ previous }) => previous !== undefined)) {
-							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
+							await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
 						}
 						await haproxy?.files.loaded(files, /* wasRolledBack */ true);
-						await mark?.clear();
+						await pendingMark?.clear();
 					},
 				}),
 	};
@@ -257,12 +257,12 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
  * Returns the record of how often the command has been attempted for a text. Changing the command or its timeout resets
  * the count.
  */
-function attemptRecord(mark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
-	const record = mark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
+function attemptRecord(pendingMark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
+	const record = pendingMark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
 
 	// Record attempts only if the marker exists. Streams have none, because they are written and their command is run at
 	// every start anyway.
-	return { read: record.read, write: async (used) => (mark.exists() ? record.write(used) : undefined) };
+	return { read: record.read, write: async (used) => (pendingMark.exists() ? record.write(used) : undefined) };
 }
 
 /**
@@ -282,9 +282,9 @@ function markedPath({ members }: Unit): string {
  * of them is, and fails if any of them fails.
  */
 function bundleTemplates({ group, members }: Unit): Template {
-	const only = members.length === 1 ? members[0] : undefined;
+	const onlyMember = members.length === 1 ? members[0] : undefined;
 	return {
-		name: group === undefined ? (only?.template.name ?? "") : `group "${group}"`,
+		name: group === undefined ? (onlyMember?.template.name ?? "") : `group "${group}"`,
 		text: members.map(({ template }) => template.text).join("\0"),
 		async execute(lookup: Lookup, pacer: Pacer): Promise<Rendering> {
 			const parts: MemberRendering[] = [];
@@ -292,11 +292,11 @@ function bundleTemplates({ group, members }: Unit): Template {
 				const rendering = await template.execute(lookup, pacer);
 				const { forEach, destination } = config;
 				parts.push({ template, rendering, isBundle: forEach !== undefined, destination, member });
-				if (pacer.due()) await pacer.rest();
+				if (pacer.isSliceOver()) await pacer.startNextSlice();
 			}
 
 			const failed = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
-			const distinct = (list: "used" | "missing") => [
+			const uniqueDependencies = (list: "used" | "missing") => [
 				...new Map(
 					parts.flatMap(({ rendering }) => rendering[list]).map((dependency) => [dependency.id, dependency]),
 				).values(),
@@ -309,15 +309,15 @@ function bundleTemplates({ group, members }: Unit): Template {
 			});
 
 			return {
-				used: distinct("used"),
-				missing: distinct("missing"),
+				used: uniqueDependencies("used"),
+				missing: uniqueDependencies("missing"),
 				result: failed ?? { text: bundleText(files) },
 				sourceOf(id) {
 					const part = parts.find(({ rendering }) => rendering.used.some((dependency) => dependency.id === id));
 					return part?.rendering.sourceOf?.(id) ?? part?.template.name;
 				},
-				placeOf: (id) =>
-					parts.map(({ rendering }) => rendering.placeOf?.(id)).find((position) => position !== undefined),
+				positionOf: (id) =>
+					parts.map(({ rendering }) => rendering.positionOf?.(id)).find((position) => position !== undefined),
 			};
 		},
 	};
@@ -341,17 +341,17 @@ function destinationsByMember(files: readonly BundledFile[], members: number): D
 	);
 }
 
-async function claim(owners: readonly (Ownership | undefined)[], destinations: Destinations): Promise<void> {
-	for (const [member, owner] of owners.entries()) await owner?.claim(destinations[member] ?? []);
+async function claimFiles(ownerships: readonly (Ownership | undefined)[], destinations: Destinations): Promise<void> {
+	for (const [member, ownership] of ownerships.entries()) await ownership?.claim(destinations[member] ?? []);
 }
 
-async function prune(
-	owners: readonly (Ownership | undefined)[],
+async function pruneFiles(
+	ownerships: readonly (Ownership | undefined)[],
 	destinations: Destinations,
 ): Promise<readonly string[]> {
 	const pruned: string[] = [];
-	for (const [member, owner] of owners.entries())
-		pruned.push(...((await owner?.prune(destinations[member] ?? [])) ?? []));
+	for (const [member, ownership] of ownerships.entries())
+		pruned.push(...((await ownership?.prune(destinations[member] ?? [])) ?? []));
 	return pruned;
 }
 
@@ -359,7 +359,7 @@ async function prune(
 async function printDryRun(
 	files: readonly PublishedFile[],
 	destinations: Destinations,
-	owners: readonly (Ownership | undefined)[],
+	ownerships: readonly (Ownership | undefined)[],
 	secretFiles: SecretFiles,
 	deps: UnitDependencies,
 ): Promise<boolean> {
@@ -379,8 +379,8 @@ async function printDryRun(
 		else deps.print(`> ${destination}\n${text}`);
 	}
 
-	for (const [member, owner] of owners.entries()) {
-		for (const path of (await owner?.surplus(destinations[member] ?? [])) ?? []) {
+	for (const [member, ownership] of ownerships.entries()) {
+		for (const path of (await ownership?.findObsolete(destinations[member] ?? [])) ?? []) {
 			changed = true;
 			deps.print(
 				deps.diff ? await diff(path, undefined, secretFiles.hasUsedSecret(member)) : `> ${path} would be removed\n`,

@@ -8,7 +8,7 @@ import {
 	type Permissions,
 	type Policy,
 	parsePolicy,
-	ruleText,
+	formatRule,
 	serviceIdentityRules,
 	smallestPolicy,
 } from "../../agent/security/policy/index.ts";
@@ -126,7 +126,7 @@ describe("decisions of the real Consul", () => {
 				expect(await judge.allows(token, needs.map(questionOf))).toEqual(explained.map(({ allowed }) => allowed));
 
 				const possible = explained.filter(({ blocking }) => blocking.length === 0).map(({ need }) => need);
-				const smallest = smallestPolicy(policies, defaultPolicy, possible).map((rule) => ruleText(rule));
+				const smallest = smallestPolicy(policies, defaultPolicy, possible).map((rule) => formatRule(rule));
 				const more = await judge.addToken({
 					Policies: [...linked, { ID: await judge.addPolicy(smallest.join("\n")) }],
 				});

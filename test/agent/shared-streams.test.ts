@@ -142,7 +142,7 @@ describe("shared event streams", () => {
 		for (const { text } of clients) expect(text).toMatch(/"MQ==".*\n\nevent: error\ndata: "ACL not found"\n\n$/);
 
 		const refused = new RawClient(port).send(request("GET /v1/kv/a?stream").repeat(2));
-		for (let time = 0; time < 2; time++) expect(await refused.answer()).toMatch(/^HTTP\/1.1 403 /);
+		for (let time = 0; time < 2; time++) expect(await refused.readResponse()).toMatch(/^HTTP\/1.1 403 /);
 	});
 
 	it("end completely when the agent stops", async () => {

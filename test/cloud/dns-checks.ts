@@ -116,7 +116,7 @@ await check("a host that Cloudflare proxies stays proxied, also without a route"
 		body: JSON.stringify({ name, type: "A", content: "192.0.2.99", ttl: 1, proxied: true }),
 	});
 	await setHosts(open(), [name], ["192.0.2.1"]);
-	const [host] = await (await setHosts(open(), [name], ["192.0.2.2"], "gone"))();
+	const [host] = await (await setHosts(open(), [name], ["192.0.2.2"], "no-route"))();
 	deepStrictEqual(
 		host?.records.filter(({ isProxied }) => isProxied).map(({ value }) => value),
 		["192.0.2.2"],

@@ -2,7 +2,7 @@ import { deployProject } from "../../cli/commands/deploy/deploy-project.ts";
 import { deployError } from "../../cli/commands/deploy/errors.ts";
 import { Output, type Report } from "../../cli/commands/deploy/output.ts";
 import { rollBackProject } from "../../cli/commands/deploy/roll-back-project.ts";
-import type { Choices, Session } from "../../cli/commands/deploy/session.ts";
+import type { UserOptions, Session } from "../../cli/commands/deploy/session.ts";
 import { Journal } from "../../cli/commands/deploy/steps/journal.ts";
 import { pause } from "../../lib/env/index.ts";
 import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";
@@ -20,7 +20,7 @@ export interface Interruption {
 	readonly afterMs: number;
 }
 
-interface CommandOptions extends Partial<Choices> {
+interface CommandOptions extends Partial<UserOptions> {
 	readonly isRollback?: boolean;
 	readonly interruption?: Interruption | undefined;
 }
@@ -147,8 +147,8 @@ export class World {
 			removesOrphans: false,
 			allowsNewMounts: false,
 		};
-		const all = { ...nothing, services: [], isDryRun: false, selection: "", ...choices };
-		const session = { ...context, project, hosts, journal, choices: all, startMs: clock.monotonicMs() };
+		const all = { ...nothing, services: [], isDryRun: false, selectionFlags: "", ...choices };
+		const session = { ...context, project, hosts, journal, userOptions: all, startMs: clock.monotonicMs() };
 
 		const timer = clock.after(interruption?.afterMs ?? commandMsMax, () => {
 			print(interruption?.kind ?? "the command does not end");

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { reaperMark, reaperScript } from "../../lib/process/process-one.ts";
+import { reaperVariable, reaperScript } from "../../lib/process/process-one.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
@@ -15,7 +15,7 @@ const discoEnv = join(dir, "disco-env.mjs");
  * the shell.
  */
 const { execve } = process as { readonly execve?: unknown };
-const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript(false), "disco-env"] : [];
+const reaper = execve === undefined ? ["env", `${reaperVariable}=1`, "sh", "-c", reaperScript(false), "disco-env"] : [];
 const inNamespace = ["--pid", "--fork", "--mount-proc", "--kill-child", ...reaper, process.execPath, discoEnv];
 
 describe("disco-env as process 1", () => {
@@ -42,7 +42,7 @@ describe("disco-env as process 1", () => {
 			while zombies=$(grep -l '^State:.Z' /proc/[0-9]*/status 2>/dev/null | wc -l); [ "$zombies" != 0 ] && [ $tries -lt 100 ]; do
 				tries=$((tries + 1)); sleep 0.05
 			done
-			echo "zombies=$zombies odd=$(tr '\\0' '\\n' < /proc/$$/environ | grep '^odd') mark=$(env | grep -c ${reaperMark}) words=$*"
+			echo "zombies=$zombies odd=$(tr '\\0' '\\n' < /proc/$$/environ | grep '^odd') mark=$(env | grep -c ${reaperVariable}) words=$*"
 			exit 7`,
 		);
 

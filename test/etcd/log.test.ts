@@ -69,19 +69,19 @@ describe("a log in a real etcd", () => {
 		for (let at = 0; at < 60; at++) await first.write(value());
 		await eventually("a snapshot", () => first.log.state().snapshotIndex >= 50);
 
-		expect(first.log.figures()).toMatchObject({
+		expect(first.log.stats()).toMatchObject({
 			isReachable: true,
 			hasNoSpace: false,
 			version: expect.stringMatching(/^3/),
 		});
-		expect(first.log.figures().snapshotBytes).toBeGreaterThan(4_000_000);
+		expect(first.log.stats().snapshotBytes).toBeGreaterThan(4_000_000);
 
 		const second = await server({ id: "s2" });
 		expect(second.machine.items).toEqual(first.machine.items);
 		const pieces = new List();
 		pieces.items = ["old", value()];
 
-		const index = await first.log.restore({ pieces: pieces.snapshot(), newestIndex: 500, giveWay: async () => {} });
+		const index = await first.log.restore({ pieces: pieces.snapshot(), newestIndex: 500, yieldToEventLoop: async () => {} });
 		expect(index).toBe(501);
 		expect(first.machine.items).toEqual(pieces.items);
 

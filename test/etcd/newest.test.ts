@@ -34,7 +34,7 @@ test("the newest etcd stores the log, also if the list of its members begins wit
 	await eventually("the server leads", () => server.log.state().role === "leader");
 	for (let count = 0; count < 20; count++) await server.write(String(count));
 	await eventually("a snapshot", () => server.log.state().snapshotIndex > 0);
-	expect(server.log.figures()).toMatchObject({
+	expect(server.log.stats()).toMatchObject({
 		endpoint: `${host}:${voter.port}`,
 		version: expect.stringMatching(/^3\.7/),
 	});

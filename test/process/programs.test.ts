@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { signalProcess } from "../../lib/process/group.ts";
-import { listProcesses, processLink } from "../../lib/process/process-table.ts";
+import { listProcesses, readProcLink } from "../../lib/process/process-table.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory } from "../support/busybox.ts";
@@ -58,7 +58,7 @@ function startTool(tool: "env" | "template", way: Way, config: object, files: Re
 		writeFileSync(join(cwd, name), content, { mode: 0o755 });
 	}
 
-	const processes = () => listProcesses().filter(({ pid }) => processLink(pid, "cwd") === cwd);
+	const processes = () => listProcesses().filter(({ pid }) => readProcLink(pid, "cwd") === cwd);
 	onTestFinished(() => {
 		for (const { pid } of processes()) signalProcess(pid, "SIGKILL");
 		rmSync(cwd, { recursive: true, force: true });

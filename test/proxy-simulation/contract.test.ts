@@ -167,7 +167,7 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	const moved = `${paths.master}.moved`;
 	system.move(paths.master, moved);
 	await client.askMaster(moved, "reload", timeoutMs).catch(ignoreNoReply);
-	seen.push(await status(), await system.accepts(moved), await master.openStreams());
+	seen.push(await status(), await system.accepts(moved), await master.countOpenStreams());
 	seen.push((await master.oldWorkers(timeoutMs)).length, await ask(`show ssl crt-list ${paths.certificateList}`));
 
 	breakFile(true);

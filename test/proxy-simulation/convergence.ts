@@ -45,7 +45,7 @@ function certificateDifference({ containers, edge }: Scene, worker: Worker, site
 	if (!site.url.startsWith("https:") || containers.of(site).length === 0) return undefined;
 	const host = site.url.slice("https://".length, -1);
 
-	const refusal = edge.balancer?.proxy.driver?.certificateRefusal(host);
+	const refusal = edge.balancer?.proxy.driver?.certificateRejection(host);
 	if (refusal !== undefined) return `the balancer reports for ${host}: ${refusal}`;
 
 	const isCurrent = worker.certificates.served.get(host) === edge.stored.certificates.get(host)?.pem;

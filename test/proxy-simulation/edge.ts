@@ -64,7 +64,7 @@ export class Edge {
 		const { balancer } = this;
 		balancer?.clock.after(this.#world.between(0, this.#world.latencyMs), () => {
 			balancer.inputChanged(this.#services);
-			this.#fence.confirmed();
+			this.#fence.balancerConfirmed();
 		});
 	}
 

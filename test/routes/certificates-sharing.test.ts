@@ -72,7 +72,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		running.push(certificates);
 		await certificates.start();
 		void certificates.run(new AbortController().signal);
-		certificates.want(new Set(hosts));
+		certificates.setHosts(new Set(hosts));
 
 		return certificates;
 	};
@@ -145,7 +145,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		await certificateOf(balancer, "app59.test");
 
 		const before = balancer.state();
-		balancer.want(new Set([...hosts.slice(1), "new.test"]));
+		balancer.setHosts(new Set([...hosts.slice(1), "new.test"]));
 		const { certificates } = balancer.state();
 		expect([certificates.has("new.test"), certificates.has("app0.test"), before.certificates.has("new.test")]).toEqual([
 			true,
@@ -225,7 +225,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 
 		aheadMs = 91 * 86_400_000;
 		await problemOf(balancer, name, "its certificate expired on");
-		balancer.want(new Set());
+		balancer.setHosts(new Set());
 
 		await eventually("the removal", async () => {
 			aheadMs += 86_400_000;

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { findPlace } from "../../template/balancer/certificates/acme/zone-place.ts";
+import { findChallengeTarget } from "../../template/balancer/certificates/acme/zone-place.ts";
 import { openProvider } from "../../template/balancer/dns/providers.ts";
-import { askByTcp } from "../../template/balancer/dns/transport.ts";
+import { sendOverTcp } from "../../template/balancer/dns/transport.ts";
 import { freePort } from "../agent/support.ts";
 import { checkHosts, checkProvider } from "../support/dns-contract.ts";
 import {
@@ -106,7 +106,7 @@ describe.each([
 	])("refuses a reply that %s", async (reason, damage) => {
 		const relay = createServer((socket) =>
 			socket.once("data", (data) => {
-				void askByTcp({ host, port, timeoutMs: 30_000 }, data.subarray(2))
+				void sendOverTcp({ host, port, timeoutMs: 30_000 }, data.subarray(2))
 					.then(damage)
 					.then((reply) => socket.end(Buffer.concat([Buffer.from([0, reply.length]), reply])));
 			}),
@@ -122,7 +122,7 @@ describe.each([
 			resolveCname: async (name: string) => (/customer|plain/.test(name) ? ["step.example.org"] : []),
 		};
 		const find = (name: string) =>
-			findPlace(`_acme-challenge.${name}`, { provider: open(), resolver, clock: nodeClock, log: silentLogger });
+			findChallengeTarget(`_acme-challenge.${name}`, { provider: open(), resolver, clock: nodeClock, log: silentLogger });
 		for (const name of ["plain.example.org", "nas.home.example.org", "home.example.org"])
 			expect(await find(name)).toMatchObject({ name: `_acme-challenge.${name}`, zone: "example.org" });
 		for (const name of ["alias.example.org", "customer.example.com"])

@@ -4,7 +4,7 @@ import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { DnsChallenges } from "../../template/balancer/certificates/acme/dns-challenges.ts";
 import { Secret } from "../../template/balancer/certificates/secret.ts";
-import type { Records } from "../../template/balancer/certificates/store.ts";
+import type { SharedRecords } from "../../template/balancer/certificates/store.ts";
 import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
@@ -15,7 +15,7 @@ const [host, dir] = [newHost(), newDir()];
 const { signal } = new AbortController();
 const values = ["v".repeat(43)];
 const notes = new Map<string, JsonObject>();
-const records: Records = {
+const records: SharedRecords = {
 	get: (key) => notes.get(key),
 	keys: () => notes.keys(),
 	async update(_keys, change) {
@@ -71,7 +71,7 @@ test("hosts keep the addresses of a wildcard during simultaneous challenges, and
 	const dns = challenges();
 	const seen: unknown[] = [];
 	await Promise.all(
-		names.map((name) => dns.during(name, values, async () => void seen.push(await resolveAll()), signal)),
+		names.map((name) => dns.withTxtRecords(name, values, async () => void seen.push(await resolveAll()), signal)),
 	);
 
 	expect(seen).toEqual(names.map(() => before));
@@ -81,7 +81,7 @@ test("hosts keep the addresses of a wildcard during simultaneous challenges, and
 test("another balancer removes the copies of one that has crashed", async () => {
 	const names = ["crash.example.org"];
 	await new Promise(
-		(published) => void challenges().during("crash.example.org", values, () => new Promise(published), signal),
+		(published) => void challenges().withTxtRecords("crash.example.org", values, () => new Promise(published), signal),
 	);
 	expect(await existing(names)).toEqual(names);
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { type HostProvider, splitIntoBatches } from "../../template/balancer/dns/host-records.ts";
 import type { DnsProvider } from "../../template/balancer/dns/provider.ts";
-import type { Need } from "../../template/balancer/records/names.ts";
+import type { RecordNeed } from "../../template/balancer/records/names.ts";
 import { planHost } from "../../template/balancer/records/plan.ts";
 
 const samples = [
@@ -41,7 +41,7 @@ export async function setHosts(
 	provider: DnsProvider & HostProvider,
 	names: readonly string[],
 	Addresses: readonly string[],
-	need: Need = "own",
+	need: RecordNeed = "own-records",
 ) {
 	const zone = await provider.findZone("example.org");
 	ok(zone !== undefined);
@@ -62,7 +62,7 @@ export async function checkHosts(provider: DnsProvider & HostProvider): Promise<
 
 	const names = ["example.org", "*.many.example.org", "moved.example.org"];
 	for (const addresses of [threeMachines, threeMachines.slice(2, 3), []]) {
-		const read = await setHosts(provider, names, addresses, addresses.length > 0 ? "own" : "gone");
+		const read = await setHosts(provider, names, addresses, addresses.length > 0 ? "own-records" : "no-route");
 		const wanted = addresses.length > 0 ? [...addresses, "heritage=disco,owner=test"].sort() : [];
 		deepStrictEqual(
 			(await read()).map(({ records }) => records.map(({ value }) => value).sort()),

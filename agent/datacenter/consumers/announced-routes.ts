@@ -6,7 +6,7 @@ import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/j
 /** Unknown fields are ignored, because a newer balancer may send more. */
 const lenient = { ignoreUnknown: true };
 
-const traffic = objectOf(
+const trafficBody = objectOf(
 	{
 		Requests: integer,
 		Errors: integer,
@@ -19,7 +19,7 @@ const traffic = objectOf(
 	lenient,
 );
 
-const instance = objectOf(
+const instanceBody = objectOf(
 	{
 		ID: text,
 		Node: text,
@@ -29,7 +29,7 @@ const instance = objectOf(
 		Ejected: boolean,
 		Way: text,
 		Problem: text,
-		Traffic: traffic,
+		Traffic: trafficBody,
 	},
 	lenient,
 );
@@ -49,8 +49,8 @@ export const routeBody = objectOf(
 		Warnings: listOf(text),
 		Options: listOf(text),
 		Certificate: objectOf({ Source: text, NotAfter: text }, lenient),
-		Traffic: traffic,
-		Instances: listOf(instance),
+		Traffic: trafficBody,
+		Instances: listOf(instanceBody),
 	},
 	lenient,
 );
@@ -60,30 +60,30 @@ export const routeBody = objectOf(
  * "down" for a route and "invalid" for an instance. `truncate` shortens strings that are too long.
  */
 export function toRouteReport(
-	given: ReturnType<typeof routeBody>,
+	input: ReturnType<typeof routeBody>,
 	truncate: (text: string | undefined) => string,
 ): RouteReport {
-	const { Certificate: certificate } = given;
+	const { Certificate: certificate } = input;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
-	const cause = routeCauses.find((each) => each === given.Cause);
-	const [Since, ServedAt] = [normalizeTime(given.Since), normalizeTime(given.ServedAt)];
+	const cause = routeCauses.find((each) => each === input.Cause);
+	const [Since, ServedAt] = [normalizeTime(input.Since), normalizeTime(input.ServedAt)];
 
 	return {
-		Address: truncate(given.Address),
-		Service: truncate(given.Service),
-		...(given.Project && { Project: truncate(given.Project) }),
-		State: (["ok", "degraded", "refused"] as const).find((state) => state === given.State) ?? "down",
-		Ready: given.Ready ?? 0,
-		Total: given.Total ?? 0,
-		Problems: (given.Problems ?? []).map(truncate),
+		Address: truncate(input.Address),
+		Service: truncate(input.Service),
+		...(input.Project && { Project: truncate(input.Project) }),
+		State: (["ok", "degraded", "refused"] as const).find((state) => state === input.State) ?? "down",
+		Ready: input.Ready ?? 0,
+		Total: input.Total ?? 0,
+		Problems: (input.Problems ?? []).map(truncate),
 		...(cause && { Cause: cause }),
 		...(Since && { Since }),
 		...(ServedAt && { ServedAt }),
-		...(given.Warnings && { Warnings: given.Warnings.map(truncate) }),
-		Options: (given.Options ?? []).map(truncate),
+		...(input.Warnings && { Warnings: input.Warnings.map(truncate) }),
+		Options: (input.Options ?? []).map(truncate),
 		...(certificate && { Certificate: { Source: source, NotAfter: truncate(certificate.NotAfter) } }),
-		Traffic: toRouteTraffic(given.Traffic),
-		Instances: (given.Instances ?? []).map(
+		Traffic: toRouteTraffic(input.Traffic),
+		Instances: (input.Instances ?? []).map(
 			(each): RouteInstanceReport => ({
 				ID: truncate(each.ID),
 				Node: truncate(each.Node),
@@ -100,8 +100,8 @@ export function toRouteReport(
 }
 
 /** Converts a time to ISO 8601 in UTC, so that times can be compared as strings. */
-function normalizeTime(given: string | undefined): string | undefined {
-	const timeMs = Date.parse(given ?? "");
+function normalizeTime(input: string | undefined): string | undefined {
+	const timeMs = Date.parse(input ?? "");
 	return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString();
 }
 
@@ -109,13 +109,13 @@ function normalizeTime(given: string | undefined): string | undefined {
  * Returns the `Way` field, which says by which network path the balancer reaches the instance. An unknown value is
  * omitted.
  */
-function toWayField(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
-	const Way = (["local", "linked", "published", "down"] as const).find((each) => each === given);
+function toWayField(input: string | undefined): Pick<RouteInstanceReport, "Way"> {
+	const Way = (["local", "linked", "published", "down"] as const).find((each) => each === input);
 	return Way === undefined ? {} : { Way };
 }
 
-function toRouteTraffic(given: ReturnType<typeof traffic> = {}): RouteTraffic {
-	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0, ClientErrors, Open, MeanMs } = given;
+function toRouteTraffic(input: ReturnType<typeof trafficBody> = {}): RouteTraffic {
+	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0, ClientErrors, Open, MeanMs } = input;
 	return {
 		Requests,
 		Errors,

@@ -21,9 +21,9 @@ const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
 const roles = ["serves", "waits", "held"] as const;
 
-const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
-const probe = objectOf({ State: text, Status: number, Text: text, DurationMs: number }, lenient);
-const instance = objectOf(
+const countsBody = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
+const probeBody = objectOf({ State: text, Status: number, Text: text, DurationMs: number }, lenient);
+const instanceBody = objectOf(
 	{
 		ID: text,
 		Node: text,
@@ -31,23 +31,23 @@ const instance = objectOf(
 		Ejected: boolean,
 		StandsBy: boolean,
 		Reachable: boolean,
-		Counts: counts,
-		Probe: probe,
+		Counts: countsBody,
+		Probe: probeBody,
 		Role: text,
 	},
 	lenient,
 );
-const series = objectOf(
+const seriesBody = objectOf(
 	{ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers },
 	lenient,
 );
-const history = objectOf(
+const historyBody = objectOf(
 	{
 		StartMs: number,
 		EndMs: number,
 		StepMs: number,
-		Total: series,
-		Instances: listOf(objectOf({ Name: text, Series: series }, lenient)),
+		Total: seriesBody,
+		Instances: listOf(objectOf({ Name: text, Series: seriesBody }, lenient)),
 		Marks: listOf(objectOf({ TimeMs: number, Kind: text, Instance: text, Text: text }, lenient)),
 	},
 	lenient,
@@ -58,17 +58,17 @@ export const routeTrafficBody = objectOf(
 		Address: text,
 		Project: text,
 		Service: text,
-		Instances: listOf(instance),
-		Counts: counts,
+		Instances: listOf(instanceBody),
+		Counts: countsBody,
 		IsLoading: boolean,
-		History: history,
+		History: historyBody,
 	},
 	lenient,
 );
 
 /** Converts a route in a balancer's response, with defaults for missing fields. */
-export function toRouteTrafficDetail(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
-	const Instances = given.Instances?.map(
+export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
+	const Instances = input.Instances?.map(
 		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }): InstanceTraffic => ({
 			ID: truncateText(ID),
 			Node: truncateText(Node),
@@ -83,17 +83,17 @@ export function toRouteTrafficDetail(given: ReturnType<typeof routeTrafficBody>)
 	);
 
 	return {
-		Address: truncateText(given.Address),
-		...(given.Project && { Project: truncateText(given.Project) }),
-		Service: truncateText(given.Service),
+		Address: truncateText(input.Address),
+		...(input.Project && { Project: truncateText(input.Project) }),
+		Service: truncateText(input.Service),
 		...(Instances && { Instances }),
-		...(given.Counts && { Counts: { ...noCounts, ...given.Counts } }),
-		...(given.IsLoading && { IsLoading: true }),
-		...(given.History && { History: toTrafficHistory(given.History) }),
+		...(input.Counts && { Counts: { ...noCounts, ...input.Counts } }),
+		...(input.IsLoading && { IsLoading: true }),
+		...(input.History && { History: toTrafficHistory(input.History) }),
 	};
 }
 
-function toInstanceProbe({ State, Status, Text, DurationMs }: ReturnType<typeof probe>): InstanceProbe {
+function toInstanceProbe({ State, Status, Text, DurationMs }: ReturnType<typeof probeBody>): InstanceProbe {
 	return {
 		State: State === "works" || State === "responds" || State === "fails" ? State : "pending",
 		...(Status !== undefined && { Status }),
@@ -102,8 +102,8 @@ function toInstanceProbe({ State, Status, Text, DurationMs }: ReturnType<typeof 
 	};
 }
 
-function toTrafficHistory(given: ReturnType<typeof history>): TrafficHistory {
-	const { StartMs = 0, EndMs = 0, StepMs = 0, Total, Instances = [], Marks = [] } = given;
+function toTrafficHistory(input: ReturnType<typeof historyBody>): TrafficHistory {
+	const { StartMs = 0, EndMs = 0, StepMs = 0, Total, Instances = [], Marks = [] } = input;
 	return {
 		StartMs,
 		EndMs,
@@ -118,8 +118,8 @@ function toTrafficHistory(given: ReturnType<typeof history>): TrafficHistory {
 	};
 }
 
-function toTrafficSeries(given: ReturnType<typeof series> = {}): TrafficSeries {
-	const { Requests = [], ClientErrors = [], Errors = [], MeanMs = [], Open = [] } = given;
+function toTrafficSeries(input: ReturnType<typeof seriesBody> = {}): TrafficSeries {
+	const { Requests = [], ClientErrors = [], Errors = [], MeanMs = [], Open = [] } = input;
 	return { Requests, ClientErrors, Errors, MeanMs, Open };
 }
 
@@ -133,8 +133,8 @@ export function parseTrafficQuestion(
 	if (View !== "counts" && View !== "summary" && View !== "history")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; use counts, summary or history");
 
-	const subjects = Routes.length + Services.length;
-	if (subjects === 0 || subjects > trafficSubjectsMax)
+	const subjectCount = Routes.length + Services.length;
+	if (subjectCount === 0 || subjectCount > trafficSubjectsMax)
 		throw new DiscoError("JSON_FIELD_INVALID", `Specify 1 to ${trafficSubjectsMax} routes and services in total`);
 
 	if (Probe !== undefined && (Probe === "" || Probe.length > probeTokenLengthMax))

@@ -12,7 +12,7 @@ export const turnBytesMax = 1024 * 1024;
 
 /** Unknown fields are ignored, because a newer balancer may send more. */
 const lenient = { ignoreUnknown: true };
-const request = objectOf(
+const requestBody = objectOf(
 	{
 		Time: text,
 		Client: text,
@@ -29,9 +29,9 @@ const request = objectOf(
 	},
 	lenient,
 );
-const log = objectOf(
+const logBody = objectOf(
 	{
-		Requests: listOf(request),
+		Requests: listOf(requestBody),
 		Last: integer,
 		HasGap: boolean,
 		Logs: boolean,
@@ -42,7 +42,7 @@ const log = objectOf(
 	lenient,
 );
 
-export const turnBody = objectOf({ Balancer: text, Question: integer, Log: log }, lenient);
+export const turnBody = objectOf({ Balancer: text, Question: integer, Log: logBody }, lenient);
 
 /**
  * Converts a balancer's turn, with defaults for missing fields, and truncates overlong strings and lists. Fails with
@@ -54,8 +54,8 @@ export function toBalancerTurn({ Balancer = "", Question = 0, Log }: ReturnType<
 	return { Balancer, Question, ...(Log && { Log: toBalancerLog(Log) }) };
 }
 
-function toBalancerLog(given: ReturnType<typeof log>): BalancerLog {
-	const { Requests = [], Last = 0, HasGap = false, Logs = false, Bans = false, TrustedProxies = [] } = given;
+function toBalancerLog(input: ReturnType<typeof logBody>): BalancerLog {
+	const { Requests = [], Last = 0, HasGap = false, Logs = false, Bans = false, TrustedProxies = [] } = input;
 
 	const requests = Requests.slice(-loggedRequestsMax).map((each) => ({
 		Time: truncateText(each.Time),
@@ -72,6 +72,6 @@ function toBalancerLog(given: ReturnType<typeof log>): BalancerLog {
 		Cause: truncateText(each.Cause),
 	}));
 
-	const Traffic = given.Traffic?.map(toRouteTrafficDetail);
+	const Traffic = input.Traffic?.map(toRouteTrafficDetail);
 	return { Requests: requests, Last, HasGap, Logs, Bans, TrustedProxies, ...(Traffic && { Traffic }) };
 }

@@ -15,7 +15,7 @@ import {
 import type { CommitTimes } from "./commit-times.ts";
 import {
 	type ConsumerReport,
-	clockDifference,
+	estimateClockOffset,
 	decodeReport,
 	encodeRenewal,
 	type SeenClient,
@@ -25,7 +25,7 @@ import { RequestRelay } from "./request-relay.ts";
 import { buildTrace, type ReportedChange } from "./traces.ts";
 
 /** A report is valid for this long. Agents resend it every 30 s. */
-const reportKeptMs = 90_000;
+const reportTtlMs = 90_000;
 /** The maximum total size of all reports, in characters. */
 const reportsSizeMax = 64 * 1024 * 1024;
 /** The maximum number of entries in a response. */
@@ -54,7 +54,7 @@ interface ConsumerDependencies {
 	readonly commits: CommitTimes;
 	readonly datacenter: string;
 	/** Returns the name of this server's node. */
-	readonly ownNode: () => string;
+	readonly localNode: () => string;
 }
 
 /**
@@ -63,14 +63,14 @@ interface ConsumerDependencies {
  * tools, such as the registrator and the balancer.
  */
 export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
-	const { clock, commits, datacenter, ownNode } = deps;
+	const { clock, commits, datacenter, localNode } = deps;
 	const reports = new Map<string, StoredReport>();
 	const relay = new RequestRelay(clock);
 
 	// Deletes expired reports and returns the others, without their tools if those have expired.
 	function currentReports(): readonly ConsumerReport[] {
 		const nowMs = clock.monotonicMs();
-		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportKeptMs) reports.delete(node);
+		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportTtlMs) reports.delete(node);
 		return [...reports.values()].map(({ report, atMs, toolsValidMs }) =>
 			nowMs - atMs > toolsValidMs ? { ...report, Tools: [] } : report,
 		);
@@ -83,7 +83,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 	}
 
 	// Fails if storing this report in place of the node's previous one would exceed `reportsSizeMax`.
-	function requireRoom(node: string, encoded: string): void {
+	function requireCapacity(node: string, encoded: string): void {
 		// Called only to delete the expired reports, so that they do not count.
 		currentReports();
 		let size = encoded.length;
@@ -104,25 +104,25 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 	return {
 		async report(node, encoded, options) {
 			await server.admit(options);
-			const known = reports.get(node);
-			if (known?.renewal === encoded) {
-				reports.set(node, { ...known, atMs: clock.monotonicMs() });
+			const existing = reports.get(node);
+			if (existing?.renewal === encoded) {
+				reports.set(node, { ...existing, atMs: clock.monotonicMs() });
 				return;
 			}
 
-			requireRoom(node, encoded);
+			requireCapacity(node, encoded);
 			const report = await inSlices(decodeReport(encoded), nodeClock);
 			// Check again, because other reports may have been stored during decoding.
-			requireRoom(node, encoded);
+			requireCapacity(node, encoded);
 
 			const previous = reports.get(node);
 			// A report without `Clients` updates only the tools. The previous clients are kept, so their size still counts.
-			const keptSize = report.Clients === undefined ? (previous?.fullSize ?? 0) : 0;
-			const differenceMs = clockDifference(previous?.clockOffsetMs, report.SentMs, clock.nowMs());
+			const retainedSize = report.Clients === undefined ? (previous?.fullSize ?? 0) : 0;
+			const differenceMs = estimateClockOffset(previous?.clockOffsetMs, report.SentMs, clock.nowMs());
 			// This server's own agent uses the same clock, so a small difference is only transit time and is ignored. A large
 			// one is real: it arises when this server corrects its time because most servers disagree with the machine's
 			// clock.
-			const clockOffsetMs = node === ownNode() && Math.abs(differenceMs) <= localClockToleranceMs ? 0 : differenceMs;
+			const clockOffsetMs = node === localNode() && Math.abs(differenceMs) <= localClockToleranceMs ? 0 : differenceMs;
 			const toServerTime = (tool: Tool) =>
 				tool.Changes === undefined ? tool : { ...tool, Changes: shiftChanges(tool.Changes, clockOffsetMs) };
 
@@ -132,9 +132,9 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 					Tools: report.Tools.map(toServerTime),
 					Node: node,
 				},
-				size: keptSize + encoded.length,
-				fullSize: report.Clients === undefined ? keptSize : encoded.length,
-				toolsValidMs: report.ToolsValidMs ?? reportKeptMs,
+				size: retainedSize + encoded.length,
+				fullSize: report.Clients === undefined ? retainedSize : encoded.length,
+				toolsValidMs: report.ToolsValidMs ?? reportTtlMs,
 				renewal: encodeRenewal(report.SentMs),
 				clockOffsetMs,
 				atMs: clock.monotonicMs(),
@@ -155,11 +155,11 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 				};
 
 				// The timeline applies the limit after this filter, so changes that fail it do not count.
-				const isWanted = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
-				const { changes } = server.store.timeline(question, undefined, isWanted).value;
+				const isRelevant = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
+				const { changes } = server.store.timeline(question, undefined, isRelevant).value;
 
 				const reported = groupByService(currentReports().flatMap(listChanges));
-				const leader = ownNode();
+				const leader = localNode();
 				return changes.map((change): Trace => {
 					const serviceChanges = reported.get(foldCase(change.serviceName ?? "")) ?? [];
 					return buildTrace(change, serviceChanges, { commits, leader, datacenter });
@@ -183,9 +183,9 @@ function groupByService(changes: readonly ReportedChange[]): ReadonlyMap<string,
 	const groups = new Map<string, ReportedChange[]>();
 	for (const each of changes) {
 		const name = foldCase(each.change.Service);
-		const known = groups.get(name);
-		if (known === undefined) groups.set(name, [each]);
-		else known.push(each);
+		const existing = groups.get(name);
+		if (existing === undefined) groups.set(name, [each]);
+		else existing.push(each);
 	}
 	return groups;
 }
@@ -217,7 +217,7 @@ interface ConsumerContext {
 	readonly subject: Use;
 	/** The node of the agent that the client talks to. */
 	readonly agent: NodeRecord | undefined;
-	readonly owners: Owners;
+	readonly owners: AddressOwners;
 }
 
 function toConsumer(
@@ -264,7 +264,7 @@ export function dependsOn(use: Use, subject: Use): boolean {
 }
 
 /** The services and nodes that IP addresses belong to. They identify a client by its address. */
-interface Owners {
+interface AddressOwners {
 	/** Maps an address to the only service that has instances there. Addresses shared by several services are omitted. */
 	readonly services: ReadonlyMap<string, string>;
 	readonly nodes: ReadonlyMap<string, string>;
@@ -274,16 +274,16 @@ interface Owners {
  * Caches the address owners for each state of the catalog. The key is the list of services, which stays the same object
  * until something changes.
  */
-const cache = new WeakMap<object, Owners>();
+const ownersCache = new WeakMap<object, AddressOwners>();
 
-function addressOwners(store: StateStore): Owners {
+function addressOwners(store: StateStore): AddressOwners {
 	const { value: services } = withoutPause(store.allServices(undefined));
-	const owners = cache.get(services) ?? findOwners(services);
-	cache.set(services, owners);
+	const owners = ownersCache.get(services) ?? findOwners(services);
+	ownersCache.set(services, owners);
 	return owners;
 }
 
-function findOwners(all: readonly (readonly InstanceRecord[])[]): Owners {
+function findOwners(all: readonly (readonly InstanceRecord[])[]): AddressOwners {
 	const services = new Map<string, string>();
 	const nodes = new Map<string, string>();
 	const shared = new Set<string>();

@@ -9,11 +9,11 @@ const watchersMax = 10_000;
 /** The maximum number of (DNS client, name) pairs. A new pair evicts the least recently seen one. */
 const lookupsMax = 10_000;
 /** The minimum time between two updates of the same pair. */
-const lookupPauseMs = 9_000;
+const lookupUpdateIntervalMs = 9_000;
 /** A client stays listed for this long after its request ends, because most clients send the next one immediately. */
-const watcherKeptMs = 60_000;
+const watcherRetentionMs = 60_000;
 /** A DNS client stays listed for this long after its last lookup. */
-const lookupKeptMs = 60 * 60 * 1000;
+const lookupRetentionMs = 60 * 60 * 1000;
 
 /** A client's blocking query or event stream. */
 export interface WatchingClient {
@@ -89,23 +89,23 @@ export class ConsumerLog {
 			this.#clientsVersion++;
 		}
 
-		const found = watcher;
-		found.waiting++;
+		const activeWatcher = watcher;
+		activeWatcher.waiting++;
 		return () => {
-			found.waiting--;
-			found.lastSeenMs = this.#clock.nowMs();
+			activeWatcher.waiting--;
+			activeWatcher.lastSeenMs = this.#clock.nowMs();
 		};
 	}
 
 	/** Records that a DNS client looked up a name, at most once every 10 s for the same client and name. */
 	recordLookup(use: Use, request: string, address: string): void {
 		const key = `${request}\n${address}`;
-		const known = this.#lookups.peek(key);
+		const previous = this.#lookups.peek(key);
 		const nowMs = this.#clock.nowMs();
-		if (this.period.left <= 0 || (known !== undefined && nowMs - known.LastSeenMs < lookupPauseMs)) return;
+		if (this.period.left <= 0 || (previous !== undefined && nowMs - previous.LastSeenMs < lookupUpdateIntervalMs)) return;
 
 		this.period.left--;
-		if (known === undefined) this.#clientsVersion++;
+		if (previous === undefined) this.#clientsVersion++;
 		this.#lookups.set(key, {
 			Kind: "dns",
 			Client: "",
@@ -114,7 +114,7 @@ export class ConsumerLog {
 			Address: address,
 			Request: request,
 			Use: use,
-			SinceMs: known?.SinceMs ?? nowMs,
+			SinceMs: previous?.SinceMs ?? nowMs,
 			LastSeenMs: nowMs,
 		});
 	}
@@ -148,18 +148,18 @@ export class ConsumerLog {
 		this.period = { left: lookupsMax };
 
 		const nowMs = this.#clock.nowMs();
-		const before = this.#watchers.size + this.#lookups.size;
+		const countBefore = this.#watchers.size + this.#lookups.size;
 		for (const [key, { waiting, lastSeenMs }] of this.#watchers) {
-			if (waiting === 0 && nowMs - lastSeenMs > watcherKeptMs) this.#watchers.delete(key);
+			if (waiting === 0 && nowMs - lastSeenMs > watcherRetentionMs) this.#watchers.delete(key);
 		}
 
 		for (const [key, { LastSeenMs: lastSeenMs }] of this.#lookups) {
 			// The lookups are ordered from least to most recently seen, so all the remaining ones are recent enough.
-			if (nowMs - lastSeenMs <= lookupKeptMs) break;
+			if (nowMs - lastSeenMs <= lookupRetentionMs) break;
 			this.#lookups.delete(key);
 		}
 
-		if (this.#watchers.size + this.#lookups.size !== before) this.#clientsVersion++;
+		if (this.#watchers.size + this.#lookups.size !== countBefore) this.#clientsVersion++;
 	}
 
 	report(): ConsumerReport {

@@ -68,21 +68,21 @@ const changesMax = 100;
 /** The maximum number of problems per tool. The rest are dropped. */
 const problemsMax = 20;
 
-const use = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
+const useBody = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
 
-const instance = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
-const problem = objectOf(
-	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instance) },
+const instanceBody = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
+const problemBody = objectOf(
+	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instanceBody) },
 	{ ignoreUnknown: true },
 );
 
-const file = objectOf(
+const fileBody = objectOf(
 	{
 		Name: text,
 		Destination: text,
 		State: text,
 		WaitsFor: listOf(text),
-		Uses: listOf(use),
+		Uses: listOf(useBody),
 		ChangedAt: text,
 		Cause: text,
 		Error: text,
@@ -91,7 +91,7 @@ const file = objectOf(
 	{ ignoreUnknown: true },
 );
 
-const change = objectOf(
+const changeBody = objectOf(
 	{
 		Service: text,
 		Instance: text,
@@ -111,9 +111,9 @@ const announcementFields = {
 	StartedAt: text,
 	Ready: boolean,
 	Summary: text,
-	Files: listOf(file),
-	Problems: listOf(problem),
-	Changes: listOf(change),
+	Files: listOf(fileBody),
+	Problems: listOf(problemBody),
+	Changes: listOf(changeBody),
 	Routes: listOf(routeBody),
 	RoutesLeftOut: integer,
 	Clock: integer,
@@ -131,7 +131,7 @@ const clientBody = objectOf(
 		Host: text,
 		Address: text,
 		Request: text,
-		Use: use,
+		Use: useBody,
 		SinceMs: integer,
 		LastSeenMs: integer,
 	},
@@ -173,26 +173,26 @@ export function encodeRenewal(sentMs: number | undefined): string {
 
 /** Decodes another agent's JSON report. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
 export function* decodeReport(encoded: string): Steps<ReceivedReport> {
-	const given = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
+	const input = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
 
 	const clients: ConsumerReport["Clients"][number][] = [];
-	for (const each of given.Clients ?? []) {
+	for (const each of input.Clients ?? []) {
 		clients.push(toSeenClient(clientBody(each, `Clients[${clients.length}]`)));
 		if (clients.length % clientsPerStep === 0) yield;
 	}
 
 	const tools: ConsumerReport["Tools"][number][] = [];
-	for (const each of given.Tools ?? []) {
+	for (const each of input.Tools ?? []) {
 		const tool = toolBody(each, `Tools[${tools.length}]`);
 		tools.push({ ...toAnnouncement(tool), Node: truncateText(tool.Node), Address: truncateText(tool.Address) });
 		if (encoded.length > smallLengthMax) yield;
 	}
 
-	const { SentMs: sentMs } = given;
+	const { SentMs: sentMs } = input;
 	return {
-		Node: truncateText(given.Node),
-		Clients: given.Clients && clients,
-		ToolsValidMs: given.ToolsValidMs,
+		Node: truncateText(input.Node),
+		Clients: input.Clients && clients,
+		ToolsValidMs: input.ToolsValidMs,
 		Tools: tools,
 		SentMs: sentMs,
 	};
@@ -216,16 +216,16 @@ function toSeenClient(client: ReturnType<typeof clientBody>): ConsumerReport["Cl
 }
 
 /** Fills in defaults for a decoded announcement, and truncates strings that are too long. */
-export function toAnnouncement(given: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
+export function toAnnouncement(input: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
 	return {
-		Name: truncateText(given.Name),
-		ID: truncateText(given.ID),
-		Host: truncateText(given.Host),
-		Version: truncateText(given.Version),
-		StartedAt: truncateText(given.StartedAt),
-		Ready: given.Ready ?? false,
-		Summary: truncateText(given.Summary),
-		Files: (given.Files ?? []).map((each) => ({
+		Name: truncateText(input.Name),
+		ID: truncateText(input.ID),
+		Host: truncateText(input.Host),
+		Version: truncateText(input.Version),
+		StartedAt: truncateText(input.StartedAt),
+		Ready: input.Ready ?? false,
+		Summary: truncateText(input.Summary),
+		Files: (input.Files ?? []).map((each) => ({
 			Name: truncateText(each.Name),
 			Destination: truncateText(each.Destination),
 			State: toFileState(each.State),
@@ -236,8 +236,8 @@ export function toAnnouncement(given: ReturnType<typeof announcementBody>): Rece
 			Error: truncateText(each.Error),
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
-		...(given.Problems && {
-			Problems: given.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances }) => ({
+		...(input.Problems && {
+			Problems: input.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances }) => ({
 				Code: truncateText(Code),
 				Text: truncateText(Text),
 				...(Advice && { Advice: truncateText(Advice) }),
@@ -250,27 +250,27 @@ export function toAnnouncement(given: ReturnType<typeof announcementBody>): Rece
 				}),
 			})),
 		}),
-		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(toToolChange) }),
-		...(given.Routes && {
-			Routes: given.Routes.map((route) => toRouteReport(route, truncateText)),
-			RoutesLeftOut: given.RoutesLeftOut ?? 0,
+		...(input.Changes === undefined ? {} : { Changes: input.Changes.slice(-changesMax).map(toToolChange) }),
+		...(input.Routes && {
+			Routes: input.Routes.map((route) => toRouteReport(route, truncateText)),
+			RoutesLeftOut: input.RoutesLeftOut ?? 0,
 		}),
-		...(given.Clock === undefined ? {} : { Clock: given.Clock }),
-		...(given.ValidMs === undefined ? {} : { ValidMs: given.ValidMs }),
+		...(input.Clock === undefined ? {} : { Clock: input.Clock }),
+		...(input.ValidMs === undefined ? {} : { ValidMs: input.ValidMs }),
 	};
 }
 
 const stepNames: readonly TraceStepName[] = ["event", "register", "raft", "watch", "render", "command", "runtime"];
 
 /** Converts a change that a tool has traced. Steps with an unknown name or impossible times are dropped. */
-function toToolChange(given: ReturnType<typeof change>): ToolChange {
+function toToolChange(input: ReturnType<typeof changeBody>): ToolChange {
 	return {
-		Service: truncateText(given.Service),
-		Instance: truncateText(given.Instance),
-		Target: truncateText(given.Target),
-		Since: given.Since ?? 0,
-		Index: given.Index ?? 0,
-		Steps: (given.Steps ?? []).slice(0, stepNames.length).flatMap((step) => {
+		Service: truncateText(input.Service),
+		Instance: truncateText(input.Instance),
+		Target: truncateText(input.Target),
+		Since: input.Since ?? 0,
+		Index: input.Index ?? 0,
+		Steps: (input.Steps ?? []).slice(0, stepNames.length).flatMap((step) => {
 			const name = stepNames.find((each) => each === step.Name);
 			const { StartUs: start = 0, EndUs: end = 0 } = step;
 			return name === undefined || start <= 0 || end < start ? [] : [{ Name: name, StartUs: start, EndUs: end }];
@@ -290,7 +290,7 @@ const messageMsMax = 1_000;
  * Estimates the difference between our clock and a sender's. Each measurement includes the message's transit time, so
  * the smallest one is the most accurate. `previousMs` is the previous estimate.
  */
-export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
+export function estimateClockOffset(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
 	const measuredMs = nowMs - sentMs;
 	if (previousMs === undefined) return measuredMs;
@@ -302,10 +302,10 @@ export function clockDifference(previousMs: number | undefined, sentMs: number |
 /** Shifts the times of changes by the difference between two clocks. */
 export function shiftChanges(changes: readonly ToolChange[], offsetMs: number): readonly ToolChange[] {
 	if (offsetMs === 0) return changes;
-	const byUs = Math.round(offsetMs * 1000);
+	const offsetUs = Math.round(offsetMs * 1000);
 	return changes.map((each) => ({
 		...each,
-		Steps: each.Steps.map((step) => ({ ...step, StartUs: step.StartUs + byUs, EndUs: step.EndUs + byUs })),
+		Steps: each.Steps.map((step) => ({ ...step, StartUs: step.StartUs + offsetUs, EndUs: step.EndUs + offsetUs })),
 	}));
 }
 
@@ -314,10 +314,10 @@ export function truncateText(value: string | undefined): string {
 	return ` ${(value ?? "").slice(0, textMax)}`.slice(1);
 }
 
-function toUse(given: Decoded<{ Kind: typeof text; Name: typeof text }> | undefined): Use {
-	return { Kind: kinds.find((kind) => kind === given?.Kind) ?? "key", Name: truncateText(given?.Name) };
+function toUse(input: Decoded<{ Kind: typeof text; Name: typeof text }> | undefined): Use {
+	return { Kind: kinds.find((kind) => kind === input?.Kind) ?? "key", Name: truncateText(input?.Name) };
 }
 
-function toFileState(given: string | undefined): Announcement["Files"][number]["State"] {
-	return given === "rendered" || given === "failed" || given === "stale" ? given : "waiting";
+function toFileState(input: string | undefined): Announcement["Files"][number]["State"] {
+	return input === "rendered" || input === "failed" || input === "stale" ? input : "waiting";
 }

@@ -29,7 +29,7 @@ interface KnownBalancer {
 	/** The monotonic time of the balancer's latest poll. */
 	readonly seenMs: number;
 	/** Aborted to end the balancer's current poll, because a question has arrived. */
-	readonly waiting: AbortController;
+	readonly wakeUp: AbortController;
 }
 
 interface OpenQuestion {
@@ -37,7 +37,7 @@ interface OpenQuestion {
 	readonly pending: Map<string, BalancerQuestion>;
 	readonly replies: { readonly id: string; readonly node: string; readonly log: BalancerLog }[];
 	/** Aborted to end the reader's wait, because all balancers have replied. */
-	readonly waiting: AbortController;
+	readonly wakeUp: AbortController;
 }
 
 /**
@@ -66,28 +66,28 @@ export class RequestRelay {
 		{ maxWaitMs, signal }: Pick<ReadOptions, "maxWaitMs" | "signal">,
 	): Promise<BalancerQuestion | null> {
 		const { Balancer: id, Question: questionId = 0, Log: log } = turn;
-		this.#forgetSilent();
+		this.#removeInactiveBalancers();
 		if (!this.#balancers.has(id) && this.#balancers.size >= balancersMax) throw busyError(`${balancersMax} balancers`);
 
-		const waiting = new AbortController();
+		const wakeUp = new AbortController();
 		// Only a balancer that is willing to wait receives new questions.
-		if (maxWaitMs > 0) this.#balancers.set(id, { node, seenMs: this.#clock.monotonicMs(), waiting });
+		if (maxWaitMs > 0) this.#balancers.set(id, { node, seenMs: this.#clock.monotonicMs(), wakeUp });
 
 		const open = this.#open.get(questionId);
 		if (log !== undefined && open?.pending.delete(id)) {
 			open.replies.push({ id, node, log });
-			if (open.pending.size === 0) open.waiting.abort();
+			if (open.pending.size === 0) open.wakeUp.abort();
 		}
 		if (maxWaitMs === 0 || this.#nextQuestion(id) !== null) return this.#nextQuestion(id);
 
-		const leave = () => {
-			if (this.#balancers.get(id)?.waiting === waiting) this.#balancers.delete(id);
-			waiting.abort();
+		const onDisconnect = () => {
+			if (this.#balancers.get(id)?.wakeUp === wakeUp) this.#balancers.delete(id);
+			wakeUp.abort();
 		};
-		if (signal?.aborted) leave();
-		signal?.addEventListener("abort", leave);
-		await pause(Math.min(maxWaitMs, turnWaitMs), this.#clock, waiting.signal);
-		signal?.removeEventListener("abort", leave);
+		if (signal?.aborted) onDisconnect();
+		signal?.addEventListener("abort", onDisconnect);
+		await pause(Math.min(maxWaitMs, turnWaitMs), this.#clock, wakeUp.signal);
+		signal?.removeEventListener("abort", onDisconnect);
 		return this.#nextQuestion(id);
 	}
 
@@ -100,9 +100,9 @@ export class RequestRelay {
 		const cursor = new Map(
 			[...question.After.matchAll(/(\w{1,32})-(\d{1,15})/g)].map(([, id, last]) => [id, Number(last)]),
 		);
-		this.#forgetSilent();
+		this.#removeInactiveBalancers();
 		const Limit = Math.min(question.Limit, loggedRequestsMax, Math.floor(requestsMax / this.#balancers.size));
-		const { asked, replies } = await this.#askAll((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
+		const { queried, replies } = await this.#queryAll((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
 
 		for (const { id, log } of replies) {
 			// Delete first to move the entry to the end, because only the last `balancersMax` entries are kept.
@@ -110,7 +110,7 @@ export class RequestRelay {
 			cursor.set(id, log.Last);
 		}
 
-		const nodes = new Set([...expected, ...[...asked.values()].map(({ node }) => node)]);
+		const nodes = new Set([...expected, ...[...queried.values()].map(({ node }) => node)]);
 		return {
 			Requests: replies
 				.flatMap(({ node, log }) => log.Requests.slice(0, Limit).map((request) => ({ ...request, Node: node })))
@@ -132,14 +132,14 @@ export class RequestRelay {
 
 	/** Fetches the traffic statistics from all balancers. Fails with `REQUEST_LOG_BUSY`. */
 	async traffic(Traffic: TrafficQuestion, expected: readonly string[]): Promise<TrafficReport> {
-		this.#forgetSilent();
+		this.#removeInactiveBalancers();
 		const noRequests = { Address: "", Route: "", After: -1, Follow: false, Limit: 0 };
-		const { asked, replies } = await this.#askAll(() => ({ ...noRequests, Traffic }));
+		const { queried, replies } = await this.#queryAll(() => ({ ...noRequests, Traffic }));
 
 		const withTraffic = replies.filter(({ log }) => log.Traffic !== undefined);
 		// A node is reported as silent if any of its balancers did not reply, even if another one did. A node can run two
 		// balancers, and the one that did not reply may have open requests.
-		const failed = [...asked].flatMap(([id, { node }]) => (withTraffic.some((result) => result.id === id) ? [] : node));
+		const failed = [...queried].flatMap(([id, { node }]) => (withTraffic.some((result) => result.id === id) ? [] : node));
 		const missing = expected.filter((name) => !withTraffic.some(({ node }) => node === name));
 		return {
 			Balancers: withTraffic.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),
@@ -148,29 +148,29 @@ export class RequestRelay {
 	}
 
 	/** Sends a question to every known balancer, and waits until all have replied or `replyWaitMs` has passed. */
-	async #askAll(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
+	async #queryAll(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
 		if (this.#open.size >= questionsMax) throw busyError(`${questionsMax} readers at a time`);
-		const asked = new Map(this.#balancers);
+		const queried = new Map(this.#balancers);
 		// IDs are based on the clock, so that a reply meant for a previous leader does not match one of this leader's
 		// questions.
 		const ID = Math.max(this.#lastId + 1, Math.floor(this.#clock.nowMs()));
 		this.#lastId = ID;
 
-		const pending = new Map([...asked.keys()].map((id) => [id, { ...questionFor(id), ID }]));
-		const open: OpenQuestion = { pending, replies: [], waiting: new AbortController() };
+		const pending = new Map([...queried.keys()].map((id) => [id, { ...questionFor(id), ID }]));
+		const open: OpenQuestion = { pending, replies: [], wakeUp: new AbortController() };
 		this.#open.set(ID, open);
-		for (const { waiting } of asked.values()) waiting.abort();
+		for (const { wakeUp } of queried.values()) wakeUp.abort();
 
-		if (asked.size > 0) await pause(replyWaitMs, this.#clock, open.waiting.signal);
+		if (queried.size > 0) await pause(replyWaitMs, this.#clock, open.wakeUp.signal);
 		this.#open.delete(ID);
-		return { asked, replies: open.replies };
+		return { queried, replies: open.replies };
 	}
 
 	#nextQuestion(id: string): BalancerQuestion | null {
 		return [...this.#open.values()].find(({ pending }) => pending.has(id))?.pending.get(id) ?? null;
 	}
 
-	#forgetSilent(): void {
+	#removeInactiveBalancers(): void {
 		const oldestMs = this.#clock.monotonicMs() - turnWaitMs - replyWaitMs;
 		for (const [id, { seenMs }] of this.#balancers) if (seenMs < oldestMs) this.#balancers.delete(id);
 	}

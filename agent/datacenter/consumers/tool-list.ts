@@ -1,6 +1,6 @@
 import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { clockDifference, shiftChanges, truncateText } from "./report.ts";
+import { estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
 
 /**
  * Bounds on how long an announcement is valid. Tools up to version 0.3.0 do not specify a time, and get the maximum.
@@ -8,7 +8,7 @@ import { clockDifference, shiftChanges, truncateText } from "./report.ts";
 const validMsMin = 1_000;
 const validMsMax = 30_000;
 /** A balancer or registrator that stops reporting is listed as silent for this long, unless another one replaces it. */
-const silentKeptMs = 5 * 60_000;
+const silentRetentionMs = 5 * 60_000;
 /**
  * A tool that has reported for less than this is not listed as silent when it stops, because it may have been a one-off
  * run.
@@ -54,8 +54,8 @@ export class ToolList {
 	}
 
 	/** Stores the state of a tool. Returns false if there are too many tools. */
-	recordAnnouncement(given: ReceivedAnnouncement, address: string, owner: string): boolean {
-		const { Clock: clockMs, Changes: changes, ValidMs: validMs = validMsMax, ...announcement } = given;
+	recordAnnouncement(received: ReceivedAnnouncement, address: string, owner: string): boolean {
+		const { Clock: clockMs, Changes: changes, ValidMs: validMs = validMsMax, ...announcement } = received;
 		// The key includes whether there is a token, so that a caller without one cannot replace the entry of a tool that
 		// has one.
 		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
@@ -63,7 +63,7 @@ export class ToolList {
 
 		// Programs on this machine share the agent's clock.
 		const isLocal = address === "::1" || address.startsWith("127.");
-		const clockOffsetMs = isLocal ? 0 : clockDifference(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
+		const clockOffsetMs = isLocal ? 0 : estimateClockOffset(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
 		const tool = {
 			...announcement,
 			Node: this.#node,
@@ -113,10 +113,10 @@ export class ToolList {
 			if (nowMs <= untilMs && !(isSilent && this.#isReplaced(entry))) continue;
 
 			this.version++;
-			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentKeptMs;
+			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentRetentionMs;
 			if (shouldWarn && !this.#isReplaced(entry)) {
 				const tool = toSilentTool(entry.tool, role);
-				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: lastMs + silentKeptMs });
+				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: lastMs + silentRetentionMs });
 			} else this.#entries.delete(key);
 		}
 
@@ -160,7 +160,7 @@ function toSilentTool(
 	role: NonNullable<Entry["role"]>,
 ): Tool {
 	const text = `the ${role} has stopped reporting`;
-	const advice = `check its log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
+	const advice = `check its log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs / 60_000} minutes`;
 
 	const state = {
 		Ready: false,

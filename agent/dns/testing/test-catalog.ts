@@ -20,7 +20,7 @@ import { addressKey } from "../answers.ts";
 export interface TestCatalog {
 	readonly endpoints: GuardedEndpoints;
 	/** The options that each lookup was called with, in order. */
-	readonly asked: ReadOptions[];
+	readonly lookups: ReadOptions[];
 	/** Makes every lookup fail with this error. Pass undefined to make lookups succeed again. */
 	failWith(error: Error | undefined): void;
 	/** Adds or replaces a node. */
@@ -38,23 +38,23 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 	const nodes = new Map<string, NodeRecord>();
 	const services = new Map<string, ServiceRecord>();
 	const checks: CheckRecord[] = [];
-	const asked: ReadOptions[] = [];
+	const lookups: ReadOptions[] = [];
 	let failure: Error | undefined;
 
-	const readNow = <Value>(options: ReadOptions, make: () => Value): Result<Value> => {
-		asked.push(options);
+	const readNow = <Value>(options: ReadOptions, computeValue: () => Value): Result<Value> => {
+		lookups.push(options);
 		if (failure !== undefined) throw failure;
 		if (options.datacenter !== "") throw new DiscoError("DATACENTER_UNKNOWN", "no path to the datacenter");
-		return { value: make(), index: 1, knownLeader: true, lastContactMs: 0 };
+		return { value: computeValue(), index: 1, knownLeader: true, lastContactMs: 0 };
 	};
 
-	const read = async <Value>(options: ReadOptions, make: () => Value) => readNow(options, make);
+	const read = async <Value>(options: ReadOptions, computeValue: () => Value) => readNow(options, computeValue);
 
 	const findInstances = (name: string, { tags = [] }: { readonly tags?: readonly string[] }) => {
-		const wanted = tags.map((tag) => tag.toLowerCase());
+		const requiredTags = tags.map((tag) => tag.toLowerCase());
 		return [...services.values()]
 			.filter((service) => service.service.toLowerCase() === name.toLowerCase())
-			.filter(({ tags }) => wanted.every((tag) => tags?.some((own) => own.toLowerCase() === tag)))
+			.filter(({ tags }) => requiredTags.every((tag) => tags?.some((serviceTag) => serviceTag.toLowerCase() === tag)))
 			.map(toInstance);
 	};
 
@@ -71,7 +71,7 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 	};
 
 	return {
-		asked,
+		lookups,
 		failWith(error) {
 			failure = error;
 		},

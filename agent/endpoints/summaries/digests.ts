@@ -18,41 +18,41 @@ type GetChangedMs<Source> = (source: Source) => number | undefined;
 export function createDigests<Source extends object, Digest extends object>(
 	computeDigest: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
 ) {
-	const digests = new WeakMap<Source, Digest>();
-	const sources = new WeakMap<Digest, Source>();
-	const lists = new WeakMap<readonly Source[], MaybePromise<readonly Digest[]>>();
+	const digestBySource = new WeakMap<Source, Digest>();
+	const sourceByDigest = new WeakMap<Digest, Source>();
+	const digestsByList = new WeakMap<readonly Source[], MaybePromise<readonly Digest[]>>();
 
 	/**
 	 * The previous list and its digests. Most elements keep their position in the next list, which saves a map lookup.
 	 */
-	let last: { readonly list: readonly Source[]; readonly made: readonly Digest[] } = { list: [], made: [] };
+	let last: { readonly list: readonly Source[]; readonly digests: readonly Digest[] } = { list: [], digests: [] };
 
-	const cachedAt = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
+	const findCached = (source: Source, at: number) => (last.list[at] === source ? last.digests[at] : digestBySource.get(source));
 
-	function* make(source: Source, getChangedMs: GetChangedMs<Source> | undefined): Steps<Digest> {
+	function* computeAndCache(source: Source, getChangedMs: GetChangedMs<Source> | undefined): Steps<Digest> {
 		const digestOrSteps = computeDigest(source, getChangedMs?.(source));
 		const digest = Symbol.iterator in digestOrSteps ? yield* digestOrSteps : digestOrSteps;
-		digests.set(source, digest);
-		sources.set(digest, source);
+		digestBySource.set(source, digest);
+		sourceByDigest.set(digest, source);
 		return digest;
 	}
 
-	function* makeAll(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): Steps<readonly Digest[]> {
-		const made: Digest[] = [];
+	function* collectDigests(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): Steps<readonly Digest[]> {
+		const listDigests: Digest[] = [];
 		const isPauseDue = pauseCounter();
 		let newCount = 0;
 
 		for (const source of list) {
-			const cached = cachedAt(source, made.length);
-			made.push(cached ?? (yield* make(source, getChangedMs)));
+			const cached = findCached(source, listDigests.length);
+			listDigests.push(cached ?? (yield* computeAndCache(source, getChangedMs)));
 
 			// Computing a digest takes much longer than finding a cached one, so the two are counted separately.
 			const shouldPause = cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue();
 			if (shouldPause) yield;
 		}
 
-		last = { list, made };
-		return Object.freeze(made);
+		last = { list, digests: listDigests };
+		return Object.freeze(listDigests);
 	}
 
 	return {
@@ -61,17 +61,17 @@ export function createDigests<Source extends object, Digest extends object>(
 		 * slices, and the result is a promise.
 		 */
 		all(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): MaybePromise<readonly Digest[]> {
-			const cached = lists.get(list);
+			const cached = digestsByList.get(list);
 			if (cached !== undefined) return cached;
 
-			const result = inSlices(makeAll(list, getChangedMs), nodeClock);
-			lists.set(list, result);
+			const result = inSlices(collectDigests(list, getChangedMs), nodeClock);
+			digestsByList.set(list, result);
 			// Replace the cached promise with its value, so that later calls return synchronously.
-			if (result instanceof Promise) void result.then((digestsOfList) => lists.set(list, digestsOfList));
+			if (result instanceof Promise) void result.then((digestsOfList) => digestsByList.set(list, digestsOfList));
 			return result;
 		},
 
 		/** Returns the element that a digest was computed from, or undefined if the digest came from another agent. */
-		sourceOf: (digest: Digest): Source | undefined => sources.get(digest),
+		sourceOf: (digest: Digest): Source | undefined => sourceByDigest.get(digest),
 	};
 }

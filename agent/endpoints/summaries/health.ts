@@ -8,8 +8,8 @@ export function instanceState({ checks }: InstanceRecord): HealthState {
 }
 
 /** Returns the health of a node, which is the worst state among its node-level checks. */
-export function nodeState(ownChecks: readonly CheckRecord[]): HealthState {
-	return worstOf(ownChecks.map(checkState));
+export function nodeState(nodeChecks: readonly CheckRecord[]): HealthState {
+	return worstOf(nodeChecks.map(checkState));
 }
 
 function checkState({ checkId, status }: CheckRecord): HealthState {
@@ -31,6 +31,6 @@ export function failureReason(checks: Iterable<CheckRecord>): string {
 }
 
 /** Returns the `ChangedAt` field to spread into a summary, or an empty object if the time is unknown. */
-export function changedAt(changedMs: number | undefined): { readonly ChangedAt?: string } {
+export function changedAtField(changedMs: number | undefined): { readonly ChangedAt?: string } {
 	return changedMs === undefined ? {} : { ChangedAt: new Date(changedMs).toISOString() };
 }

@@ -1,6 +1,6 @@
 import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
 import type { CheckRecord, NodeInfoRecord } from "../../state/index.ts";
-import { changedAt, failureReason, nodeState } from "./health.ts";
+import { changedAtField, failureReason, nodeState } from "./health.ts";
 
 /** Summarizes a node for disco's web UI. */
 export function summarizeNode(
@@ -14,7 +14,7 @@ export function summarizeNode(
 		Address: node.address,
 		Meta: node.meta,
 		Status: nodeState(nodeChecks),
-		...changedAt(changedMs),
+		...changedAtField(changedMs),
 		Reason: failureReason(nodeChecks),
 		ServiceCount: services.length,
 		ServicesCritical: countCriticalServices(services, checks, nodeChecks),
@@ -27,17 +27,17 @@ function countCriticalServices(
 	checks: readonly CheckRecord[],
 	nodeChecks: readonly CheckRecord[],
 ): number {
-	const failing = new Map<string, CheckRecord[]>();
+	const failingByService = new Map<string, CheckRecord[]>();
 	for (const check of checks) {
 		if (check.serviceId === "" || check.status === "passing") continue;
-		const known = failing.get(check.serviceId);
-		if (known === undefined) failing.set(check.serviceId, [check]);
-		else known.push(check);
+		const serviceChecks = failingByService.get(check.serviceId);
+		if (serviceChecks === undefined) failingByService.set(check.serviceId, [check]);
+		else serviceChecks.push(check);
 	}
 
 	const isNodePassing = nodeChecks.every(({ status }) => status === "passing");
-	if (isNodePassing && failing.size === 0) return 0;
+	if (isNodePassing && failingByService.size === 0) return 0;
 
-	const serviceState = (id: string): HealthState => nodeState([...nodeChecks, ...(failing.get(id) ?? [])]);
+	const serviceState = (id: string): HealthState => nodeState([...nodeChecks, ...(failingByService.get(id) ?? [])]);
 	return services.filter(({ id }) => serviceState(id) === "critical").length;
 }

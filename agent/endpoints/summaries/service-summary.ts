@@ -2,7 +2,7 @@ import { type BriefServiceSummary, type ServiceSummary, stateOfService } from ".
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
-import { changedAt, failureReason, instanceState, worseCheck } from "./health.ts";
+import { changedAtField, failureReason, instanceState, worseCheck } from "./health.ts";
 
 /** The metadata key under which tools such as Nomad identify themselves. */
 const sourceKey = "external-source";
@@ -20,31 +20,31 @@ export function* summarizeService(
 	instances: readonly InstanceRecord[],
 	changedMs: number | undefined,
 ): Steps<ServiceDigest> {
-	const counts = { critical: 0, warning: 0, passing: 0, maintenance: 0, none: 0 };
+	const instanceCounts = { critical: 0, warning: 0, passing: 0, maintenance: 0, none: 0 };
 	const checkCounts: Record<string, number> = {};
 	// All instances on a node share the node's check objects, so a set counts each check once.
-	const checks = new Set<CheckRecord>();
-	const perNode = new Map<string, number>();
+	const seenChecks = new Set<CheckRecord>();
+	const instancesPerNode = new Map<string, number>();
 	const tags = new Set<string>();
 	const sources = new Set<string>();
 	let worst: CheckRecord | undefined;
-	let isNative = false;
+	let isConnectNative = false;
 	let hasRoutes = false;
 
 	yield* forEachInSteps(instances, (instance) => {
 		const { node, service } = instance;
-		counts[instanceState(instance)]++;
-		perNode.set(node.node, (perNode.get(node.node) ?? 0) + 1);
+		instanceCounts[instanceState(instance)]++;
+		instancesPerNode.set(node.node, (instancesPerNode.get(node.node) ?? 0) + 1);
 		for (const tag of service.tags ?? []) tags.add(tag);
 
 		const source = service.meta?.[sourceKey];
 		if (source) sources.add(source);
-		isNative ||= service.connect?.["Native"] === true;
+		isConnectNative ||= service.connect?.["Native"] === true;
 		hasRoutes ||= routeKeys.some((key) => service.meta?.[key]);
 
 		for (const check of instance.checks) {
-			if (checks.has(check)) continue;
-			checks.add(check);
+			if (seenChecks.has(check)) continue;
+			seenChecks.add(check);
 			checkCounts[check.status] = (checkCounts[check.status] ?? 0) + 1;
 			worst = worseCheck(worst, check);
 		}
@@ -52,33 +52,33 @@ export function* summarizeService(
 
 	// `Nodes` lists each node once for every instance on it.
 	const nodes: string[] = [];
-	yield* forEachInSteps([...perNode.keys()].sort(compareUtf8), (node) => {
-		for (let count = perNode.get(node) ?? 0; count > 0; count--) nodes.push(node);
+	yield* forEachInSteps([...instancesPerNode.keys()].sort(compareUtf8), (node) => {
+		for (let count = instancesPerNode.get(node) ?? 0; count > 0; count--) nodes.push(node);
 	});
 
 	const [first] = instances;
 	const kind = first?.service.kind ?? "";
 	const digest: ServiceDigest = {
 		Name: first?.service.service ?? "",
-		Status: stateOfService(counts),
+		Status: stateOfService(instanceCounts),
 		Reason: failureReason(worst === undefined ? [] : [worst]),
 		Datacenter: first?.node.datacenter ?? "",
 		Tags: tags.size === 0 ? null : [...tags].sort(compareUtf8),
 		Nodes: nodes,
-		NodeCount: perNode.size,
+		NodeCount: instancesPerNode.size,
 		ExternalSources: sources.size === 0 ? null : [...sources],
 		InstanceCount: instances.length,
-		InstancesPassing: counts.passing,
-		InstancesWarning: counts.warning,
-		InstancesCritical: counts.critical,
-		InstancesMaintenance: counts.maintenance,
-		InstancesUnchecked: counts.none,
+		InstancesPassing: instanceCounts.passing,
+		InstancesWarning: instanceCounts.warning,
+		InstancesCritical: instanceCounts.critical,
+		InstancesMaintenance: instanceCounts.maintenance,
+		InstancesUnchecked: instanceCounts.none,
 		ChecksPassing: checkCounts["passing"] ?? 0,
 		ChecksWarning: checkCounts["warning"] ?? 0,
 		ChecksCritical: checkCounts["critical"] ?? 0,
 		GatewayConfig: {},
 		TransparentProxy: false,
-		ConnectNative: isNative,
+		ConnectNative: isConnectNative,
 		ConnectedWithProxy: false,
 		ConnectedWithGateway: false,
 	};
@@ -86,6 +86,6 @@ export function* summarizeService(
 	// Add the optional fields with `Object.assign`, which ignores `false`. Spreading them into the literal above would
 	// make reading any field several times slower.
 	return Object.freeze(
-		Object.assign(digest, changedAt(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),
+		Object.assign(digest, changedAtField(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),
 	);
 }

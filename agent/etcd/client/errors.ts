@@ -17,7 +17,7 @@ export type EtcdErrorCode =
 	| "ETCD_COMPACTED"
 	| "ETCD_INVALID";
 
-const retryable: ReadonlySet<EtcdErrorCode> = new Set([
+const retryableCodes: ReadonlySet<EtcdErrorCode> = new Set([
 	"ETCD_UNREACHABLE",
 	"ETCD_NO_SPACE",
 	"ETCD_BUSY",
@@ -25,5 +25,5 @@ const retryable: ReadonlySet<EtcdErrorCode> = new Set([
 ]);
 
 export function etcdError(code: EtcdErrorCode, message: string, cause?: unknown): DiscoError {
-	return new DiscoError(code, message, { retryable: retryable.has(code), ...(cause === undefined ? {} : { cause }) });
+	return new DiscoError(code, message, { retryable: retryableCodes.has(code), ...(cause === undefined ? {} : { cause }) });
 }

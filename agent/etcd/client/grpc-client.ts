@@ -13,7 +13,7 @@ import type {
 	WatchObserver,
 	WatchRequest,
 } from "./etcd-client.ts";
-import { fromGrpcError, isLoginUnneeded, isMemberFailure, isTokenRefused } from "./grpc-errors.ts";
+import { fromGrpcError, isAuthDisabled, isMemberFailure, isTokenRejected } from "./grpc-errors.ts";
 import {
 	authenticate,
 	type EncodedKeyValue,
@@ -129,7 +129,7 @@ export class GrpcEtcdClient implements EtcdClient {
 					received: (response) => {
 						const failure = watchFailure(response, channel.name);
 						if (failure !== undefined) {
-							if (isTokenRefused(failure)) this.#token = undefined;
+							if (isTokenRejected(failure)) this.#token = undefined;
 							end(failure);
 						} else if (response.events.length > 0) observer.changed(response.events.map(decodeChange));
 					},
@@ -182,19 +182,19 @@ export class GrpcEtcdClient implements EtcdClient {
 	 * safe because the rejected call was not executed. Converts gRPC errors to those in `errors.ts`.
 	 */
 	async #attempt<Response>(send: (channel: Channel, token: string) => Promise<Response>): Promise<Response> {
-		const channel = this.#open();
+		const channel = this.#getChannel();
 		try {
 			const cachedToken = this.#token;
 			try {
-				return await send(channel, await this.#login(channel));
+				return await send(channel, await this.#getToken(channel));
 			} catch (error) {
 				// Logging in again can help only if the rejected token came from an earlier login.
-				const canRetry = this.#options.login !== undefined && isTokenRefused(error) && cachedToken !== undefined;
+				const canRetry = this.#options.login !== undefined && isTokenRejected(error) && cachedToken !== undefined;
 				if (!canRetry) throw error;
 
 				// Another call may already have replaced the token.
 				if (this.#token === cachedToken) this.#token = undefined;
-				return await send(channel, await this.#login(channel));
+				return await send(channel, await this.#getToken(channel));
 			}
 		} catch (error) {
 			if (error instanceof DiscoError) throw error;
@@ -204,7 +204,7 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 
 	/** Returns the connection to the current member, and creates it if necessary. */
-	#open(): Channel {
+	#getChannel(): Channel {
 		if (this.#closed) throw etcdError("ETCD_UNREACHABLE", "the etcd client is closed");
 
 		const { endpoints, tls } = this.#options;
@@ -219,7 +219,7 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 
 	/** Returns the auth token, and logs in first if necessary. The token is empty if no login is configured. */
-	#login(channel: Channel): Promise<string> {
+	#getToken(channel: Channel): Promise<string> {
 		const { login } = this.#options;
 		if (login === undefined) return Promise.resolve("");
 
@@ -246,7 +246,7 @@ export class GrpcEtcdClient implements EtcdClient {
 			const { token } = await channel.call(authenticate, request, { deadlineMs, token: "" });
 			return token;
 		} catch (error) {
-			if (!isLoginUnneeded(error)) throw error;
+			if (!isAuthDisabled(error)) throw error;
 			this.#options.logger.warn("etcd does not require a login; anyone who can reach it can change the data", { user });
 			return "";
 		}

@@ -6,14 +6,14 @@ import { readableDetails } from "./readable-details.ts";
 const { status } = grpc;
 
 /** Matches the Node and OpenSSL error messages for a rejected TLS connection. */
-const tlsRefusal =
+const tlsErrorPattern =
 	/certificate|altnames|self[- ]signed|wrong version number|SSL routines|ERR_TLS|ERR_SSL|EPROTO|tlsv1|handshake/i;
 
 /**
  * Matches the errors that a new login can fix: the token has expired, a user or role has changed, or etcd has started
  * requiring logins. They are matched by text because their status codes vary.
  */
-const tokenRefusal = /invalid auth token|revision of auth store is old|user name is empty/;
+const tokenErrorPattern = /invalid auth token|revision of auth store is old|user name is empty/;
 const authDisabledText = "authentication is not enabled";
 /**
  * A learner (a new member that is still catching up) rejects calls with this text. The status is `Unavailable` up to
@@ -22,13 +22,13 @@ const authDisabledText = "authentication is not enabled";
 const learnerText = "not supported for learner";
 
 /** Returns whether etcd rejected the auth token, so that a new login can help. */
-export function isTokenRefused(error: unknown): boolean {
+export function isTokenRejected(error: unknown): boolean {
 	const { code, details } = parseGrpcError(error);
-	return code === status.UNAUTHENTICATED || tokenRefusal.test(details);
+	return code === status.UNAUTHENTICATED || tokenErrorPattern.test(details);
 }
 
 /** Returns whether etcd rejected a login because authentication is disabled. */
-export function isLoginUnneeded(error: unknown): boolean {
+export function isAuthDisabled(error: unknown): boolean {
 	return parseGrpcError(error).details.includes(authDisabledText);
 }
 
@@ -68,7 +68,7 @@ const codeByStatus: Readonly<Record<number, (details: string) => EtcdErrorCode>>
 	[status.NOT_FOUND]: () => "ETCD_INVALID",
 	[status.FAILED_PRECONDITION]: (details) => (details.includes(learnerText) ? "ETCD_UNREACHABLE" : "ETCD_INVALID"),
 	[status.UNIMPLEMENTED]: () => "ETCD_INVALID",
-	[status.UNAVAILABLE]: (details) => (tlsRefusal.test(details) ? "ETCD_REFUSED" : "ETCD_UNREACHABLE"),
+	[status.UNAVAILABLE]: (details) => (tlsErrorPattern.test(details) ? "ETCD_REFUSED" : "ETCD_UNREACHABLE"),
 };
 
 function parseGrpcError(error: unknown): { readonly code: number | undefined; readonly details: string } {

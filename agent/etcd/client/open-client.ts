@@ -31,8 +31,8 @@ export function openEtcdClient(options: EtcdClientOptions): EtcdClient {
 		watch(request, observer) {
 			let cancel: (() => void) | undefined;
 			let isCancelled = false;
-			getClient().then((ready) => {
-				if (!isCancelled) cancel = ready.watch(request, observer);
+			getClient().then((loadedClient) => {
+				if (!isCancelled) cancel = loadedClient.watch(request, observer);
 			}, observer.ended);
 			return () => {
 				isCancelled = true;

@@ -17,8 +17,8 @@ export function readableDetails(details: string): string {
 	const [, lastError = details] = /Last error: (.*?)( \([\dTZ:.-]+\))?\. Resolution note:/s.exec(details) ?? [];
 	const text = lastError.replace(/^Error( \[\w+\])?: /, "");
 
-	const known = causes.find(([pattern]) => pattern.test(text))?.[1];
-	if (known !== undefined) return known;
+	const explanation = causes.find(([pattern]) => pattern.test(text))?.[1];
+	if (explanation !== undefined) return explanation;
 
 	// OpenSSL's messages have the form "...:SSL routines:FUNCTION:REASON:...". Keep only the reason.
 	const [, reason] = /:SSL routines:[^:]*:([^:]+)/.exec(text) ?? [];

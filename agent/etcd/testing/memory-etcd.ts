@@ -20,7 +20,7 @@ const timeoutMsDefault = 1_000;
 interface Version {
 	readonly revision: number;
 	/** Undefined if the key was deleted. */
-	readonly found: KeyValue | undefined;
+	readonly entry: KeyValue | undefined;
 }
 
 interface Watch extends WatchRequest {
@@ -31,7 +31,7 @@ interface Watch extends WatchRequest {
 /** How long a call's request and its reply take to arrive. `Infinity` means that the message is lost. */
 export interface Latency {
 	readonly requestMs: number;
-	readonly answerMs: number;
+	readonly replyMs: number;
 }
 
 /**
@@ -42,7 +42,7 @@ export class MemoryEtcd {
 	readonly #clock: Clock;
 	#versions = new Map<string, Version[]>();
 	#revision = 1;
-	#compacted = 0;
+	#compactedRevision = 0;
 	#isDown = false;
 	readonly #leases = new Map<number, { readonly seconds: number; expiry: Timer }>();
 	readonly #watches = new Set<Watch>();
@@ -61,7 +61,7 @@ export class MemoryEtcd {
 	 * deadline. `clock` is the client's clock, which may differ from etcd's.
 	 */
 	client(
-		latency: () => Latency = () => ({ requestMs: 0, answerMs: 0 }),
+		latency: () => Latency = () => ({ requestMs: 0, replyMs: 0 }),
 		clock = this.#clock,
 	): EtcdClient & { readonly isClosed: boolean } {
 		let isClosed = false;
@@ -70,12 +70,12 @@ export class MemoryEtcd {
 			new Promise((resolve, reject) => {
 				if (isClosed) throw etcdError("ETCD_UNREACHABLE", "the client is closed");
 
-				const { requestMs, answerMs } = latency();
+				const { requestMs, replyMs } = latency();
 				const timer = clock.after(timeoutMs, () => reject(etcdError("ETCD_UNREACHABLE", "deadline exceeded")));
 
 				const reply = (settle: () => void) => {
-					if (!Number.isFinite(answerMs)) return;
-					clock.after(answerMs, () => {
+					if (!Number.isFinite(replyMs)) return;
+					clock.after(replyMs, () => {
 						timer.cancel();
 						settle();
 					});
@@ -132,10 +132,10 @@ export class MemoryEtcd {
 
 	/** Removes all revisions before the current one. Watches that need them fail. */
 	compact(): void {
-		this.#compacted = this.#revision;
+		this.#compactedRevision = this.#revision;
 		for (const [key, versions] of this.#versions) {
 			const last = versions.at(-1);
-			if (last?.found === undefined) this.#versions.delete(key);
+			if (last?.entry === undefined) this.#versions.delete(key);
 			else this.#versions.set(key, [last]);
 		}
 	}
@@ -193,9 +193,9 @@ export class MemoryEtcd {
 				throw etcdError("ETCD_INVALID", "etcdserver: requested lease not found");
 
 			const createRevision = this.#getAtRevision(key, revision)?.createRevision ?? revision;
-			const found = { key, value, createRevision, modRevision: revision, lease };
-			this.#record(key, { revision, found });
-			changes.push(found);
+			const entry = { key, value, createRevision, modRevision: revision, lease };
+			this.#record(key, { revision, entry });
+			changes.push(entry);
 			return [];
 		}
 
@@ -204,7 +204,7 @@ export class MemoryEtcd {
 	}
 
 	#delete(key: string, revision: number, changes: KeyChange[]): void {
-		this.#record(key, { revision, found: undefined });
+		this.#record(key, { revision, entry: undefined });
 		changes.push({ key, value: undefined, createRevision: 0, modRevision: revision });
 	}
 
@@ -220,17 +220,17 @@ export class MemoryEtcd {
 		if (this.losesEvents) return;
 
 		for (const watch of this.#watches) {
-			const seen = changes.filter(({ key }) => key >= watch.key && key < watch.rangeEnd);
-			if (seen.length > 0) watch.changed(seen);
+			const matching = changes.filter(({ key }) => key >= watch.key && key < watch.rangeEnd);
+			if (matching.length > 0) watch.changed(matching);
 		}
 	}
 
 	#getAtRevision(key: string, revision: number): KeyValue | undefined {
-		return this.#versions.get(key)?.findLast((version) => version.revision <= revision)?.found;
+		return this.#versions.get(key)?.findLast((version) => version.revision <= revision)?.entry;
 	}
 
 	#range({ key, rangeEnd, limit = 0, revision = 0 }: Extract<Operation, { type: "get" }>): KeyValue[] {
-		if (revision !== 0 && revision < this.#compacted)
+		if (revision !== 0 && revision < this.#compactedRevision)
 			throw etcdError("ETCD_COMPACTED", "etcdserver: mvcc: required revision has been compacted");
 
 		const atRevision = revision === 0 ? Number.POSITIVE_INFINITY : revision;
@@ -283,11 +283,11 @@ export class MemoryEtcd {
 		let arrivalMs = 0;
 
 		const deliver = (action: () => void) => {
-			const { answerMs } = latency();
+			const { replyMs } = latency();
 			// A stream delivers messages in order. A lost message breaks the stream without the client noticing.
-			if (!Number.isFinite(answerMs)) isOpen = false;
+			if (!Number.isFinite(replyMs)) isOpen = false;
 			if (!isOpen) return;
-			arrivalMs = Math.max(arrivalMs, clock.monotonicMs() + answerMs);
+			arrivalMs = Math.max(arrivalMs, clock.monotonicMs() + replyMs);
 			clock.after(arrivalMs - clock.monotonicMs(), () => {
 				if (isOpen) action();
 			});
@@ -304,10 +304,10 @@ export class MemoryEtcd {
 		};
 
 		this.#watches.add(watch);
-		const past = this.#changesSince(request);
+		const missedChanges = this.#changesSince(request);
 		if (this.#isDown) this.#endWatch(watch, "ETCD_UNREACHABLE");
-		else if (past === undefined) this.#endWatch(watch, "ETCD_COMPACTED");
-		else if (past.length > 0) watch.changed(past);
+		else if (missedChanges === undefined) this.#endWatch(watch, "ETCD_COMPACTED");
+		else if (missedChanges.length > 0) watch.changed(missedChanges);
 
 		return () => {
 			isOpen = false;
@@ -322,16 +322,16 @@ export class MemoryEtcd {
 
 	/** Returns the changes since a revision, or undefined if some of them have been compacted. */
 	#changesSince({ key, rangeEnd, fromRevision }: WatchRequest): KeyChange[] | undefined {
-		if (fromRevision <= this.#compacted) return undefined;
+		if (fromRevision <= this.#compactedRevision) return undefined;
 
 		const changes: KeyChange[] = [];
 		for (const [candidate, versions] of this.#versions) {
 			const isInRange = candidate >= key && candidate < rangeEnd;
 			if (!isInRange) continue;
 
-			for (const { revision, found } of versions)
+			for (const { revision, entry } of versions)
 				if (revision >= fromRevision)
-					changes.push(found ?? { key: candidate, value: undefined, createRevision: 0, modRevision: revision });
+					changes.push(entry ?? { key: candidate, value: undefined, createRevision: 0, modRevision: revision });
 		}
 
 		return changes.sort((a, b) => a.modRevision - b.modRevision);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
-import { type Coordinate, CoordinateClient, distanceSeconds, isCoordinate, originCoordinate } from "./vivaldi.ts";
+import { type Coordinate, CoordinateClient, distanceSeconds, isValidCoordinate, originCoordinate } from "./vivaldi.ts";
 
 const { coordinates } = JSON.parse(
 	readFileSync(new URL("../../../test/vectors/serf-vectors.json", import.meta.url), "utf8"),
@@ -40,5 +40,5 @@ it("two nodes at the same place move apart until their distance is what was meas
 	for (let round = 0; round < 400; round++)
 		for (const at of [0, 1] as const) clients[at].update("peer", clients[1 - at]?.coordinate ?? other, 0.05);
 	expect(distanceSeconds(clients[0].coordinate, clients[1].coordinate)).toBeCloseTo(0.05, 2);
-	expect(isCoordinate(clients[0].coordinate)).toBe(true);
+	expect(isValidCoordinate(clients[0].coordinate)).toBe(true);
 });

@@ -47,7 +47,7 @@ export const originCoordinate: Coordinate = {
 };
 
 /** Returns whether the coordinate has the right number of dimensions and only finite values. */
-export function isCoordinate({ Vec, Error: error, Adjustment, Height }: Coordinate): boolean {
+export function isValidCoordinate({ Vec, Error: error, Adjustment, Height }: Coordinate): boolean {
 	return Vec.length === dimensions && [...Vec, error, Adjustment, Height].every(Number.isFinite);
 }
 
@@ -88,15 +88,15 @@ export class CoordinateClient {
 	 * trip is invalid.
 	 */
 	update(node: string, other: Coordinate, roundTripSeconds: number): boolean {
-		if (!isCoordinate(other) || roundTripSeconds < 0 || roundTripSeconds > roundTripSecondsMax) return false;
+		if (!isValidCoordinate(other) || roundTripSeconds < 0 || roundTripSeconds > roundTripSecondsMax) return false;
 
 		const seconds = this.#smoothLatency(node, roundTripSeconds);
-		let moved = this.#attract(other, seconds);
-		moved = this.#adjust(moved, other, seconds);
+		let moved = this.#applyMeasurement(other, seconds);
+		moved = this.#updateAdjustment(moved, other, seconds);
 		moved = this.#pullToOrigin(moved);
 
 		// Start again from the origin if the arithmetic has produced an infinite value or NaN.
-		this.#coordinate = isCoordinate(moved) ? moved : originCoordinate;
+		this.#coordinate = isValidCoordinate(moved) ? moved : originCoordinate;
 		return true;
 	}
 
@@ -111,7 +111,7 @@ export class CoordinateClient {
 	 * Returns our coordinate, moved so that its distance from `other` is closer to the measured round-trip time, and with
 	 * its error updated. The less certain our coordinate is compared with the other, the further it moves.
 	 */
-	#attract(other: Coordinate, measuredSeconds: number): Coordinate {
+	#applyMeasurement(other: Coordinate, measuredSeconds: number): Coordinate {
 		const self = this.#coordinate;
 		const seconds = Math.max(measuredSeconds, zeroThreshold);
 		const distance = distanceSeconds(self, other);
@@ -128,7 +128,7 @@ export class CoordinateClient {
 	 * Sets `Adjustment` to half of the average difference between recent measurements and their estimates. It is half
 	 * because a distance includes the adjustments of both nodes.
 	 */
-	#adjust(moved: Coordinate, other: Coordinate, seconds: number): Coordinate {
+	#updateAdjustment(moved: Coordinate, other: Coordinate, seconds: number): Coordinate {
 		this.#adjustments[this.#adjustmentIndex] = seconds - rawDistance(moved, other);
 		this.#adjustmentIndex = (this.#adjustmentIndex + 1) % adjustmentWindow;
 		const sum = this.#adjustments.reduce((total, sample) => total + sample, 0);
@@ -156,12 +156,12 @@ export class CoordinateClient {
 	 * Returns the unit vector and the distance from `from` to `to`. The direction is random if the two points coincide.
 	 */
 	#direction(to: readonly number[], from: readonly number[]): { unit: readonly number[]; magnitude: number } {
-		const between = to.map((value, at) => value - (from[at] ?? 0));
-		const magnitude = length(between);
-		if (magnitude > zeroThreshold) return { unit: between.map((value) => value * (1 / magnitude)), magnitude };
+		const difference = to.map((value, at) => value - (from[at] ?? 0));
+		const magnitude = vectorLength(difference);
+		if (magnitude > zeroThreshold) return { unit: difference.map((value) => value * (1 / magnitude)), magnitude };
 
 		const randomVector = to.map(() => this.#random.next() - 0.5);
-		const size = length(randomVector);
+		const size = vectorLength(randomVector);
 		const unit =
 			size > zeroThreshold ? randomVector.map((value) => value * (1 / size)) : to.map((_, at) => (at === 0 ? 1 : 0));
 		return { unit, magnitude: 0 };
@@ -170,9 +170,9 @@ export class CoordinateClient {
 
 /** Returns the distance between two coordinates without their adjustments. */
 function rawDistance(a: Coordinate, b: Coordinate): number {
-	return length(a.Vec.map((value, at) => value - (b.Vec[at] ?? 0))) + a.Height + b.Height;
+	return vectorLength(a.Vec.map((value, at) => value - (b.Vec[at] ?? 0))) + a.Height + b.Height;
 }
 
-function length(vector: readonly number[]): number {
+function vectorLength(vector: readonly number[]): number {
 	return Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0));
 }

@@ -12,7 +12,7 @@ it("resends a query to members that have not replied after half of its timeout",
 
 	const queries = new InternalQueries({
 		members: () => ["n1", "n2", "n3"].map((name) => ({ name, status: "alive" })),
-		ask: async (_: string, __: Uint8Array, options: QueryOptions) => {
+		sendQuery: async (_: string, __: Uint8Array, options: QueryOptions) => {
 			asked.push(options);
 			const answering = asked.length === 1 ? ["n1"] : ["n1", "n2"];
 			for (const from of answering) options.onResponse?.({ from, payload: Uint8Array.of() });

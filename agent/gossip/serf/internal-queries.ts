@@ -39,7 +39,7 @@ export interface InternalQueryDependencies {
 	/** Resolves a key reference to its key; see `handleKeyQuery`. */
 	readonly fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 	readonly members: () => readonly Member[];
-	readonly ask: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
+	readonly sendQuery: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
 	/** Returns the address at which other members reach us. */
 	readonly self: () => Address;
 	/** Returns the default timeout for a query to all members. */
@@ -84,7 +84,7 @@ export class InternalQueries {
 	 */
 	async keys(operation: KeyOperation, key: Uint8Array | undefined, options: KeyQueryOptions): Promise<KeyReport> {
 		const { ignores = () => false } = options;
-		const { clock, logger, ask } = this.#deps;
+		const { clock, logger, sendQuery } = this.#deps;
 
 		const expected = this.#deps
 			.members()
@@ -93,7 +93,7 @@ export class InternalQueries {
 		const replies = new Map<string, QueryReply>();
 
 		let onAllResponded: () => void = () => undefined;
-		const complete = new Promise<void>((resolve) => {
+		const allResponded = new Promise<void>((resolve) => {
 			onAllResponded = resolve;
 		});
 		const onResponse = (reply: QueryReply) => {
@@ -108,13 +108,13 @@ export class InternalQueries {
 		const timeoutMs = options.timeoutMs ?? this.#deps.queryTimeoutMs();
 		const retryTimer = clock.after(timeoutMs / 2, () => {
 			const nodes = [...missing].slice(0, retriedMembersMax);
-			ask(name, payload, { ...options, nodes, onResponse, timeoutMs: timeoutMs / 2 }).catch((error: unknown) =>
+			sendQuery(name, payload, { ...options, nodes, onResponse, timeoutMs: timeoutMs / 2 }).catch((error: unknown) =>
 				logger.warn(`failed to retry query ${name}: ${errorMessage(error)}`),
 			);
 		});
 
 		try {
-			await Promise.race([ask(name, payload, { ...options, onResponse, timeoutMs }), complete]);
+			await Promise.race([sendQuery(name, payload, { ...options, onResponse, timeoutMs }), allResponded]);
 		} finally {
 			retryTimer.cancel();
 		}
@@ -128,18 +128,18 @@ export class InternalQueries {
 	 * Resolves a name conflict by querying all members. Returns whether a majority of those that respond associate our
 	 * name with our address. Returns true if the query fails, so that the node keeps running.
 	 */
-	async isOurName(): Promise<boolean> {
-		const { ask, name, self, logger } = this.#deps;
+	async winsNameConflict(): Promise<boolean> {
+		const { sendQuery, name, self, logger } = this.#deps;
 		try {
-			const { responses } = await ask(`${internalPrefix}conflict`, new TextEncoder().encode(name), {});
+			const { responses } = await sendQuery(`${internalPrefix}conflict`, new TextEncoder().encode(name), {});
 
 			const address = self();
-			const matching = responses.filter(({ payload }) => {
+			const votesForUs = responses.filter(({ payload }) => {
 				if (payload[0] !== serfType.conflictResponse) return false;
 				const { Addr, Port } = decode(conflictResponse, payload, 1);
 				return hostFromBytes(Addr) === address.host && Port === address.port;
 			}).length;
-			return matching >= Math.floor(responses.length / 2) + 1;
+			return votesForUs >= Math.floor(responses.length / 2) + 1;
 		} catch (error) {
 			logger.error(`name conflict query failed: ${errorMessage(error)}`);
 			return true;

@@ -68,7 +68,7 @@ export async function handleKeyQuery(
 		const { Key } = decode(keyRequest, payload, 1);
 		// The request holds either a key or a reference. A reference to an installed key is resolved locally.
 		const keyOrReference = Key ?? new Uint8Array();
-		const installedKey = isKeyReference(keyOrReference) ? keyring.withReference(keyOrReference) : undefined;
+		const installedKey = isKeyReference(keyOrReference) ? keyring.findByReference(keyOrReference) : undefined;
 		const key = installedKey ?? keyOrReference;
 
 		if (operation === "install-key" && isKeyReference(key))
@@ -95,7 +95,7 @@ async function fetchReferencedKey(
 
 /** Encodes the list of keys. Drops keys from the end until the response fits into `sizeBytesMax`. */
 function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
-	const keys = keyring.shown.map(base64);
+	const keys = keyring.listedKeys.map(base64);
 	const PrimaryKey = base64(keyring.primary);
 
 	for (let count = keys.length; ; count--) {

@@ -78,9 +78,9 @@ export class MemberTable {
 	}
 
 	count(status: MemberStatus): number {
-		const wanted = statuses.indexOf(status);
+		const statusCode = statuses.indexOf(status);
 		let count = 0;
-		for (const stored of this.#statuses) if (stored === wanted) count++;
+		for (const stored of this.#statuses) if (stored === statusCode) count++;
 		return count;
 	}
 
@@ -90,8 +90,8 @@ export class MemberTable {
 	 * has the same time, and finally report them as failed.
 	 */
 	statusTimes(): ReadonlyMap<string, number> {
-		const settled = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
-		return new Map(settled.map((number) => [this.#nameOf(number), this.#statusTimes[number] as number]));
+		const included = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
+		return new Map(included.map((number) => [this.#nameOf(number), this.#statusTimes[number] as number]));
 	}
 
 	/** Returns the names of the members with that status. */
@@ -129,7 +129,7 @@ export class MemberTable {
 	 * Applies the intent and returns whether it is new and must be rebroadcast. `isSelfLeaving` says whether the local
 	 * node is leaving. If it is not, an intent that claims otherwise is refuted.
 	 */
-	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isLeaving: boolean): boolean {
+	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isSelfLeaving: boolean): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
 		if (number === undefined) return this.#rememberIntent(Node, "leave", LTime);
@@ -138,7 +138,7 @@ export class MemberTable {
 		// member's status time, so even a new prune intent can look outdated.
 		const prunesDepartedMember = Prune && this.#statusAt(number) === "left";
 		if (LTime <= (this.#statusTimes[number] as number) && !prunesDepartedMember) return false;
-		if (Node === this.#self && !isLeaving) {
+		if (Node === this.#self && !isSelfLeaving) {
 			this.#refuteLeave();
 			return false;
 		}
@@ -157,10 +157,10 @@ export class MemberTable {
 
 	onJoin(announcement: Announcement): void {
 		const { name } = announcement;
-		const known = this.#numberOf(name);
-		const number = known ?? this.#directory.take(name);
+		const existingNumber = this.#numberOf(name);
+		const number = existingNumber ?? this.#directory.acquire(name);
 
-		if (known === undefined) {
+		if (existingNumber === undefined) {
 			const intent = this.#intents.get(name);
 			this.#intents.delete(name);
 			makeRoom(this.#announcements, number);

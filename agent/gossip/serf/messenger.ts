@@ -67,7 +67,7 @@ export class Messenger {
 	readonly queries: EventRing<number>;
 	readonly #deps: MessengerDependencies;
 	/** Our queries that still accept responses, by Lamport time. */
-	readonly #open = new Map<number, OpenQuery>();
+	readonly #openQueries = new Map<number, OpenQuery>();
 
 	constructor(deps: MessengerDependencies) {
 		this.#deps = deps;
@@ -106,7 +106,7 @@ export class Messenger {
 	 * Sends a query to every member, or to those that the options select. Resolves with the responses when the query
 	 * times out. Fails with `QUERY_TOO_LARGE` or `QUERIES_TOO_MANY`.
 	 */
-	async ask(name: string, payload: Uint8Array, options: QueryOptions): Promise<QueryResult> {
+	async sendQuery(name: string, payload: Uint8Array, options: QueryOptions): Promise<QueryResult> {
 		const { settings, random, clock } = this.#deps;
 		const timeoutMs = options.timeoutMs ?? this.timeoutMs();
 		const self = this.#deps.self();
@@ -128,17 +128,17 @@ export class Messenger {
 
 		if (message.length > settings.querySizeBytesMax)
 			throw new DiscoError("QUERY_TOO_LARGE", `query exceeds limit of ${settings.querySizeBytesMax} bytes`);
-		if (this.#open.size >= openQueriesMax)
+		if (this.#openQueries.size >= openQueriesMax)
 			throw new DiscoError("QUERIES_TOO_MANY", `too many open queries (limit: ${openQueriesMax})`, { retryable: true });
 
-		const open = new OpenQuery(request.ID, options);
-		this.#open.set(request.LTime, open);
+		const openQuery = new OpenQuery(request.ID, options);
+		this.#openQueries.set(request.LTime, openQuery);
 		this.receiveQuery(request);
 		this.#deps.queryQueue.push(message);
 
 		await new Promise<void>((resolve) => void clock.after(timeoutMs, resolve));
-		this.#open.delete(request.LTime);
-		return open.result();
+		this.#openQueries.delete(request.LTime);
+		return openQuery.result();
 	}
 
 	/** Returns the default timeout for a query to all members. */
@@ -176,8 +176,8 @@ export class Messenger {
 	}
 
 	receiveResponse(response: QueryResponse): void {
-		const open = this.#open.get(response.LTime);
-		if (open?.id === response.ID) open.receive(response);
+		const openQuery = this.#openQueries.get(response.LTime);
+		if (openQuery?.id === response.ID) openQuery.receive(response);
 	}
 
 	/** Forwards a wrapped message from another member to its final destination. */

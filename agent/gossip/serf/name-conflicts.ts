@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Address, Clock } from "../../../lib/env/index.ts";
 
-const rememberedMs = 10 * 60_000;
+const retentionMs = 10 * 60_000;
 const namesMax = 16;
 
 /**
@@ -17,7 +17,7 @@ export class NameConflicts {
 	}
 
 	add(name: string, known: Address, other: Address): void {
-		this.#seen.set(name, { text: `${name} ${hostPort(known)} ${hostPort(other)}`, atMs: this.#clock.monotonicMs() });
+		this.#seen.set(name, { text: `${name} ${formatAddress(known)} ${formatAddress(other)}`, atMs: this.#clock.monotonicMs() });
 	}
 
 	/**
@@ -25,11 +25,11 @@ export class NameConflicts {
 	 * separated by spaces.
 	 */
 	recent(): readonly string[] {
-		const sinceMs = this.#clock.monotonicMs() - rememberedMs;
+		const sinceMs = this.#clock.monotonicMs() - retentionMs;
 		return [...this.#seen.values()].filter(({ atMs }) => atMs > sinceMs).map(({ text }) => text);
 	}
 }
 
-function hostPort({ host, port }: Address): string {
+function formatAddress({ host, port }: Address): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

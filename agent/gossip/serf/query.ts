@@ -24,8 +24,8 @@ export interface QueryOptions {
 }
 
 /** Returns the default timeout for a query. It grows with the pool, because the query spreads by gossip. */
-export function defaultQueryTimeoutMs(gossipIntervalMs: number, mult: number, memberCount: number): number {
-	return gossipIntervalMs * mult * Math.ceil(Math.log10(memberCount + 1));
+export function defaultQueryTimeoutMs(gossipIntervalMs: number, multiplier: number, memberCount: number): number {
+	return gossipIntervalMs * multiplier * Math.ceil(Math.log10(memberCount + 1));
 }
 
 /** Encodes the filters that select which members handle a query. Returns null if there are no filters. */

@@ -24,17 +24,17 @@ export async function queryReachability(
 	deps: {
 		readonly monotonicMs: () => number;
 		readonly members: () => readonly Member[];
-		readonly ask: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
+		readonly sendQuery: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
 	},
 	options: Pick<QueryOptions, "timeoutMs">,
 ): Promise<Reachability> {
-	const { monotonicMs, members, ask } = deps;
+	const { monotonicMs, members, sendQuery } = deps;
 	const acks = new Map<string, number>();
 
 	// Use the status from before the query, so that a member that fails during it is reported as alive without an ack.
 	const membersBefore = members();
 	const sentMs = monotonicMs();
-	await ask("_serf_ping", new Uint8Array(), {
+	await sendQuery("_serf_ping", new Uint8Array(), {
 		...options,
 		ack: true,
 		onAck: (from) => void acks.set(from, monotonicMs() - sentMs),

@@ -61,7 +61,7 @@ export interface SerfOptions {
 	 * Returns the reason to reject a node (for example, that it is in another datacenter), or undefined to accept it. An
 	 * attempt to join a rejected node's pool fails with this reason as its message.
 	 */
-	readonly refuse?: (node: RemoteNode) => string | undefined;
+	readonly findRejectionReason?: (node: RemoteNode) => string | undefined;
 }
 
 /**
@@ -81,10 +81,10 @@ export class Serf {
 	readonly #table: MemberTable;
 	readonly #coordinates: CoordinateClient;
 	readonly #memberCoordinates = new BoundedMap<string, Coordinate>({ entriesMax: coordinatesMax });
-	readonly #intents: BroadcastQueue;
-	readonly #events: BroadcastQueue;
-	readonly #queries: BroadcastQueue;
-	readonly #internal: InternalQueries;
+	readonly #intentQueue: BroadcastQueue;
+	readonly #eventQueue: BroadcastQueue;
+	readonly #queryQueue: BroadcastQueue;
+	readonly #internalQueries: InternalQueries;
 	readonly #timers = new Map<string, Timer>();
 	#tags: ReadonlyMap<string, string>;
 	#state: "alive" | "leaving" | "left" | "closed" = "alive";
@@ -107,9 +107,9 @@ export class Serf {
 				countMax: settings.queueMax,
 				onPush: () => this.swim.resumeGossip(),
 			});
-		this.#intents = createQueue();
-		this.#events = createQueue();
-		this.#queries = createQueue();
+		this.#intentQueue = createQueue();
+		this.#eventQueue = createQueue();
+		this.#queryQueue = createQueue();
 
 		this.#coordinates = new CoordinateClient(swim.random);
 		this.#table = new MemberTable({
@@ -132,26 +132,26 @@ export class Serf {
 			gossipIntervalMs: swim.settings.gossipIntervalMs,
 			clock: swim.clock,
 			random: swim.random,
-			eventQueue: this.#events,
-			queryQueue: this.#queries,
+			eventQueue: this.#eventQueue,
+			queryQueue: this.#queryQueue,
 			sendTo: (to, message) => this.swim.sendTo(to, message),
 			self: () => this.swim.address,
 			tags: () => this.#tags,
 			members: () => this.#table.all(),
 			matches: options.matches,
 			emit: (event) => this.#emit(event),
-			onInternalQuery: (received) => this.#internal.handle(received),
+			onInternalQuery: (received) => this.#internalQueries.handle(received),
 		});
 
 		this.nameConflicts = new NameConflicts(swim.clock);
-		this.#internal = new InternalQueries({
+		this.#internalQueries = new InternalQueries({
 			name: swim.name,
 			keyring: () => swim.framing.keyring,
 			responseSizeBytesMax: settings.queryResponseSizeBytesMax,
 			save: options.saveKeys ?? (async () => undefined),
 			fetchKey: options.fetchKey,
 			members: () => this.#table.all(),
-			ask: (name, payload, queryOptions) => this.query(name, payload, queryOptions),
+			sendQuery: (name, payload, queryOptions) => this.query(name, payload, queryOptions),
 			self: () => this.swim.address,
 			queryTimeoutMs: () => this.messenger.timeoutMs(),
 			clock: swim.clock,
@@ -230,12 +230,12 @@ export class Serf {
 
 	/** Sends a query, like `Messenger.sendQuery`. */
 	query(name: string, payload: Uint8Array, options: QueryOptions = {}): Promise<QueryResult> {
-		return this.messenger.ask(name, payload, options);
+		return this.messenger.sendQuery(name, payload, options);
 	}
 
 	/** Changes or lists the keys of all members. Resolves when all members have responded or the query times out. */
 	keys(operation: KeyOperation, key: Uint8Array | undefined, options: KeyQueryOptions = {}): Promise<KeyReport> {
-		return this.#internal.keys(operation, key, options);
+		return this.#internalQueries.keys(operation, key, options);
 	}
 
 	/**
@@ -247,7 +247,7 @@ export class Serf {
 			{
 				monotonicMs: () => this.#clock.monotonicMs(),
 				members: () => this.#table.all(),
-				ask: (name, payload, queryOptions) => this.query(name, payload, queryOptions),
+				sendQuery: (name, payload, queryOptions) => this.query(name, payload, queryOptions),
 			},
 			options,
 		);
@@ -299,10 +299,10 @@ export class Serf {
 
 	/** Returns the callbacks through which `Swim` reports to this class and fetches its data. */
 	#createDelegate(): SwimDelegate {
-		const refuse = this.#options.refuse;
+		const refuse = this.#options.findRejectionReason;
 		const admissionChecks = refuse && {
-			refuseAlive: refuse,
-			refuseMerge: (nodes: readonly RemoteNode[]) => nodes.map(refuse).find((reason) => reason !== undefined),
+			findNodeRejection: refuse,
+			findMergeRejection: (nodes: readonly RemoteNode[]) => nodes.map(refuse).find((reason) => reason !== undefined),
 		};
 
 		return {
@@ -310,7 +310,7 @@ export class Serf {
 			onMessage: (message, from) => this.#receive(message, from),
 			broadcasts: (limitBytes, overheadBytes) => this.#takeBroadcasts(limitBytes, overheadBytes),
 			localState: () => this.#localState(),
-			mergeRemoteState: (state, join) => this.#mergeRemoteState(state, join),
+			mergeRemoteState: (state, isJoin) => this.#mergeRemoteState(state, isJoin),
 			onJoin: (node) => this.#table.onJoin(node.announcement),
 			onLeave: (node) => this.#table.onLeave(node.name, node.status === "left"),
 			onUpdate: (node) => this.#table.onUpdate(node.announcement),
@@ -332,15 +332,15 @@ export class Serf {
 
 		const type = message[0];
 		if (type === serfType.join)
-			handleAndRebroadcast(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
+			handleAndRebroadcast(joinIntent, this.#intentQueue, (value) => this.#table.joinIntent(value));
 		else if (type === serfType.leave)
-			handleAndRebroadcast(leaveIntent, this.#intents, (value) =>
+			handleAndRebroadcast(leaveIntent, this.#intentQueue, (value) =>
 				this.#table.leaveIntent(value, this.#state !== "alive"),
 			);
 		else if (type === serfType.userEvent)
-			handleAndRebroadcast(userEvent, this.#events, (value) => messenger.receiveEvent(value));
+			handleAndRebroadcast(userEvent, this.#eventQueue, (value) => messenger.receiveEvent(value));
 		else if (type === serfType.query)
-			handleAndRebroadcast(query, this.#queries, (value) => messenger.receiveQuery(value));
+			handleAndRebroadcast(query, this.#queryQueue, (value) => messenger.receiveQuery(value));
 		else if (type === serfType.queryResponse) messenger.receiveResponse(decode(queryResponse, message, 1));
 		else if (type === serfType.relay) {
 			const { to, bodyOffset } = readRelay(message);
@@ -352,7 +352,7 @@ export class Serf {
 	#takeBroadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
 		const messages: Uint8Array[] = [];
 		let remainingBytes = limitBytes;
-		for (const queue of [this.#intents, this.#queries, this.#events])
+		for (const queue of [this.#intentQueue, this.#queryQueue, this.#eventQueue])
 			for (const message of queue.take(remainingBytes, overheadBytes)) {
 				messages.push(message);
 				remainingBytes -= message.length + overheadBytes;
@@ -380,7 +380,7 @@ export class Serf {
 	}
 
 	/** Merges Serf's part of another member's state. `isJoin` means that the exchange is part of a join. */
-	#mergeRemoteState(bytes: Uint8Array, join: boolean): void {
+	#mergeRemoteState(bytes: Uint8Array, isJoin: boolean): void {
 		if (bytes[0] !== serfType.pushPull) return;
 		const { messenger } = this;
 		const state = decode(serfPushPull, bytes, 1);
@@ -401,7 +401,7 @@ export class Serf {
 
 		// Replay the remote member's recent events. During a join that ignores old events, raise `minTime` first, so that
 		// they are all dropped.
-		if (join && this.#joinsIgnoringOld > 0)
+		if (isJoin && this.#joinsIgnoringOld > 0)
 			messenger.events.minTime = Math.max(messenger.events.minTime, state.EventLTime);
 		for (const slot of state.Events ?? [])
 			for (const { Name, Payload } of slot?.Events ?? [])
@@ -425,7 +425,7 @@ export class Serf {
 		const { settings, swim, onNameConflict } = this.#options;
 		if (known.name !== swim.name || !settings.resolvesNameConflicts) return;
 
-		void this.#internal.isOurName().then((isOurs) => {
+		void this.#internalQueries.winsNameConflict().then((isOurs) => {
 			if (isOurs) return;
 			this.#logger.error(
 				`another agent has the name ${swim.name} and is recognized by most members, so this agent is stopping; restart it with a different name (-node)`,
@@ -445,7 +445,7 @@ export class Serf {
 	#announceJoin(): void {
 		const intent = { LTime: this.clock.time, Node: this.#options.swim.name };
 		this.#table.joinIntent(intent);
-		this.#intents.push(encode(joinIntent, intent, serfType.join), { name: `join ${intent.Node}` });
+		this.#intentQueue.push(encode(joinIntent, intent, serfType.join), { name: `join ${intent.Node}` });
 	}
 
 	/** Broadcasts a leave intent. Resolves when it has been sent often enough, or after the broadcast timeout. */
@@ -456,7 +456,7 @@ export class Serf {
 
 		if (!this.swim.members.hasOthers()) return;
 		const sent = new Promise<void>((resolve) => {
-			this.#intents.push(encode(leaveIntent, intent, serfType.leave), { onFinished: resolve });
+			this.#intentQueue.push(encode(leaveIntent, intent, serfType.leave), { onFinished: resolve });
 		});
 		await Promise.race([sent, this.#pause(this.#options.settings.broadcastTimeoutMs)]);
 	}
@@ -469,9 +469,9 @@ export class Serf {
 		const failed = this.#table.withStatus("failed");
 		if (failed.length === 0) return;
 
-		const others = Math.max(1, this.#table.count("alive") + this.#table.count("leaving"));
+		const liveCount = Math.max(1, this.#table.count("alive") + this.#table.count("leaving"));
 		const { random } = this.#options.swim;
-		if (random.next() > failed.length / others) return;
+		if (random.next() > failed.length / liveCount) return;
 
 		const member = this.#table.get(failed[Math.floor(random.next() * failed.length)] ?? "");
 		if (member === undefined) return;

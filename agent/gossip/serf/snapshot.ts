@@ -4,7 +4,7 @@ import {
 	type Clock,
 	type Disk,
 	type Timer,
-	untilBeatMs,
+	untilNextTickMs,
 } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -70,8 +70,8 @@ export async function openSnapshot(deps: {
 	const alive = new Map(previous.alive);
 
 	let file: AppendFile = await disk.openAppend(path);
-	let pending: string[] = [];
-	let written: SnapshotClocks = previous;
+	let pendingLines: string[] = [];
+	let writtenClocks: SnapshotClocks = previous;
 	let writing: Promise<void> = Promise.resolve();
 	let timer: Timer | undefined;
 	let closed = false;
@@ -82,24 +82,24 @@ export async function openSnapshot(deps: {
 
 	/** Returns a line for each clock that has advanced since it was last written, and records the new values. */
 	function takeClockLines(): readonly string[] {
-		const now = deps.clocks();
+		const current = deps.clocks();
 		const lines: string[] = [];
 		// A clock holds the next unused time, but the file stores the last time that was seen.
-		if (now.clock - 1 > written.clock) lines.push(`clock: ${now.clock - 1}`);
-		if (now.eventClock - 1 > written.eventClock) lines.push(`event-clock: ${now.eventClock - 1}`);
-		if (now.queryClock - 1 > written.queryClock) lines.push(`query-clock: ${now.queryClock - 1}`);
+		if (current.clock - 1 > writtenClocks.clock) lines.push(`clock: ${current.clock - 1}`);
+		if (current.eventClock - 1 > writtenClocks.eventClock) lines.push(`event-clock: ${current.eventClock - 1}`);
+		if (current.queryClock - 1 > writtenClocks.queryClock) lines.push(`query-clock: ${current.queryClock - 1}`);
 
-		written = {
-			clock: Math.max(written.clock, now.clock - 1),
-			eventClock: Math.max(written.eventClock, now.eventClock - 1),
-			queryClock: Math.max(written.queryClock, now.queryClock - 1),
+		writtenClocks = {
+			clock: Math.max(writtenClocks.clock, current.clock - 1),
+			eventClock: Math.max(writtenClocks.eventClock, current.eventClock - 1),
+			queryClock: Math.max(writtenClocks.queryClock, current.queryClock - 1),
 		};
 		return lines;
 	}
 
 	async function flush(): Promise<void> {
-		const lines = [...pending, ...takeClockLines()];
-		pending = [];
+		const lines = [...pendingLines, ...takeClockLines()];
+		pendingLines = [];
 		if (needsRewrite) return rewrite();
 		if (lines.length === 0) return;
 
@@ -115,7 +115,7 @@ export async function openSnapshot(deps: {
 	async function rewrite(): Promise<void> {
 		needsRewrite = true;
 		const members = [...alive].map(([name, address]) => aliveLine(name, address));
-		const { clock: time, eventClock, queryClock } = written;
+		const { clock: time, eventClock, queryClock } = writtenClocks;
 		const clocks = [`clock: ${time}`, `event-clock: ${eventClock}`, `query-clock: ${queryClock}`];
 
 		await file.close();
@@ -128,7 +128,7 @@ export async function openSnapshot(deps: {
 		// An agent that is alone in its pool flushes less often, so that the flush coincides with its other periodic tasks
 		// and the idle process wakes up less often.
 		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
-		timer = clock.after(untilBeatMs(intervalMs, clock), () => {
+		timer = clock.after(untilNextTickMs(intervalMs, clock), () => {
 			if (closed) return;
 			writing = flush().catch(warn);
 			void writing.then(scheduleFlush);
@@ -146,14 +146,14 @@ export async function openSnapshot(deps: {
 			const { name, address } = event.member;
 			if (event.kind === "join" || event.kind === "update") {
 				alive.set(name, address);
-				pending.push(aliveLine(name, address));
-			} else if (alive.delete(name)) pending.push(`not-alive: ${name}`);
+				pendingLines.push(aliveLine(name, address));
+			} else if (alive.delete(name)) pendingLines.push(`not-alive: ${name}`);
 		},
 
 		async leave() {
 			if (!deps.rejoinAfterLeave) alive.clear();
 			hasLeft = true;
-			pending.push("leave");
+			pendingLines.push("leave");
 
 			await writing;
 			// Only warn, because an agent must be able to leave and stop when the disk is full.

@@ -113,9 +113,9 @@ export class BroadcastQueue {
 
 	#dropMostSent(): void {
 		for (let transmits = this.#tiers.length - 1; transmits >= 0; transmits--) {
-			const oldest = this.#tiers[transmits]?.at(-1);
-			if (oldest !== undefined) {
-				this.#drop(oldest);
+			const leastPreferred = this.#tiers[transmits]?.at(-1);
+			if (leastPreferred !== undefined) {
+				this.#drop(leastPreferred);
 				return;
 			}
 		}

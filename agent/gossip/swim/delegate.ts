@@ -21,9 +21,9 @@ export interface SwimDelegate {
 	 * Returns the state that is sent with a push/pull, in which two members exchange their full state. `isJoin` says
 	 * whether the exchange is part of a join.
 	 */
-	localState(join: boolean): Uint8Array;
+	localState(isJoin: boolean): Uint8Array;
 	/** Called with the state that the other member's delegate sent in a push/pull. */
-	mergeRemoteState(state: Uint8Array, join: boolean): void;
+	mergeRemoteState(state: Uint8Array, isJoin: boolean): void;
 	onJoin(node: PoolNode): void;
 	/** Called when a member left (`status` is `left`) or failed (`dead`). */
 	onLeave(node: PoolNode): void;
@@ -39,9 +39,9 @@ export interface SwimDelegate {
 	 * Returns the reason not to join the pool with these nodes (for example, that it belongs to another datacenter), or
 	 * undefined to join it. If there is a reason, the push/pull is not merged.
 	 */
-	refuseMerge?(nodes: readonly RemoteNode[]): string | undefined;
+	findMergeRejection?(nodes: readonly RemoteNode[]): string | undefined;
 	/** Returns the reason to reject a node as a member, if there is one. */
-	refuseAlive?(node: RemoteNode): string | undefined;
+	findNodeRejection?(node: RemoteNode): string | undefined;
 }
 
 /** A node as another member describes it. */

@@ -14,7 +14,7 @@ it.each(formulas.suspicion_min as Row[])("suspicion of at least $min_ms ms: $mul
 it.each(formulas.suspicion_remaining as Row[])("$confirmations of $k confirmations leave $remaining_ms ms", (row) => {
 	const remaining = suspicionRemainingMs({
 		confirmations: row["confirmations"] ?? 0,
-		wanted: row["k"] ?? 0,
+		expectedConfirmations: row["k"] ?? 0,
 		elapsedMs: row["elapsed_ms"] ?? 0,
 		minMs: row["min_ms"] ?? 0,
 		maxMs: row["max_ms"] ?? 0,

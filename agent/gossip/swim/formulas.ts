@@ -3,9 +3,9 @@
  * `multiplier * log10(nodeCount) * probeIntervalMs`. The logarithm is at least 1, and is truncated to three decimals as
  * in memberlist.
  */
-export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs: number): number {
+export function suspicionMinMs(multiplier: number, nodeCount: number, probeIntervalMs: number): number {
 	const scale = Math.max(1, Math.log10(Math.max(1, nodeCount)));
-	return (mult * Math.floor(scale * 1000) * probeIntervalMs) / 1000;
+	return (multiplier * Math.floor(scale * 1000) * probeIntervalMs) / 1000;
 }
 
 /**
@@ -15,20 +15,20 @@ export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs:
  */
 export function suspicionRemainingMs(options: {
 	readonly confirmations: number;
-	readonly wanted: number;
+	readonly expectedConfirmations: number;
 	readonly elapsedMs: number;
 	readonly minMs: number;
 	readonly maxMs: number;
 }): number {
-	const { confirmations, wanted, elapsedMs, minMs, maxMs } = options;
-	const fraction = Math.log(confirmations + 1) / Math.log(wanted + 1);
+	const { confirmations, expectedConfirmations, elapsedMs, minMs, maxMs } = options;
+	const fraction = Math.log(confirmations + 1) / Math.log(expectedConfirmations + 1);
 	const totalMs = Math.floor(maxMs - fraction * (maxMs - minMs));
 	return Math.max(totalMs, minMs) - elapsedMs;
 }
 
 /** Returns how many times a broadcast is sent. */
-export function retransmitLimit(mult: number, nodeCount: number): number {
-	return mult * Math.ceil(Math.log10(nodeCount + 1));
+export function retransmitLimit(multiplier: number, nodeCount: number): number {
+	return multiplier * Math.ceil(Math.log10(nodeCount + 1));
 }
 
 /**

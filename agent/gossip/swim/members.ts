@@ -103,7 +103,7 @@ export class Members {
 			Meta: this.#delegate.meta(),
 			Vsn: versions,
 		};
-		this.alive(message, { own: true });
+		this.alive(message, { isLocal: true });
 	}
 
 	/** Announces that we are leaving. Resolves when the message has been sent often enough. */
@@ -126,14 +126,14 @@ export class Members {
 	 * Applies an alive message. `isLocal` means that we created the message about ourselves, rather than receiving it
 	 * from another member.
 	 */
-	alive(message: Alive, { own } = { own: false }): void {
+	alive(message: Alive, { isLocal } = { isLocal: false }): void {
 		if (this.#leaving && message.Node === this.#name) return;
 		if (this.#isStale(message.Node, message)) return;
 
 		const announced = toRemoteNode(message, "alive");
 		if (announced === undefined || !areValidVersions(announced.versions)) return;
 
-		const rejection = own ? undefined : this.#delegate.refuseAlive?.(announced);
+		const rejection = isLocal ? undefined : this.#delegate.findNodeRejection?.(announced);
 		if (rejection !== undefined) {
 			this.#logger.warn(`ignoring an alive message for '${announced.name}': ${rejection}`);
 			return;
@@ -143,8 +143,8 @@ export class Members {
 		if (node === undefined) return;
 
 		const { announcement: before } = node;
-		const moved = !sameAddress(before.address, announced.address);
-		if (moved && !this.#mayChangeAddress(node)) {
+		const hasMoved = !sameAddress(before.address, announced.address);
+		if (hasMoved && !this.#mayChangeAddress(node)) {
 			this.#logger.error(
 				`conflicting address for ${node.name}: mine ${formatAddress(before.address)}, theirs ${formatAddress(announced.address)}`,
 			);
@@ -156,11 +156,11 @@ export class Members {
 		// to refute it, or if the node has taken over the name at a new address.
 		const isSelf = node.name === this.#name;
 		if (message.Incarnation < node.incarnation && isSelf) return;
-		if (message.Incarnation <= node.incarnation && !isSelf && !moved) return;
+		if (message.Incarnation <= node.incarnation && !isSelf && !hasMoved) return;
 		this.#endSuspicion(node.name);
 
 		// Another member is spreading a message about us. Refute it, unless it only repeats our own announcement.
-		if (isSelf && !own) {
+		if (isSelf && !isLocal) {
 			const isEcho =
 				message.Incarnation === node.incarnation &&
 				sameBytes(announced.meta, before.meta) &&
@@ -265,8 +265,8 @@ export class Members {
 	#mayChangeAddress(node: PoolNode): boolean {
 		if (node.status === "left") return true;
 		const reclaimMs = this.#settings.deadNodeReclaimMs;
-		const goneMs = this.#clock.monotonicMs() - (node.goneSinceMs ?? 0);
-		return node.status === "dead" && reclaimMs > 0 && goneMs > reclaimMs;
+		const goneForMs = this.#clock.monotonicMs() - (node.goneSinceMs ?? 0);
+		return node.status === "dead" && reclaimMs > 0 && goneForMs > reclaimMs;
 	}
 
 	#applyDead(message: Dead, onSent: (() => void) | undefined): void {
@@ -311,13 +311,13 @@ export class Members {
 		// Only members other than the suspect and us can confirm. If there are too few, expect no confirmations.
 		const possibleConfirmations = count - 2;
 		const desiredConfirmations = suspicionMult - 2;
-		const wanted = possibleConfirmations < desiredConfirmations ? 0 : desiredConfirmations;
+		const expectedConfirmations = possibleConfirmations < desiredConfirmations ? 0 : desiredConfirmations;
 		const { incarnation } = node;
 
 		return new Suspicion({
 			clock: this.#clock,
 			from,
-			wanted,
+			expectedConfirmations,
 			minMs,
 			maxMs: suspicionMaxTimeoutMult * minMs,
 			onTimeout: () => {
@@ -371,16 +371,16 @@ function areValidVersions(versions: Uint8Array): boolean {
  * protocols, every member's current version must be in the range that all members support.
  */
 function findVersionConflict(versions: readonly Uint8Array[]): string | undefined {
-	for (const layer of [0, 3]) {
+	for (const offset of [0, 3]) {
 		let lowest = 0;
 		let highest = 255;
-		for (const [min = 0, max = 0] of versions.map((bytes) => bytes.subarray(layer))) {
+		for (const [min = 0, max = 0] of versions.map((bytes) => bytes.subarray(offset))) {
 			lowest = Math.max(lowest, min);
 			highest = Math.min(highest, max);
 		}
 
 		for (const bytes of versions) {
-			const current = bytes[layer + 2] ?? 0;
+			const current = bytes[offset + 2] ?? 0;
 			if (current < lowest || current > highest)
 				return `a member speaks protocol version ${current}, but the range that all members support is ${lowest} to ${highest}`;
 		}

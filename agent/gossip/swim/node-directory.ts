@@ -42,7 +42,7 @@ export class NodeDirectory {
 	 * Returns the name's number, assigning one if necessary, and increments its reference count. The number stays
 	 * assigned to the name until `release` has been called for every reference.
 	 */
-	take(name: string): number {
+	acquire(name: string): number {
 		const known = this.#numbers.get(name);
 		const number = known ?? this.#free.pop() ?? this.#entries.length;
 		const entry = this.#entries[number] ?? { name, announcement: undefined, refCount: 0 };

@@ -105,7 +105,7 @@ export class NodeList {
 	 * inserted at a random position in the probe order, so that the time until its first probe is bounded (SWIM §4.3).
 	 */
 	add(announced: Announcement, nowMs: number): MutableNode {
-		const number = this.directory.take(announced.name);
+		const number = this.directory.acquire(announced.name);
 		const columns = this.#columns;
 		makeRoom(columns.announcements, number);
 		columns.incarnations = withRoom(columns.incarnations, number);
@@ -188,7 +188,7 @@ export class NodeList {
 	}
 
 	#forget(shouldForget: (node: PoolNode) => boolean): void {
-		let kept = 0;
+		let keptCount = 0;
 		for (let at = 0; at < this.#size; at++) {
 			const number = this.#order[at] as number;
 			if (shouldForget(this.#view(number))) {
@@ -196,9 +196,9 @@ export class NodeList {
 				this.#columns.states[number] = 0;
 				this.#columns.goneSinceMs.delete(number);
 				this.directory.release(number);
-			} else this.#order[kept++] = number;
+			} else this.#order[keptCount++] = number;
 		}
-		this.#size = kept;
+		this.#size = keptCount;
 	}
 
 	/** Shuffles the probe order (Fisher-Yates). */

@@ -56,7 +56,7 @@ export class Prober {
 	readonly #deps: ProberDependencies;
 	readonly #pending = new Map<number, PendingPing>();
 	#sequence = 0;
-	#relayed = 0;
+	#relayedCount = 0;
 	#isProbing = false;
 	/** Number of probes started. */
 	probes = 0;
@@ -91,11 +91,11 @@ export class Prober {
 	/** Pings a node on behalf of another member and reports the result to that member. */
 	onIndirectPing(message: IndirectPing, from: Address): void {
 		const host = hostFromBytes(message.Target);
-		if (host === undefined || this.#relayed >= relayedMax) return;
+		if (host === undefined || this.#relayedCount >= relayedMax) return;
 
 		const { send, clock, settings } = this.#deps;
 		const requester = replyAddress(message, from);
-		this.#relayed++;
+		this.#relayedCount++;
 		const nackTimer = clock.after(settings.probeTimeoutMs, () => {
 			if (message.Nack) send(requester, [encode(nack, { SeqNo: message.SeqNo }, messageType.nack)]);
 		});
@@ -103,12 +103,12 @@ export class Prober {
 		const sequence = this.#expectAck(settings.probeIntervalMs, {
 			onAck: () => {
 				nackTimer.cancel();
-				this.#relayed--;
+				this.#relayedCount--;
 				send(requester, [encode(ack, { SeqNo: message.SeqNo, Payload: null }, messageType.ack)]);
 			},
 			onNack: () => undefined,
 			onTimeout: () => {
-				this.#relayed--;
+				this.#relayedCount--;
 			},
 		});
 
@@ -167,7 +167,7 @@ export class Prober {
 
 					// Each missing nack counts against our own health. If none was expected, the failed probe counts once.
 					const awarenessDelta = expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks);
-					this.#fail(name, awarenessDelta);
+					this.#onProbeFailed(name, awarenessDelta);
 				});
 			},
 		});
@@ -213,7 +213,7 @@ export class Prober {
 		return expectedNacks;
 	}
 
-	#fail(node: string, awarenessDelta: number): void {
+	#onProbeFailed(node: string, awarenessDelta: number): void {
 		const { awareness, members, name, logger } = this.#deps;
 		this.failedProbes++;
 		awareness.apply(awarenessDelta);

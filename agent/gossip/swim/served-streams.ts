@@ -23,10 +23,10 @@ export class ServedStreams {
 	admit(stream: Stream): boolean {
 		if (this.#sizes.size >= streamsMax) {
 			const counts = new Map<string, number>();
-			const streamsFromSameHost = ({ remote }: Stream) => counts.get(remote.host) ?? 0;
-			for (const each of this.#sizes.keys()) counts.set(each.remote.host, streamsFromSameHost(each) + 1);
-			const busiest = this.#maxBy(streamsFromSameHost);
-			if (streamsFromSameHost(busiest) <= streamsFromSameHost(stream) + 1) return false;
+			const countForHost = ({ remote }: Stream) => counts.get(remote.host) ?? 0;
+			for (const candidate of this.#sizes.keys()) counts.set(candidate.remote.host, countForHost(candidate) + 1);
+			const busiest = this.#maxBy(countForHost);
+			if (countForHost(busiest) <= countForHost(stream) + 1) return false;
 			this.#close(busiest);
 		}
 
@@ -40,7 +40,7 @@ export class ServedStreams {
 		if (size === undefined) return;
 		this.#sizes.set(stream, size + bytes);
 		this.#bytes += bytes;
-		if (this.#bytes > bytesMax) this.#close(this.#maxBy((each) => this.#sizes.get(each) ?? 0));
+		if (this.#bytes > bytesMax) this.#close(this.#maxBy((candidate) => this.#sizes.get(candidate) ?? 0));
 	}
 
 	ended(stream: Stream): void {
@@ -49,7 +49,7 @@ export class ServedStreams {
 	}
 
 	#maxBy(measure: (stream: Stream) => number): Stream {
-		return [...this.#sizes.keys()].reduce((best, each) => (measure(each) > measure(best) ? each : best));
+		return [...this.#sizes.keys()].reduce((best, candidate) => (measure(candidate) > measure(best) ? candidate : best));
 	}
 
 	#close(stream: Stream): void {

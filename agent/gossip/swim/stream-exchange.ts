@@ -127,7 +127,7 @@ export class StreamExchange {
 	#merge({ nodes, userState, join }: PushPull): void {
 		const { members, delegate } = this.#deps;
 		let rejection = members.findProtocolConflict(nodes);
-		if (join) rejection ??= delegate.refuseMerge?.(toRemoteNodes(nodes));
+		if (join) rejection ??= delegate.findMergeRejection?.(toRemoteNodes(nodes));
 		if (rejection !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", rejection);
 
 		members.merge(nodes);

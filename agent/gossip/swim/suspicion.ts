@@ -7,7 +7,7 @@ import { suspicionRemainingMs } from "./formulas.ts";
  */
 export class Suspicion {
 	readonly #clock: Clock;
-	readonly #wanted: number;
+	readonly #expectedConfirmations: number;
 	readonly #minMs: number;
 	readonly #maxMs: number;
 	readonly #startedMs: number;
@@ -20,21 +20,21 @@ export class Suspicion {
 		/** The member that first raised the suspicion. */
 		readonly from: string;
 		/** Number of confirmations at which the period reaches `minMs`. With 0, it is `minMs` from the start. */
-		readonly wanted: number;
+		readonly expectedConfirmations: number;
 		readonly minMs: number;
 		readonly maxMs: number;
 		readonly onTimeout: () => void;
 	}) {
-		const { clock, from, wanted, minMs, maxMs, onTimeout } = options;
+		const { clock, from, expectedConfirmations, minMs, maxMs, onTimeout } = options;
 		this.#clock = clock;
-		this.#wanted = wanted;
+		this.#expectedConfirmations = expectedConfirmations;
 		this.#minMs = minMs;
 		this.#maxMs = maxMs;
 		this.#onTimeout = onTimeout;
 
 		this.#accusers = new Set([from]);
 		this.#startedMs = clock.monotonicMs();
-		this.#timer = clock.after(wanted < 1 ? minMs : maxMs, onTimeout);
+		this.#timer = clock.after(expectedConfirmations < 1 ? minMs : maxMs, onTimeout);
 	}
 
 	/**
@@ -42,13 +42,13 @@ export class Suspicion {
 	 * a duplicate, or if there are already enough.
 	 */
 	confirm(from: string): boolean {
-		if (this.#accusers.size > this.#wanted || this.#accusers.has(from)) return false;
+		if (this.#accusers.size > this.#expectedConfirmations || this.#accusers.has(from)) return false;
 		this.#accusers.add(from);
 
 		this.#timer.cancel();
 		const remainingMs = suspicionRemainingMs({
 			confirmations: this.#accusers.size - 1,
-			wanted: this.#wanted,
+			expectedConfirmations: this.#expectedConfirmations,
 			elapsedMs: this.#clock.monotonicMs() - this.#startedMs,
 			minMs: this.#minMs,
 			maxMs: this.#maxMs,

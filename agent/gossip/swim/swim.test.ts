@@ -53,7 +53,7 @@ describe("a member", () => {
 			onConflict: ({ name }) => void events.push(`conflict ${name}`),
 			ackPayload: () => Uint8Array.of(9),
 			onPing: ({ name }) => void events.push(`ping ${name}`),
-			refuseAlive: ({ name }) => (name === "unwanted" ? "nobody wants it" : undefined),
+			findNodeRejection: ({ name }) => (name === "unwanted" ? "nobody wants it" : undefined),
 		};
 
 		swim = new Swim(

@@ -58,7 +58,7 @@ export class Swim {
 	#closed = false;
 	#latenessMaxMs = 0;
 	/** When gossip was suspended because there was nothing to send. Undefined while gossip is running. */
-	#suspendedMs: number | undefined;
+	#suspendedAtMs: number | undefined;
 
 	constructor(options: SwimOptions, delegate: SwimDelegate) {
 		const { name, settings, clock, random, logger } = options;
@@ -177,10 +177,10 @@ export class Swim {
 	 * without the suspension.
 	 */
 	resumeGossip(): void {
-		if (this.#suspendedMs === undefined || this.#closed) return;
+		if (this.#suspendedAtMs === undefined || this.#closed) return;
 		const { clock, settings } = this.#options;
-		const elapsedMs = clock.monotonicMs() - this.#suspendedMs;
-		this.#suspendedMs = undefined;
+		const elapsedMs = clock.monotonicMs() - this.#suspendedAtMs;
+		this.#suspendedAtMs = undefined;
 		this.#startGossip(settings.gossipIntervalMs - (elapsedMs % settings.gossipIntervalMs));
 	}
 
@@ -226,14 +226,14 @@ export class Swim {
 	 * Runs gossip rounds until nothing is left to send, then suspends them, so that a quiet pool does not wake the
 	 * process.
 	 */
-	#startGossip(firstMs?: number): void {
+	#startGossip(firstDelayMs?: number): void {
 		const { clock, settings } = this.#options;
 		const round = () => {
 			if (this.#gossip()) return;
 			this.#timers.get("gossip")?.cancel();
-			this.#suspendedMs = clock.monotonicMs();
+			this.#suspendedAtMs = clock.monotonicMs();
 		};
-		this.#every("gossip", () => settings.gossipIntervalMs, round, firstMs);
+		this.#every("gossip", () => settings.gossipIntervalMs, round, firstDelayMs);
 	}
 
 	/** Sends a packet of broadcasts to each of a few random members. Returns whether another round is needed. */
@@ -305,29 +305,29 @@ export class Swim {
 	 * Runs a task periodically. By default, the first run comes after a random fraction of the interval, so that members
 	 * do not all act at the same time.
 	 */
-	#every(taskName: string, intervalMs: () => number, task: () => void, firstMs?: number): void {
+	#every(taskName: string, intervalMs: () => number, task: () => void, firstDelayMs?: number): void {
 		const { clock, random } = this.#options;
-		const arm = (afterMs: number) => {
+		const schedule = (afterMs: number) => {
 			const dueMs = clock.monotonicMs() + afterMs;
 			const timer = clock.after(afterMs, () => {
 				if (this.#closed) return;
 				this.#latenessMaxMs = Math.max(this.#latenessMaxMs, clock.monotonicMs() - dueMs);
-				arm(intervalMs());
+				schedule(intervalMs());
 				task();
 			});
 			this.#timers.set(taskName, timer);
 		};
 
-		arm(firstMs ?? random.next() * intervalMs());
+		schedule(firstDelayMs ?? random.next() * intervalMs());
 	}
 }
 
 /** Prefixes one of the delegate's messages with the `user` type byte. */
 function userMessage(message: Uint8Array): Uint8Array {
-	const whole = new Uint8Array(1 + message.length);
-	whole[0] = messageType.user;
-	whole.set(message, 1);
-	return whole;
+	const prefixed = new Uint8Array(1 + message.length);
+	prefixed[0] = messageType.user;
+	prefixed.set(message, 1);
+	return prefixed;
 }
 
 function formatAddress({ host, port }: Address): string {

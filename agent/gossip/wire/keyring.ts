@@ -9,7 +9,7 @@ import { sameBytes } from "../../util/same-bytes.ts";
 export class Keyring {
 	#keys: readonly Uint8Array[];
 	/** The keys that must not be revealed in key listings yet, because a removed member could still read those. */
-	#secret: readonly Uint8Array[] = [];
+	#secretKeys: readonly Uint8Array[] = [];
 
 	constructor(primary: Uint8Array, others: readonly Uint8Array[] = []) {
 		this.#keys = [];
@@ -34,12 +34,12 @@ export class Keyring {
 	 * identifier that does not reveal it) until it becomes the primary key. From then on it is safe to list, because only
 	 * members that already have it can decrypt the listing.
 	 */
-	get shown(): readonly Uint8Array[] {
+	get listedKeys(): readonly Uint8Array[] {
 		return this.#keys.map((key) => (this.#isSecret(key) ? keyReference(key) : key));
 	}
 
 	/** Returns the key that the reference identifies, if it is installed. */
-	withReference(reference: Uint8Array): Uint8Array | undefined {
+	findByReference(reference: Uint8Array): Uint8Array | undefined {
 		return this.#keys.find((key) => sameBytes(keyReference(key), reference));
 	}
 
@@ -47,11 +47,11 @@ export class Keyring {
 	installSecret(key: Uint8Array): void {
 		if (this.has(key)) return;
 		this.install(key);
-		this.#secret = [...this.#secret, key.slice()];
+		this.#secretKeys = [...this.#secretKeys, key.slice()];
 	}
 
 	#isSecret(key: Uint8Array): boolean {
-		return this.#secret.some((each) => sameBytes(each, key));
+		return this.#secretKeys.some((secretKey) => sameBytes(secretKey, key));
 	}
 
 	/** Adds a key if it is not in the keyring. The primary key stays the same. Fails with `GOSSIP_KEY_INVALID`. */
@@ -65,7 +65,7 @@ export class Keyring {
 	use(key: Uint8Array): void {
 		if (!this.has(key)) throw new DiscoError("GOSSIP_KEY_UNKNOWN", "Requested key is not in the keyring");
 		this.#keys = [key.slice(), ...this.#keys.filter((known) => !sameBytes(known, key))];
-		this.#secret = this.#secret.filter((each) => !sameBytes(each, key));
+		this.#secretKeys = this.#secretKeys.filter((secretKey) => !sameBytes(secretKey, key));
 	}
 
 	/** Removes a key. Does nothing if the key is unknown. Fails with `GOSSIP_KEY_PRIMARY` for the primary key. */
@@ -73,6 +73,6 @@ export class Keyring {
 		if (sameBytes(key, this.primary))
 			throw new DiscoError("GOSSIP_KEY_PRIMARY", "Removing the primary key is not allowed");
 		this.#keys = this.#keys.filter((known) => !sameBytes(known, key));
-		this.#secret = this.#secret.filter((each) => !sameBytes(each, key));
+		this.#secretKeys = this.#secretKeys.filter((secretKey) => !sameBytes(secretKey, key));
 	}
 }

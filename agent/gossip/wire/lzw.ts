@@ -26,8 +26,8 @@ const expansion = new Uint8Array(1 << codeBitsMax);
 export function compress(plain: Uint8Array): Uint8Array {
 	const output = new BitWriter(plain.length);
 	let width = 9;
-	let highest = endCode;
-	let overflow = 512;
+	let highestCode = endCode;
+	let widthLimit = 512;
 
 	output.write(clearCode, width);
 	pairs.fill(0);
@@ -35,17 +35,17 @@ export function compress(plain: Uint8Array): Uint8Array {
 
 	/** Allocates the next code. Returns false if the table was full and was cleared instead. */
 	const allocateCode = (): boolean => {
-		highest++;
-		if (highest === overflow) {
+		highestCode++;
+		if (highestCode === widthLimit) {
 			width++;
-			overflow <<= 1;
+			widthLimit <<= 1;
 		}
-		if (highest !== codeMax) return true;
+		if (highestCode !== codeMax) return true;
 
 		output.write(clearCode, width);
 		width = 9;
-		highest = endCode;
-		overflow = 512;
+		highestCode = endCode;
+		widthLimit = 512;
 		pairs.fill(0);
 		return false;
 	};
@@ -55,15 +55,15 @@ export function compress(plain: Uint8Array): Uint8Array {
 		const literal = plain[at] as number;
 		const key = (code << 8) | literal;
 		const slot = findPair(key);
-		const found = pairs[slot] as number;
-		if (found !== 0) {
-			code = found & codeMax;
+		const entry = pairs[slot] as number;
+		if (entry !== 0) {
+			code = entry & codeMax;
 			continue;
 		}
 
 		output.write(code, width);
 		code = literal;
-		if (allocateCode()) pairs[slot] = (key << codeBitsMax) | highest;
+		if (allocateCode()) pairs[slot] = (key << codeBitsMax) | highestCode;
 	}
 
 	if (code >= 0) {
@@ -98,11 +98,11 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 	let bits = 0;
 	let bitCount = 0;
 	let width = 9;
-	let highest = endCode;
+	let highestCode = endCode;
 	let previousCode = -1;
 
 	const reserve = (count: number): void => {
-		if (size + count > sizeBytesMax) throw invalid(`decompresses to more than ${sizeBytesMax} bytes`);
+		if (size + count > sizeBytesMax) throw invalidLzw(`decompresses to more than ${sizeBytesMax} bytes`);
 		if (size + count <= output.length) return;
 
 		const grown = new Uint8Array(Math.min(sizeBytesMax, Math.max(size + count, output.length * 2)));
@@ -114,7 +114,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 		// Read the next code.
 		while (bitCount < width) {
 			const byte = compressed[at++];
-			if (byte === undefined) throw invalid("missing end code");
+			if (byte === undefined) throw invalidLzw("missing end code");
 			bits |= byte << bitCount;
 			bitCount += 8;
 		}
@@ -125,7 +125,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 		if (code === endCode) return output.subarray(0, size);
 		if (code === clearCode) {
 			width = 9;
-			highest = endCode;
+			highestCode = endCode;
 			previousCode = -1;
 			continue;
 		}
@@ -138,39 +138,39 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 		} else {
 			// Special case: the data may use the code that is currently being defined. That code expands to the previous
 			// code's bytes, followed by their first byte.
-			const isNew = code === highest && previousCode >= 0;
-			if (code > highest || (code === highest && !isNew)) throw invalid(`undefined code ${code}`);
+			const isBeingDefined = code === highestCode && previousCode >= 0;
+			if (code > highestCode || (code === highestCode && !isBeingDefined)) throw invalidLzw(`undefined code ${code}`);
 
-			let end = expansion.length;
-			let rest = isNew ? previousCode : code;
-			if (isNew) end--;
-			while (rest >= clearCode) {
-				expansion[--end] = suffixes[rest] as number;
-				rest = prefixes[rest] as number;
+			let start = expansion.length;
+			let remainingCode = isBeingDefined ? previousCode : code;
+			if (isBeingDefined) start--;
+			while (remainingCode >= clearCode) {
+				expansion[--start] = suffixes[remainingCode] as number;
+				remainingCode = prefixes[remainingCode] as number;
 			}
-			expansion[--end] = rest;
-			firstByte = rest;
-			if (isNew) expansion[expansion.length - 1] = firstByte;
+			expansion[--start] = remainingCode;
+			firstByte = remainingCode;
+			if (isBeingDefined) expansion[expansion.length - 1] = firstByte;
 
-			reserve(expansion.length - end);
-			output.set(expansion.subarray(end), size);
-			size += expansion.length - end;
+			reserve(expansion.length - start);
+			output.set(expansion.subarray(start), size);
+			size += expansion.length - start;
 		}
 
 		// Define the next code: the previous code's bytes, plus the first byte of this one.
 		if (previousCode >= 0) {
-			suffixes[highest] = firstByte;
-			prefixes[highest] = previousCode;
+			suffixes[highestCode] = firstByte;
+			prefixes[highestCode] = previousCode;
 		}
 
 		previousCode = code;
-		highest++;
-		if (highest >= 1 << width) {
+		highestCode++;
+		if (highestCode >= 1 << width) {
 			// Switch to wider codes. If they are already at the maximum width, the table is full, so define no more codes
 			// until the next clear.
 			if (width === codeBitsMax) {
 				previousCode = -1;
-				highest--;
+				highestCode--;
 			} else width++;
 		}
 	}
@@ -210,6 +210,6 @@ class BitWriter {
 	}
 }
 
-function invalid(reason: string): DiscoError {
+function invalidLzw(reason: string): DiscoError {
 	return new DiscoError("LZW_INVALID", `malformed LZW data: ${reason}`);
 }

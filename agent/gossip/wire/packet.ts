@@ -18,7 +18,7 @@ import { messageType } from "./messages.ts";
  * Maximum size of a packet's decompressed content. No UDP packet is larger, so a real member never compresses more than
  * this into one packet.
  */
-const unpackedSizeBytesMax = 65_536;
+const decompressedBytesMax = 65_536;
 /**
  * Maximum depth of nested wrappers. A real packet has up to three (checksum, compression, compound); one more is
  * allowed.
@@ -38,8 +38,8 @@ export function encodePacket(
 ): Uint8Array {
 	let packet = messages.length === 1 ? (messages[0] as Uint8Array) : makeCompound(messages);
 	if (framing.compress) {
-		const smaller = compressMessage(packet);
-		if (smaller.length < packet.length) packet = smaller;
+		const compressed = compressMessage(packet);
+		if (compressed.length < packet.length) packet = compressed;
 	}
 
 	if (options.crc) packet = withCrc(packet);
@@ -61,7 +61,7 @@ export function encodePacket(
 export function decodePacket(packet: Uint8Array, framing: Framing): readonly Uint8Array[] {
 	const unlabelled = packet.subarray(skipLabel(packet, framing.label));
 	const messages: Uint8Array[] = [];
-	unwrap(decryptPacket(unlabelled, framing), messages, nestingMax, { leftBytes: unpackedSizeBytesMax });
+	unwrap(decryptPacket(unlabelled, framing), messages, nestingMax, { remainingBytes: decompressedBytesMax });
 	return messages;
 }
 
@@ -78,7 +78,7 @@ function decryptPacket(packet: Uint8Array, { keyring, label, verifyIncoming }: F
  * Recursively removes the checksum, compression and compound wrappers, and appends the inner messages to `messages`.
  * `budget` limits the total decompressed size of the whole packet.
  */
-function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { leftBytes: number }): void {
+function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { remainingBytes: number }): void {
 	const type = message[0];
 	if (type === undefined) throw malformedGossip("empty message");
 
@@ -95,8 +95,8 @@ function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number
 	else if (type === messageType.compound)
 		for (const part of splitCompound(body)) unwrap(part, messages, nestingLeft - 1, budget);
 	else {
-		const plain = decompressMessage(body, budget.leftBytes);
-		budget.leftBytes -= plain.length;
+		const plain = decompressMessage(body, budget.remainingBytes);
+		budget.remainingBytes -= plain.length;
 		unwrap(plain, messages, nestingLeft - 1, budget);
 	}
 }

@@ -38,7 +38,7 @@ export const serfType = {
 /**
  * Maximum length of the lists in a message. Real members never buffer this many items, so a longer list is malformed.
  */
-const eventsMax = 16_384;
+const listLengthMax = 16_384;
 
 export const leaveIntent = struct({ LTime: u64, Node: string, Prune: bool });
 export const joinIntent = struct({ LTime: u64, Node: string });
@@ -76,26 +76,26 @@ export const conflictResponse = struct({
 });
 
 export const keyRequest = struct({ Key: bytes });
-export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, eventsMax), PrimaryKey: string });
+export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, listLengthMax), PrimaryKey: string });
 /** Precedes a query response that the receiver should forward to another member. */
 export const relayHeader = struct({ DestAddr: struct({ IP: bytes, Port: i64, Zone: string }), DestName: string });
 
 /** The user events that share one Lamport time. */
-const eventSlot = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), eventsMax) });
+const eventSlot = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), listLengthMax) });
 /** Serf's state, which is sent as the user state of a memberlist push/pull. */
 export const serfPushPull = struct({
 	LTime: u64,
 	StatusLTimes: mapOf(u64),
 	LeftMembers: list(string),
 	EventLTime: u64,
-	Events: list(nullable(eventSlot), eventsMax),
+	Events: list(nullable(eventSlot), listLengthMax),
 	QueryLTime: u64,
 });
 
 /**
  * A query's filters select the members that reply, by name or by tag. Each filter starts with its `filterType` byte.
  */
-export const nodeFilter = list(string, eventsMax);
+export const nodeFilter = list(string, listLengthMax);
 export const tagFilter = struct({ Tag: string, Expr: string });
 export const filterType = { node: 0, tag: 1 } as const;
 

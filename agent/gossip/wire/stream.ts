@@ -111,7 +111,7 @@ export class StreamReader {
 	readonly #framing: Framing;
 	#buffer: Uint8Array = new Uint8Array();
 	#size = 0;
-	#plain: PlainParser | undefined;
+	#plainParser: PlainParser | undefined;
 
 	constructor(framing: Framing) {
 		this.#framing = framing;
@@ -143,8 +143,8 @@ export class StreamReader {
 			throw malformedGossip("Encryption is configured but remote state is not encrypted");
 		if (first === messageType.compress) return unlessTruncated(() => parseCompleteBody(received.subarray(start)));
 
-		this.#plain ??= new PlainParser(start);
-		return this.#plain.parse(received);
+		this.#plainParser ??= new PlainParser(start);
+		return this.#plainParser.parse(received);
 	}
 
 	#append(chunk: Uint8Array): void {
@@ -278,11 +278,11 @@ function unlessTruncated<T>(read: () => T | undefined): T | undefined {
 }
 
 function concat(parts: readonly Uint8Array[]): Uint8Array {
-	const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
+	const joined = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
 	let at = 0;
 	for (const part of parts) {
-		whole.set(part, at);
+		joined.set(part, at);
 		at += part.length;
 	}
-	return whole;
+	return joined;
 }

@@ -8,10 +8,10 @@ import type { Versions } from "./versions.ts";
  * Handles a request without the cache and returns true, or returns false if node:http must handle it. Calls `destroy`
  * to close the connection if the request fails without a response.
  */
-export type Take = (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean;
+export type QuickRequestHandler = (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean;
 
 export interface CacheDependencies {
-	readonly take: Take;
+	readonly tryHandle: QuickRequestHandler;
 	/** Tracks state changes, to decide whether a response is still up to date. */
 	readonly versions: Versions;
 	/** Returns whether responses may currently be cached and shared between clients. */
@@ -21,7 +21,7 @@ export interface CacheDependencies {
 	 * not handle the request.
 	 */
 	readonly findDurationRecorder: (request: QuickRequest) => ((elapsedMs: number) => void) | undefined;
-	readonly waits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">;
+	readonly waitLimits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">;
 	readonly clock: Clock;
 	readonly random: () => number;
 }

@@ -5,10 +5,10 @@ import { SharedPolls } from "./polls.ts";
 import { ResponseCache } from "./responses.ts";
 import { SharedStreams } from "./streams.ts";
 
-export type { Take } from "./dependencies.ts";
+export type { QuickRequestHandler } from "./dependencies.ts";
 export { Versions } from "./versions.ts";
 
-export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {
+export interface ReadCache extends Pick<QuickDependencies, "tryHandle" | "tryReplay"> {
 	close(): void;
 }
 
@@ -23,8 +23,8 @@ export function createReadCache(deps: CacheDependencies): ReadCache {
 	const streams = new SharedStreams(deps);
 
 	return {
-		repeat: responses.repeat,
-		take(request, exchange, destroy) {
+		tryReplay: responses.tryReplay,
+		tryHandle(request, exchange, destroy) {
 			// Only the routes that quick connections serve have a duration recorder, so this also checks the route.
 			if (isQuickStream(request) && deps.findDurationRecorder(request) !== undefined) {
 				streams.add(request, exchange);
@@ -32,11 +32,11 @@ export function createReadCache(deps: CacheDependencies): ReadCache {
 			}
 
 			if (request.method === "GET") {
-				if (polls.join(request, exchange)) return true;
-				responses.watch(request, exchange);
+				if (polls.tryJoin(request, exchange)) return true;
+				responses.cacheWhenReady(request, exchange);
 			}
 
-			return deps.take(request, exchange, destroy);
+			return deps.tryHandle(request, exchange, destroy);
 		},
 		close: () => responses.close(),
 	};

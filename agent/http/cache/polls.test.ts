@@ -17,7 +17,7 @@ describe("blocking queries with the same question", () => {
 		const poll = () => request(`GET /v1/kv/a?raw&index=${store.kvGet("a").index}&wait=${wait}`);
 		const text = poll();
 		// Open every connection before the first client blocks, so that all requests arrive together.
-		for (const client of clients) await client.send(request("GET /v1/kv/b")).answer();
+		for (const client of clients) await client.send(request("GET /v1/kv/b")).readResponse();
 		for (const client of clients) client.send(text);
 		while (store.counts().watchedTopics === 0) await turn();
 		// The first request is now blocked and the others have arrived. They are read in the next event loop turns.
@@ -29,18 +29,18 @@ describe("blocking queries with the same question", () => {
 			?.count;
 
 	it("share one query and its response, and each client is counted", async () => {
-		const { clients, put, made, metrics } = await startWaitingClients(300);
+		const { clients, put, generatedCount, metrics } = await startWaitingClients(300);
 		await put("/v1/kv/a", "2");
-		const responses = new Set(await Promise.all(clients.map((client) => client.answer())));
+		const responses = new Set(await Promise.all(clients.map((client) => client.readResponse())));
 		expect([...responses]).toEqual([expect.stringMatching(/\r\n\r\n2$/)]);
 		// Only two responses were computed: one for the key `b`, and one shared by all but one of the waiting clients.
-		expect(made()).toBe(2);
+		expect(generatedCount()).toBe(2);
 		expect(answered(metrics)).toBe(600);
 	});
 
 	it("end at their own time, and are forgotten when their clients have gone", async () => {
 		const { clients, poll, store } = await startWaitingClients(20, "20ms");
-		for (const client of clients) expect(await client.answer()).toMatch(/\r\n\r\n1$/);
+		for (const client of clients) expect(await client.readResponse()).toMatch(/\r\n\r\n1$/);
 		for (const client of clients) client.send(poll().replace("20ms", "60s"));
 		while (store.counts().watchedTopics === 0) await turn();
 		for (const client of clients) client.destroy();
@@ -58,16 +58,16 @@ describe("blocking queries with the same question", () => {
 	it("end when the server closes", async () => {
 		const { clients, server } = await startWaitingClients(5);
 		const closed = server.close();
-		for (const client of clients) expect(await client.answer()).toMatch(/^HTTP\/1.1 503 /);
+		for (const client of clients) expect(await client.readResponse()).toMatch(/^HTTP\/1.1 503 /);
 		await closed;
 	});
 
 	it("do not share a query while this server may not serve reads", async () => {
-		const { clients, put, made, store } = await startWaitingClients(5, "60s", { mayServeReads: () => false });
+		const { clients, put, generatedCount, store } = await startWaitingClients(5, "60s", { mayServeReads: () => false });
 		await turn();
 		await put("/v1/kv/a", "2");
-		for (const client of clients) expect(await client.answer()).toMatch(/\r\n\r\n2$/);
-		expect([made(), store.counts().watchedTopics]).toEqual([0, 0]);
+		for (const client of clients) expect(await client.readResponse()).toMatch(/\r\n\r\n2$/);
+		expect([generatedCount(), store.counts().watchedTopics]).toEqual([0, 0]);
 	});
 
 	it("never return an older value than another request has seen", async () => {
@@ -83,7 +83,7 @@ describe("blocking queries with the same question", () => {
 			while (begun < 150) {
 				const before = seen;
 				const search = number < 6 ? "" : `&index=${index}&wait=20ms`;
-				const response = await client.send(request(`GET /v1/kv/a?raw${search}`)).answer();
+				const response = await client.send(request(`GET /v1/kv/a?raw${search}`)).readResponse();
 				const value = response.startsWith("HTTP/1.1 200 ")
 					? Number(response.slice(response.indexOf("\r\n\r\n") + 4))
 					: 0;
@@ -96,7 +96,7 @@ describe("blocking queries with the same question", () => {
 		const writer = new RawClient(port);
 		while (begun < 150) {
 			begun++;
-			await writer.send(request("PUT /v1/kv/a", "", String(begun))).answer();
+			await writer.send(request("PUT /v1/kv/a", "", String(begun))).readResponse();
 			seen = Math.max(seen, begun);
 			// Let some reads hit the cache.
 			for (let count = 0; count < begun % 8; count++) await turn();

@@ -1,7 +1,7 @@
 import type { Timer } from "../../../lib/env/index.ts";
 import { assert } from "../../../lib/errors.ts";
 import type { WatchSet } from "../../endpoints/index.ts";
-import { createDeadlines, type Deadlines, type Waiting } from "../../util/deadlines.ts";
+import { createDeadlines, type Deadlines, type DeadlineWaiter } from "../../util/deadlines.ts";
 import { formatHead, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
@@ -54,10 +54,10 @@ class DetachedQuery extends ParsedExchange {
 		this.#onResponse = onResponse;
 	}
 
-	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
+	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		this.end({
 			head: formatHead(status, headers),
-			body: body && { ...body, sent: { head: "", end: "", bytes: undefined } },
+			body: body && { ...body, lastSent: { head: "", end: "", bytes: undefined } },
 			changes: this.watchSet?.changes ?? this.#changesBefore,
 		});
 	}
@@ -78,16 +78,16 @@ class DetachedQuery extends ParsedExchange {
 
 /** One shared blocking query, and the clients that are waiting for its response. */
 interface Poll {
-	readonly name: string;
+	readonly key: string;
 	/** The epoch (`Versions.currentEpoch`) in which the query started. */
-	readonly rules: number;
+	readonly epoch: number;
 	readonly startMs: number;
-	readonly members: Set<Member>;
+	readonly clients: Set<PollClient>;
 	readonly query: DetachedQuery;
 }
 
 /** A client that is waiting for the response to a shared query. */
-class Member implements Waiting {
+class PollClient implements DeadlineWaiter {
 	readonly poll: Poll;
 	readonly request: QuickRequest;
 	readonly exchange: QuickExchange;
@@ -102,7 +102,7 @@ class Member implements Waiting {
 	readonly onDue: () => void;
 	timer: Timer | undefined;
 
-	constructor(fields: Omit<Member, "timer" | "onDue">, onDue: (member: Member) => void) {
+	constructor(fields: Omit<PollClient, "timer" | "onDue">, onDue: (client: PollClient) => void) {
 		this.poll = fields.poll;
 		this.request = fields.request;
 		this.exchange = fields.exchange;
@@ -123,7 +123,7 @@ export class SharedPolls {
 	readonly #waitingAlone = new Set<string>();
 	readonly #polls = new Map<string, Poll>();
 	/** The responses that are waiting to be written. An undefined response means that the query failed. */
-	#due: { readonly exchange: QuickExchange; readonly response: PollResponse | undefined }[] = [];
+	#outbox: { readonly exchange: QuickExchange; readonly response: PollResponse | undefined }[] = [];
 
 	constructor(deps: CacheDependencies) {
 		this.#deps = deps;
@@ -135,14 +135,14 @@ export class SharedPolls {
 	 * the caller must handle the request itself, because it is not blocking, is the first of its kind or cannot be
 	 * shared.
 	 */
-	join(request: QuickRequest, exchange: QuickExchange): boolean {
+	tryJoin(request: QuickRequest, exchange: QuickExchange): boolean {
 		const { rawRequest } = exchange;
 		const { search } = request;
 		if (rawRequest === undefined || parseMinIndex(search) === 0) return false;
 
-		const { versions, mayShare, findDurationRecorder, waits, random, clock } = this.#deps;
-		const record = findDurationRecorder(request);
-		if (record === undefined) return false;
+		const { versions, mayShare, findDurationRecorder, waitLimits, random, clock } = this.#deps;
+		const recordDuration = findDurationRecorder(request);
+		if (recordDuration === undefined) return false;
 
 		// The first client with this request waits alone. Remember it, so that later clients start a shared query.
 		if (!this.#waitingAlone.has(rawRequest)) {
@@ -151,42 +151,42 @@ export class SharedPolls {
 			return false;
 		}
 
-		const waitMs = isCacheable(search) ? parseWaitMs(search, waits) : undefined;
+		const waitMs = isCacheable(search) ? parseWaitMs(search, waitLimits) : undefined;
 		if (waitMs === undefined || !mayShare()) return false;
 
 		const startMs = clock.monotonicMs();
-		exchange.onEnd = () => record(clock.monotonicMs() - startMs);
+		exchange.onEnd = () => recordDuration(clock.monotonicMs() - startMs);
 
-		const changes = versions.changesNow();
+		const changes = versions.changeCount();
 		const poll = this.#findOrStartPoll(request, exchange);
 		// When the wait time expires, a separate query that returns immediately provides the client's response.
-		const member = new Member({ poll, request, exchange, changes, endMs: startMs + waitMs }, (due) => {
-			this.#remove(due);
-			this.#queryAlone(due);
+		const client = new PollClient({ poll, request, exchange, changes, endMs: startMs + waitMs }, (expired) => {
+			this.#remove(expired);
+			this.#queryAlone(expired);
 		});
-		member.timer = this.#deadlines.add(member, waitMs + (random() * waitMs) / jitterDivisor);
-		poll.members.add(member);
-		exchange.onGone(() => this.#remove(member));
+		client.timer = this.#deadlines.add(client, waitMs + (random() * waitMs) / jitterDivisor);
+		poll.clients.add(client);
+		exchange.onGone(() => this.#remove(client));
 		return true;
 	}
 
 	#findOrStartPoll(request: QuickRequest, exchange: QuickExchange): Poll {
 		const { versions, clock } = this.#deps;
-		const rules = versions.rulesNow();
+		const epoch = versions.currentEpoch();
 		// Only clients with the same address and headers share a query. The agent identifies the programs that depend on it
 		// by these two, and it sees only the request that started the query.
-		const name = `${exchange.remoteAddress}\n${rules}\n${request.url}\n${request.head.lines}`;
-		const existing = this.#polls.get(name);
+		const key = `${exchange.remoteAddress}\n${epoch}\n${request.url}\n${request.head.lines}`;
+		const existing = this.#polls.get(key);
 		if (existing !== undefined) return existing;
 
 		const poll: Poll = {
-			name,
-			rules,
+			key,
+			epoch,
 			startMs: clock.monotonicMs(),
-			members: new Set(),
+			clients: new Set(),
 			query: this.#startQuery(request, exchange, longestWait, (response) => this.#respondToAll(poll, response)),
 		};
-		this.#polls.set(name, poll);
+		this.#polls.set(key, poll);
 		return poll;
 	}
 
@@ -195,15 +195,15 @@ export class SharedPolls {
 	 * synchronously.
 	 */
 	#startQuery(original: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): DetachedQuery {
-		const { versions, take } = this.#deps;
+		const { versions, tryHandle } = this.#deps;
 		// `dispatch` records the duration of the detached query, so the client's request must not be recorded a second
 		// time.
 		client.onEnd = undefined;
 
 		const request = { ...original, search: withWait(original.search, wait) };
-		const query = new DetachedQuery(request, client, versions.changesNow(), onResponse);
-		const isTaken = take(request, query, () => query.end(undefined));
-		assert(isTaken, "`tryJoin` must only be called for quick routes");
+		const query = new DetachedQuery(request, client, versions.changeCount(), onResponse);
+		const isHandled = tryHandle(request, query, () => query.end(undefined));
+		assert(isHandled, "`tryJoin` must only be called for quick routes");
 		return query;
 	}
 
@@ -213,20 +213,20 @@ export class SharedPolls {
 	 * query merely timed out and the client may have wait time left.
 	 */
 	#respondToAll(poll: Poll, response: PollResponse | undefined): void {
-		const { versions, clock, waits } = this.#deps;
-		this.#polls.delete(poll.name);
+		const { versions, clock, waitLimits } = this.#deps;
+		this.#polls.delete(poll.key);
 
-		const isShareable = versions.rulesNow() === poll.rules && clock.monotonicMs() - poll.startMs < waits.waitMaxMs;
-		for (const member of poll.members) {
-			this.#remove(member);
-			if (response === undefined || (isShareable && response.changes >= member.changes))
-				this.#deliver(member.exchange, response);
-			else this.#queryAlone(member);
+		const isShareable = versions.currentEpoch() === poll.epoch && clock.monotonicMs() - poll.startMs < waitLimits.waitMaxMs;
+		for (const client of poll.clients) {
+			this.#remove(client);
+			if (response === undefined || (isShareable && response.changes >= client.changes))
+				this.#deliver(client.exchange, response);
+			else this.#queryAlone(client);
 		}
 	}
 
 	/** Starts a separate query for the client, for the rest of its wait time. */
-	#queryAlone({ request, exchange, endMs }: Member): void {
+	#queryAlone({ request, exchange, endMs }: PollClient): void {
 		const remainingMs = Math.ceil(endMs - this.#deps.clock.monotonicMs());
 		const wait = remainingMs > 0 ? `${remainingMs}ms` : shortestWait;
 		const query = this.#startQuery(request, exchange, wait, (response) => this.#deliver(exchange, response));
@@ -234,27 +234,27 @@ export class SharedPolls {
 	}
 
 	/** Removes a client from its poll, and cancels the shared query if that was the last client. */
-	#remove(member: Member): void {
-		const { poll, timer } = member;
+	#remove(client: PollClient): void {
+		const { poll, timer } = client;
 		timer?.cancel();
-		poll.members.delete(member);
+		poll.clients.delete(client);
 
-		if (poll.members.size > 0 || this.#polls.get(poll.name) !== poll) return;
-		this.#polls.delete(poll.name);
+		if (poll.clients.size > 0 || this.#polls.get(poll.key) !== poll) return;
+		this.#polls.delete(poll.key);
 		poll.query.cancel();
 	}
 
 	/** Queues a response for writing, and schedules the write if the queue was empty. */
 	#deliver(exchange: QuickExchange, response: PollResponse | undefined): void {
-		this.#due.push({ exchange, response });
-		if (this.#due.length === 1) this.#deps.clock.after(0, this.#write);
+		this.#outbox.push({ exchange, response });
+		if (this.#outbox.length === 1) this.#deps.clock.after(0, this.#writeBatch);
 	}
 
 	/** Writes one batch of responses, and leaves the rest for the next turn of the event loop. */
-	readonly #write = (): void => {
-		const batch = this.#due.slice(0, responsesPerTurn);
-		this.#due = this.#due.slice(responsesPerTurn);
-		if (this.#due.length > 0) this.#deps.clock.after(0, this.#write);
+	readonly #writeBatch = (): void => {
+		const batch = this.#outbox.slice(0, responsesPerTurn);
+		this.#outbox = this.#outbox.slice(responsesPerTurn);
+		if (this.#outbox.length > 0) this.#deps.clock.after(0, this.#writeBatch);
 
 		for (const { exchange, response } of batch) {
 			if (exchange.isGone) continue;

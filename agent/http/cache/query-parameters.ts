@@ -21,11 +21,11 @@ export function isCacheable(search: string): boolean {
  */
 export function createWatchSet({ search }: QuickRequest): WatchSet | undefined {
 	if (!isCacheable(search)) return undefined;
-	const notes = new WatchSet();
+	const watchSet = new WatchSet();
 	// With a filter, the response can depend on entries that it does not contain, because access control may evaluate the
 	// filter against them. Setting this flag makes every state change invalidate the response.
-	notes.hasSharedIndex = search.includes("filter");
-	return notes;
+	watchSet.hasSharedIndex = search.includes("filter");
+	return watchSet;
 }
 
 /** Returns the value of `?index`, which a blocking query waits to exceed, or 0 if the query is not blocking. */

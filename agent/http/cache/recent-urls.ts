@@ -19,12 +19,12 @@ export class RecentUrls {
 	add(url: string): boolean {
 		const hashes = this.#hashes;
 		const hash = fnv1aHash(url);
-		const first = ((hash ^ (hash >>> 16)) & (bucketCount - 1)) * bucketSize;
-		for (let at = first; at < first + bucketSize; at++) if (hashes[at] === hash) return true;
+		const bucketStart = ((hash ^ (hash >>> 16)) & (bucketCount - 1)) * bucketSize;
+		for (let at = bucketStart; at < bucketStart + bucketSize; at++) if (hashes[at] === hash) return true;
 
 		// Insert the hash at the front of its bucket, which pushes out the oldest one.
-		for (let at = first + bucketSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
-		hashes[first] = hash;
+		for (let at = bucketStart + bucketSize - 1; at > bucketStart; at--) hashes[at] = hashes[at - 1] as number;
+		hashes[bucketStart] = hash;
 		return false;
 	}
 }

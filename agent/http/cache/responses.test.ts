@@ -23,15 +23,15 @@ describe("cached responses", () => {
 			() => register("10.0.0.1"),
 			() => put("/v1/kv/b", "1"),
 			() => register("10.0.0.2"),
-			() => client.send(request("DELETE /v1/kv/a")).answer(),
+			() => client.send(request("DELETE /v1/kv/a")).readResponse(),
 		];
 		const general = new RawClient(port);
 
 		for (const change of changes) {
 			expect(await change()).toMatch(/^HTTP\/1.1 200 /);
 			for (const path of reads) {
-				const expected = await general.send(request(`GET ${path}`, unusual)).answer();
-				for (let time = 0; time < 3; time++) expect(await client.send(request(`GET ${path}`)).answer()).toBe(expected);
+				const expected = await general.send(request(`GET ${path}`, unusual)).readResponse();
+				for (let time = 0; time < 3; time++) expect(await client.send(request(`GET ${path}`)).readResponse()).toBe(expected);
 			}
 		}
 
@@ -84,11 +84,11 @@ describe("cached responses", () => {
 			const general = new RawClient(port);
 			for (const line of lines) {
 				for (const headers of number === 4 ? ["", "Accept-Encoding: gzip\r\n"] : [""]) {
-					const expected = general.send(request(`GET ${line}`, headers + unusual)).answer();
+					const expected = general.send(request(`GET ${line}`, headers + unusual)).readResponse();
 					// The third identical request is the first one that is served from the cache.
 					for (let again = 0; again < 2; again++) {
 						const got = await Promise.all(
-							clients.map((client) => client.send(request(`GET ${line}`, headers)).answer()),
+							clients.map((client) => client.send(request(`GET ${line}`, headers)).readResponse()),
 						);
 						// Only the first response with `cached` says `MISS`.
 						if (line.includes("cached")) continue;
@@ -144,7 +144,7 @@ describe("cached responses", () => {
 		const lines: string[] = [];
 		const logger: Logger = {
 			...silentLogger,
-			isRead: () => isRead,
+			isLevelEnabled: () => isRead,
 			debug: (text) => void lines.push(text),
 			named: () => logger,
 		};

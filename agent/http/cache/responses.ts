@@ -16,7 +16,7 @@ const overheadBytes = 1024;
  * Interval between sweeps. Each sweep evicts the responses that were not used since the previous one, so that an idle
  * agent does not hold memory for them.
  */
-const unusedMs = 10_000;
+const sweepIntervalMs = 10_000;
 
 interface CachedResponse {
 	/** The versions of the state that the response was built from. */
@@ -24,7 +24,7 @@ interface CachedResponse {
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
 	/** Records a request's duration in the metrics of the route. */
-	readonly record: (elapsedMs: number) => void;
+	readonly recordDuration: (elapsedMs: number) => void;
 	/** Whether it has been sent since the last sweep for unused responses. */
 	isUsed: boolean;
 }
@@ -45,7 +45,7 @@ export class ResponseCache {
 	}
 
 	/** Replays the cached response to a raw request. Returns false if no up-to-date response is cached. */
-	readonly repeat = (rawRequest: string, connection: QuickConnection): boolean => {
+	readonly tryReplay = (rawRequest: string, connection: QuickConnection): boolean => {
 		const response = this.#cached.peek(rawRequest);
 		const { versions, mayShare, clock } = this.#deps;
 		if (response === undefined || !versions.isCurrent(response.stamp) || !mayShare()) return false;
@@ -53,12 +53,12 @@ export class ResponseCache {
 		response.isUsed = true;
 		const startMs = clock.monotonicMs();
 		connection.write(response.head, response.body);
-		response.record(clock.monotonicMs() - startMs);
+		response.recordDuration(clock.monotonicMs() - startMs);
 		return true;
 	};
 
 	/** Arranges for the response to this request to be cached once it is ready, if it is cacheable. */
-	watch(request: QuickRequest, exchange: QuickExchange): void {
+	cacheWhenReady(request: QuickRequest, exchange: QuickExchange): void {
 		const { rawRequest } = exchange;
 		// A blocking query is never cached, because its client expects to wait for a change instead of getting a replay.
 		if (rawRequest === undefined || parseMinIndex(request.search) > 0) return;
@@ -68,22 +68,22 @@ export class ResponseCache {
 		const { mayShare, versions, findDurationRecorder, clock } = this.#deps;
 		if (!mayShare()) return;
 		const watchSet = createWatchSet(request);
-		const record = findDurationRecorder(request);
-		if (watchSet === undefined || record === undefined) return;
+		const recordDuration = findDurationRecorder(request);
+		if (watchSet === undefined || recordDuration === undefined) return;
 
-		const rulesBefore = versions.rulesNow();
+		const epochBefore = versions.currentEpoch();
 		exchange.pendingCacheEntry = {
 			watchSet,
 			store: (head, body) => {
-				const stamp = versions.createStamp(watchSet, rulesBefore);
+				const stamp = versions.createStamp(watchSet, epochBefore);
 				if (stamp === undefined) return;
 
-				const sent = { head: "", end: "", bytes: undefined };
+				const lastSent = { head: "", end: "", bytes: undefined };
 				// The body counts twice, because a frequently sent response also keeps a copy of its head and body in one
 				// buffer.
 				const sizeBytes = overheadBytes + rawRequest.length + 2 * (body?.byteLength ?? 0);
-				this.#cached.set(rawRequest, { stamp, head, body: body && { sent, ...body }, record, isUsed: true }, sizeBytes);
-				this.#timer ??= clock.after(unusedMs, this.#evictUnused);
+				this.#cached.set(rawRequest, { stamp, head, body: body && { lastSent, ...body }, recordDuration, isUsed: true }, sizeBytes);
+				this.#timer ??= clock.after(sweepIntervalMs, this.#evictUnused);
 			},
 		};
 	}
@@ -97,6 +97,6 @@ export class ResponseCache {
 			if (!response.isUsed) this.#cached.delete(rawRequest);
 			response.isUsed = false;
 		}
-		this.#timer = this.#cached.size === 0 ? undefined : this.#deps.clock.after(unusedMs, this.#evictUnused);
+		this.#timer = this.#cached.size === 0 ? undefined : this.#deps.clock.after(sweepIntervalMs, this.#evictUnused);
 	};
 }

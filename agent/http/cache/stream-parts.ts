@@ -58,11 +58,11 @@ export async function* toStreamParts(
 /** Encodes the pieces as one HTTP chunk (RFC 9112 section 7.1). */
 export function encodeChunk(pieces: readonly (Uint8Array | string)[]): Buffer {
 	const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0);
-	const size = `${length.toString(16)}\r\n`;
-	const chunk = Buffer.alloc(size.length + length + 2);
+	const sizeLine = `${length.toString(16)}\r\n`;
+	const chunk = Buffer.alloc(sizeLine.length + length + 2);
 
 	let at = 0;
-	for (const piece of [size, ...pieces, "\r\n"]) {
+	for (const piece of [sizeLine, ...pieces, "\r\n"]) {
 		if (typeof piece === "string") at += chunk.write(piece, at);
 		else {
 			chunk.set(piece, at);

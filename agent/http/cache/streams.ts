@@ -12,29 +12,29 @@ const bytesPerTurn = 1024 * 1024;
 /**
  * Each write counts for this many additional bytes, because its system call takes as long as copying that much data.
  */
-const bytesPerWrite = 4 * 1024;
+const writeOverheadBytes = 4 * 1024;
 
-interface SourceListener {
+interface StreamListener {
 	/** Called for each part. The stream then pauses until its `resume` method is called. */
-	part(part: StreamPart, isShareable: boolean): void;
+	onPart(part: StreamPart, isShareable: boolean): void;
 	/** Called when the stream is over. `finish` ends the response to one client. */
-	end(finish: (member: Member) => void): void;
+	onEnd(finish: (subscriber: Subscriber) => void): void;
 }
 
 /**
  * A stream request that is detached from the connection of the client that started it. It keeps running if that client
  * disconnects, and passes its events to a listener instead of writing them to a socket.
  */
-class Source extends ParsedExchange {
+class DetachedStream extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
 	/** Undefined once the stream has ended. */
-	#listener: SourceListener | undefined;
+	#listener: StreamListener | undefined;
 	/** Whether other clients with the same address and request may receive the events. */
 	#isShareable = true;
 	#onResume: (() => void) | undefined;
 
-	constructor(request: QuickRequest, client: QuickConnection, listener: SourceListener) {
+	constructor(request: QuickRequest, client: QuickConnection, listener: StreamListener) {
 		super(request);
 		this.remoteAddress = client.remoteAddress;
 		this.remotePort = client.remotePort;
@@ -46,9 +46,9 @@ class Source extends ParsedExchange {
 	}
 
 	/** Called instead of `stream` if the request is rejected, with the error response. */
-	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
+	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const head = formatHead(status, headers);
-		this.#end((member) => rejectStream(member, head, body));
+		this.#end((subscriber) => rejectStream(subscriber, head, body));
 	}
 
 	override async stream(
@@ -58,7 +58,7 @@ class Source extends ParsedExchange {
 	): Promise<void> {
 		for await (const part of toStreamParts(formatHead(status, headers), pieces)) {
 			if (this.#listener === undefined) return;
-			this.#listener.part(part, this.#isShareable && !part.isError);
+			this.#listener.onPart(part, this.#isShareable && !part.isError);
 			await new Promise<void>((resolve) => {
 				this.#onResume = resolve;
 			});
@@ -84,31 +84,31 @@ class Source extends ParsedExchange {
 		this.resume();
 	}
 
-	#end(finish: (member: Member) => void): void {
+	#end(finish: (subscriber: Subscriber) => void): void {
 		const listener = this.#listener;
 		this.#listener = undefined;
-		listener?.end(finish);
+		listener?.onEnd(finish);
 	}
 }
 
 /** One stream, and the clients that receive its events. */
 interface Feed {
-	readonly source: Source;
+	readonly source: DetachedStream;
 	/** Identifies the request. It is the same for all clients that may share a feed. */
-	readonly name: string;
-	readonly members: Set<Member>;
+	readonly requestKey: string;
+	readonly subscribers: Set<Subscriber>;
 	/** The epoch (`Versions.currentEpoch`) just before the next event is produced. */
-	rules: number;
+	epoch: number;
 	/** The epoch in which the last event with an ID was produced. */
-	rulesAtLastId: number;
+	epochAtLastId: number;
 	/** The feed's key in `SharedStreams.#joinable`, while it is listed there. */
-	position: string | undefined;
+	joinKey: string | undefined;
 	/** Whether the feed is waiting for one of its clients to read the last part before it requests the next. */
 	isPaused: boolean;
 }
 
 /** A client that receives an event stream. */
-interface Member {
+interface Subscriber {
 	readonly request: QuickRequest;
 	/** The request's header lines, without `Last-Event-ID`. */
 	readonly lines: string;
@@ -149,7 +149,7 @@ export class SharedStreams {
 	add(request: QuickRequest, exchange: QuickExchange): void {
 		const { connection } = exchange;
 		const { lines, headers } = request.head;
-		const member: Member = {
+		const subscriber: Subscriber = {
 			request,
 			lines: lines
 				.split("\r\n")
@@ -162,60 +162,60 @@ export class SharedStreams {
 			isInEvent: false,
 		};
 
-		exchange.onGone(() => this.#remove(member));
-		this.#open(member, request);
+		exchange.onGone(() => this.#remove(subscriber));
+		this.#openFeed(subscriber, request);
 	}
 
 	/** Starts a new feed whose only client is `subscriber`. */
-	#open(member: Member, request: QuickRequest): void {
-		const { versions, take } = this.#deps;
-		const { connection } = member;
+	#openFeed(subscriber: Subscriber, request: QuickRequest): void {
+		const { versions, tryHandle } = this.#deps;
+		const { connection } = subscriber;
 
-		const rules = versions.rulesNow();
-		const source = new Source(request, connection, {
-			part: (part, isShareable) => this.#schedule(feed, this.#deliver(feed, part, isShareable)),
-			end: (finish) => this.#schedule(feed, finishAll(feed, finish)),
+		const epoch = versions.currentEpoch();
+		const source = new DetachedStream(request, connection, {
+			onPart: (part, isShareable) => this.#schedule(feed, this.#deliver(feed, part, isShareable)),
+			onEnd: (finish) => this.#schedule(feed, finishAll(feed, finish)),
 		});
 		const feed: Feed = {
 			source,
 			// Only clients with the same address and headers share a feed. The agent identifies the programs that depend on
 			// it by these two, and it sees only the request that started the feed.
-			name: `${connection.remoteAddress}\n${request.url}\n${member.lines}`,
-			members: new Set([member]),
-			rules,
-			rulesAtLastId: rules,
-			position: undefined,
+			requestKey: `${connection.remoteAddress}\n${request.url}\n${subscriber.lines}`,
+			subscribers: new Set([subscriber]),
+			epoch,
+			epochAtLastId: epoch,
+			joinKey: undefined,
 			isPaused: false,
 		};
 
-		member.feed = feed;
-		if (!take(request, source, () => source.fail())) source.fail();
+		subscriber.feed = feed;
+		if (!tryHandle(request, source, () => source.fail())) source.fail();
 	}
 
 	/** Queues a delivery. No client may join the feed in the meantime, because it could miss a part of the event. */
 	#schedule(feed: Feed, delivery: Iterator<number, void>): void {
 		this.#makeUnjoinable(feed);
 		this.#deliveries.add(delivery);
-		if (this.#deliveries.size === 1) setImmediate(this.#write);
+		if (this.#deliveries.size === 1) setImmediate(this.#runDeliveries);
 	}
 
 	/** Called when a client has read everything that was sent to it. A client that was detached gets a new feed. */
-	#onDrain(member: Member): void {
-		if (member.feed === undefined) this.#open(member, buildResumeRequest(member));
-		else if (member.feed.isPaused) this.#requestNextPart(member.feed);
+	#onDrain(subscriber: Subscriber): void {
+		if (subscriber.feed === undefined) this.#openFeed(subscriber, buildResumeRequest(subscriber));
+		else if (subscriber.feed.isPaused) this.#requestNextPart(subscriber.feed);
 	}
 
 	/** Runs the queued deliveries until `bytesPerTurn` is used up, and continues in the next turn of the event loop. */
-	readonly #write = (): void => {
+	readonly #runDeliveries = (): void => {
 		let bytes = 0;
 		for (const delivery of this.#deliveries) {
 			for (let step = delivery.next(); step.done !== true; step = delivery.next()) {
-				bytes += bytesPerWrite + step.value;
+				bytes += writeOverheadBytes + step.value;
 				if (bytes < bytesPerTurn) continue;
 				// Move this delivery to the back, so that the other feeds go first in the next turn.
 				this.#deliveries.delete(delivery);
 				this.#deliveries.add(delivery);
-				setImmediate(this.#write);
+				setImmediate(this.#runDeliveries);
 				return;
 			}
 			this.#deliveries.delete(delivery);
@@ -224,43 +224,43 @@ export class SharedStreams {
 
 	// Writes a part to each client of the feed. Then merges the feed into another if possible, or requests the next part.
 	*#deliver(feed: Feed, part: StreamPart, isShareable: boolean): Iterator<number, void> {
-		for (const member of feed.members) {
-			this.#send(member, part);
+		for (const subscriber of feed.subscribers) {
+			this.#send(subscriber, part);
 			yield part.chunk.length;
 		}
 
-		const [first] = feed.members;
+		const [first] = feed.subscribers;
 		if (first === undefined) return;
 
 		// Feeds can be merged only between two events. The part with the head does not count, because at that point the
 		// client may still be missing the current state.
 		const isBetweenEvents = part.endsEvent && part.head === undefined;
 		if (isShareable && isBetweenEvents) {
-			if (part.id !== undefined) feed.rulesAtLastId = feed.rules;
-			feed.rules = this.#deps.versions.rulesNow();
+			if (part.id !== undefined) feed.epochAtLastId = feed.epoch;
+			feed.epoch = this.#deps.versions.currentEpoch();
 			if (this.#mergeIntoOtherFeed(feed, first.lastId)) return;
 		}
 
 		this.#requestNextPart(feed);
 	}
 
-	#send(member: Member, { head, chunk, id, endsEvent }: StreamPart): void {
-		const { connection } = member;
+	#send(subscriber: Subscriber, { head, chunk, id, endsEvent }: StreamPart): void {
+		const { connection } = subscriber;
 		if (head !== undefined) {
 			// A client that resumes on a new feed has already received the head.
-			if (member.hasHead) return;
-			member.hasHead = true;
-			connection.beginStream(head, () => this.#onDrain(member));
-		} else if (connection.needsDrain && !member.isInEvent) {
+			if (subscriber.hasHead) return;
+			subscriber.hasHead = true;
+			connection.beginStream(head, () => this.#onDrain(subscriber));
+		} else if (connection.needsDrain && !subscriber.isInEvent) {
 			// Detach the slow client, so that it delays no other client and no data piles up. It gets a new feed once it has
 			// read everything.
-			this.#remove(member);
+			this.#remove(subscriber);
 			return;
 		}
 
 		connection.writeChunk(chunk);
-		member.isInEvent = !endsEvent;
-		member.lastId = id ?? member.lastId;
+		subscriber.isInEvent = !endsEvent;
+		subscriber.lastId = id ?? subscriber.lastId;
 	}
 
 	/**
@@ -270,20 +270,20 @@ export class SharedStreams {
 	#mergeIntoOtherFeed(feed: Feed, id: string): boolean {
 		// If the epoch has changed since the last event, permissions may have changed too. Clients at the same index could
 		// then hold different data, so they must not be merged.
-		if (feed.rulesAtLastId !== feed.rules || !this.#deps.mayShare()) return false;
+		if (feed.epochAtLastId !== feed.epoch || !this.#deps.mayShare()) return false;
 
-		const position = `${feed.rules}\n${id}\n${feed.name}`;
+		const position = `${feed.epoch}\n${id}\n${feed.requestKey}`;
 		const other = this.#joinable.get(position);
 		if (other === undefined) {
-			feed.position = position;
+			feed.joinKey = position;
 			this.#joinable.set(position, feed);
 			return false;
 		}
 
-		for (const member of feed.members) {
-			this.#remove(member);
-			member.feed = other;
-			other.members.add(member);
+		for (const subscriber of feed.subscribers) {
+			this.#remove(subscriber);
+			subscriber.feed = other;
+			other.subscribers.add(subscriber);
 		}
 
 		if (other.isPaused) this.#requestNextPart(other);
@@ -293,7 +293,7 @@ export class SharedStreams {
 	/** Lets the feed produce its next part if at least one client is ready for more data, and pauses it otherwise. */
 	#requestNextPart(feed: Feed): void {
 		feed.isPaused = true;
-		for (const { connection } of feed.members) {
+		for (const { connection } of feed.subscribers) {
 			if (connection.needsDrain) continue;
 			feed.isPaused = false;
 			feed.source.resume();
@@ -302,18 +302,18 @@ export class SharedStreams {
 	}
 
 	#makeUnjoinable(feed: Feed): void {
-		if (feed.position !== undefined) this.#joinable.delete(feed.position);
-		feed.position = undefined;
+		if (feed.joinKey !== undefined) this.#joinable.delete(feed.joinKey);
+		feed.joinKey = undefined;
 	}
 
 	/** Removes a client from its feed, and cancels the feed's stream if that was the last client. */
-	#remove(member: Member): void {
-		const { feed } = member;
+	#remove(subscriber: Subscriber): void {
+		const { feed } = subscriber;
 		if (feed === undefined) return;
 
-		member.feed = undefined;
-		feed.members.delete(member);
-		if (feed.members.size > 0) return;
+		subscriber.feed = undefined;
+		feed.subscribers.delete(subscriber);
+		if (feed.subscribers.size > 0) return;
 		this.#makeUnjoinable(feed);
 		feed.source.cancel();
 	}
@@ -323,22 +323,22 @@ export class SharedStreams {
  * Returns the client's request with an updated `Last-Event-ID`, so that a new stream resumes after the last event that
  * the client received.
  */
-function buildResumeRequest({ request, lines, lastId }: Member): QuickRequest {
+function buildResumeRequest({ request, lines, lastId }: Subscriber): QuickRequest {
 	const head = parseHead(lastId === "" ? lines : `${lines}\r\nLast-Event-ID: ${lastId}`);
 	assert(head !== undefined, "an event ID must be a valid header value");
 	return { ...request, head };
 }
 
 /** Returns a delivery that ends the response to each client of the feed. */
-function* finishAll({ members }: Feed, finish: (member: Member) => void): Iterator<number, void> {
-	for (const member of members) {
-		finish(member);
+function* finishAll({ subscribers }: Feed, finish: (subscriber: Subscriber) => void): Iterator<number, void> {
+	for (const subscriber of subscribers) {
+		finish(subscriber);
 		yield 0;
 	}
 }
 
 /** Sends the response that rejects a stream. A client whose stream has already begun receives it as an error event. */
-function rejectStream({ connection, hasHead }: Member, head: string, body: EncodedBody | undefined): void {
+function rejectStream({ connection, hasHead }: Subscriber, head: string, body: EncodedBody | undefined): void {
 	if (!hasHead) {
 		connection.write(head, body);
 		return;

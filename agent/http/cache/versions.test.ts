@@ -30,7 +30,7 @@ describe("versions", () => {
 	const stampOf = (read: (notes: WatchSet) => unknown): Stamp => {
 		const notes = new WatchSet();
 		read(notes);
-		const stamp = versions.createStamp(notes, versions.rulesNow());
+		const stamp = versions.createStamp(notes, versions.currentEpoch());
 		if (stamp === undefined) throw new Error("something has changed");
 		return stamp;
 	};
@@ -158,20 +158,20 @@ describe("versions", () => {
 	it("are not assigned to a response if the state changed while it was computed, or if nothing was read", () => {
 		set("a");
 		const notes = new WatchSet();
-		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
+		expect(versions.createStamp(notes, versions.currentEpoch())).toBeUndefined();
 		store.kvGet("a", notes);
 		set("b");
-		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
+		expect(versions.createStamp(notes, versions.currentEpoch())).toBeUndefined();
 	});
 
 	it("invalidate all responses when permissions change", () => {
 		set("a");
 		const stamp = stampOf((notes) => store.kvGet("a", notes));
 		expect(versions.isCurrent(stamp)).toBe(true);
-		versions.rulesChanged();
+		versions.startNewEpoch();
 		expect(versions.isCurrent(stamp)).toBe(false);
 		const next = stampOf((notes) => store.kvGet("a", notes));
-		versions.changed("table", "aclTokens");
+		versions.onStoreChange("table", "aclTokens");
 		expect(versions.isCurrent(next)).toBe(false);
 	});
 });

@@ -10,7 +10,7 @@ const topicCount = 16_384;
  * Records the epoch and the counter values that a response was built from, so that the cache can tell when it is stale.
  */
 export interface Stamp {
-	readonly rules: number;
+	readonly epoch: number;
 	/** The counters that the response depends on, as a flat list: `[position, value, position, value, ...]`. */
 	readonly topics: readonly number[];
 }
@@ -26,27 +26,27 @@ export interface Stamp {
 export class Versions {
 	readonly #store: CacheOptions["store"];
 	readonly #counters = new Int32Array(1 + topicCount);
-	#rules = 0;
+	#epoch = 0;
 	#isListening = false;
 
 	constructor(store: CacheOptions["store"]) {
 		this.#store = store;
 	}
 
-	readonly changed: ChangeListener = (kind, name) => {
+	readonly onStoreChange: ChangeListener = (kind, name) => {
 		this.#increment(allChangesPosition);
 		this.#increment(counterPosition(`${kind}:${name}`));
 		const affectsEveryResponse = kind === "all" || (kind === "table" && name.startsWith("acl"));
-		if (affectsEveryResponse) this.rulesChanged();
+		if (affectsEveryResponse) this.startNewEpoch();
 	};
 
 	/** Invalidates all cached responses. */
-	rulesChanged(): void {
-		this.#rules++;
+	startNewEpoch(): void {
+		this.#epoch++;
 	}
 
 	/** Returns how many changes the store has counted. */
-	changesNow(): number {
+	changeCount(): number {
 		return this.#store.changes;
 	}
 
@@ -54,27 +54,27 @@ export class Versions {
 	 * Returns the current epoch. The first call also subscribes to the store's changes. This does not happen earlier,
 	 * because the subscription makes each write a little slower.
 	 */
-	rulesNow(): number {
-		if (!this.#isListening) this.#store.listen(this.changed);
+	currentEpoch(): number {
+		if (!this.#isListening) this.#store.listen(this.onStoreChange);
 		this.#isListening = true;
-		return this.#rules;
+		return this.#epoch;
 	}
 
 	/**
 	 * Returns the stamp for a response, or undefined if the response is already stale. `watchSet` holds the topics that
 	 * it was read from, and `epochBefore` is the epoch at the start of the request.
 	 */
-	createStamp(notes: WatchSet, rulesBefore: number): Stamp | undefined {
-		if (!notes.isCurrent || rulesBefore !== this.#rules) return undefined;
+	createStamp(watchSet: WatchSet, epochBefore: number): Stamp | undefined {
+		if (!watchSet.isCurrent || epochBefore !== this.#epoch) return undefined;
 		// A shared index, such as that of a whole table, can advance without a change to these topics, so the response then
 		// depends on all changes.
-		const positions = notes.hasSharedIndex ? [allChangesPosition] : notes.topics.map(counterPosition);
-		return { rules: rulesBefore, topics: positions.flatMap((at) => [at, this.#counters[at] as number]) };
+		const positions = watchSet.hasSharedIndex ? [allChangesPosition] : watchSet.topics.map(counterPosition);
+		return { epoch: epochBefore, topics: positions.flatMap((at) => [at, this.#counters[at] as number]) };
 	}
 
 	/** Returns whether everything that the response depends on is unchanged. */
-	isCurrent({ rules, topics }: Stamp): boolean {
-		if (rules !== this.#rules) return false;
+	isCurrent({ epoch, topics }: Stamp): boolean {
+		if (epoch !== this.#epoch) return false;
 		for (let at = 0; at < topics.length; at += 2) {
 			if (this.#counters[topics[at] as number] !== topics[at + 1]) return false;
 		}

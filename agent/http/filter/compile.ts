@@ -43,7 +43,7 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 			return (value) => !operand(value);
 		}
 		case "match": {
-			const type = typeAt({ fields }, expression.selector);
+			const type = resolveSelectorType({ fields }, expression.selector);
 			if (type === undefined) throw invalidFilter(`Selector "${expression.selector.join(".")}" is not valid`);
 			const test = compileMatch(expression, type, limits);
 			return followSelector({ fields }, 0, { match: expression, test, work: limits.work });
@@ -122,7 +122,7 @@ function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits
 		};
 	}
 
-	if (type !== "string") throw wrongOperator(match);
+	if (type !== "string") throw invalidOperatorError(match);
 	const pattern = compileRegex(value, budget);
 	return (field) => {
 		work.spend(regexStartWork + matchingWork(pattern, fieldText(field)));
@@ -150,9 +150,9 @@ function compileComparison(
 				return (field) => Array.isArray(field) && field.includes(value);
 			}
 			if (typeof type === "object" && "map" in type) return (field) => field instanceof Map && field.has(value);
-			throw wrongOperator(match);
+			throw invalidOperatorError(match);
 		case "empty":
-			if (typeof type !== "object" || "fields" in type) throw wrongOperator(match);
+			if (typeof type !== "object" || "fields" in type) throw invalidOperatorError(match);
 			return (field) => collectionSize(field) === 0;
 	}
 }
@@ -167,18 +167,18 @@ function compileEquality(match: Match, type: SelectorType, value: string): Field
 		case "string":
 			return (field) => fieldText(field) === value;
 		case "int": {
-			const wanted = parseInteger(value);
-			if (wanted === undefined) throw coercionError("a whole number");
+			const expected = parseInteger(value);
+			if (expected === undefined) throw coercionError("a whole number");
 			// Some responses omit a port of 0.
-			return (field) => Number(field ?? 0) === wanted;
+			return (field) => Number(field ?? 0) === expected;
 		}
 		case "bool": {
 			if (!/^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/.test(value)) throw coercionError("true or false");
-			const wanted = /^[1tT]/.test(value);
-			return (field) => (field ?? false) === wanted;
+			const expected = /^[1tT]/.test(value);
+			return (field) => (field ?? false) === expected;
 		}
 		default:
-			throw wrongOperator(match);
+			throw invalidOperatorError(match);
 	}
 }
 
@@ -191,17 +191,17 @@ function compileRegex(pattern: string, budget: Re2Budget): RE2JS {
 }
 
 /** Returns the type of the field that a selector refers to, or undefined if there is no such field. */
-function typeAt(type: SelectorType, selector: readonly string[], at = 0): SelectorType | undefined {
+function resolveSelectorType(type: SelectorType, selector: readonly string[], at = 0): SelectorType | undefined {
 	const name = selector[at];
 	if (name === undefined) return type;
 	if (typeof type !== "object") return undefined;
 	// A list uses up no part of the selector, because the next part refers to a field of its elements.
-	if ("list" in type) return type.list === "string" ? undefined : typeAt(type.list, selector, at);
+	if ("list" in type) return type.list === "string" ? undefined : resolveSelectorType(type.list, selector, at);
 
-	if ("map" in type) return typeAt(type.map, selector, at + 1);
+	if ("map" in type) return resolveSelectorType(type.map, selector, at + 1);
 
 	const next = Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
-	return next === undefined ? undefined : typeAt(next, selector, at + 1);
+	return next === undefined ? undefined : resolveSelectorType(next, selector, at + 1);
 }
 
 /** Returns a field's string value. Responses may omit empty strings. */
@@ -235,7 +235,7 @@ function collectionSize(field: Encodable | undefined): number {
 
 const operatorNames = { equal: "Equal", in: "In", empty: "Is Empty", matches: "Matches" } as const;
 
-function wrongOperator(match: Match): DiscoError {
+function invalidOperatorError(match: Match): DiscoError {
 	const name = operatorNames[match.operator];
 	return invalidFilter(`Invalid match operator "${name}" for selector "${match.selector.join(".")}"`);
 }

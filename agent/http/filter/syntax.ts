@@ -53,13 +53,13 @@ interface Parser {
 
 function readOr(parser: Parser): Expression {
 	let left = readAnd(parser);
-	while (takeWord(parser, "or")) left = { kind: "or", left, right: readAnd(parser) };
+	while (consumeKeyword(parser, "or")) left = { kind: "or", left, right: readAnd(parser) };
 	return left;
 }
 
 function readAnd(parser: Parser): Expression {
 	let left = readNot(parser);
-	while (takeWord(parser, "and")) left = { kind: "and", left, right: readNot(parser) };
+	while (consumeKeyword(parser, "and")) left = { kind: "and", left, right: readNot(parser) };
 	return left;
 }
 
@@ -67,10 +67,10 @@ function readNot(parser: Parser): Expression {
 	if (++parser.depth > depthMax) throw new DiscoError("FILTER_INVALID", `filter nests deeper than ${depthMax} levels`);
 
 	try {
-		if (takeWord(parser, "not")) return { kind: "not", operand: readNot(parser) };
-		if (!takeText(parser, "(")) return readMatch(parser);
+		if (consumeKeyword(parser, "not")) return { kind: "not", operand: readNot(parser) };
+		if (!consumeText(parser, "(")) return readMatch(parser);
 		const inner = readOr(parser);
-		if (!takeText(parser, ")")) throw expectedError(parser, '")"');
+		if (!consumeText(parser, ")")) throw expectedError(parser, '")"');
 		return inner;
 	} finally {
 		parser.depth--;
@@ -82,8 +82,8 @@ function readMatch(parser: Parser): Match {
 	// Try `VALUE [not] in SELECTOR` first. If no `in` follows, backtrack and read the same text as a selector.
 	const start = parser.at;
 	const value = readValue(parser);
-	const negated = takeWord(parser, "not");
-	if (takeWord(parser, "in")) return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
+	const negated = consumeKeyword(parser, "not");
+	if (consumeKeyword(parser, "in")) return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
 
 	parser.at = start;
 	return readOperation(parser, readSelector(parser));
@@ -95,23 +95,23 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 		return { kind: "match", operator, negated, selector, value: readValue(parser) };
 	};
 
-	if (takeText(parser, "==")) return match("equal", { negated: false });
-	if (takeText(parser, "!=")) return match("equal", { negated: true });
-	if (takeWord(parser, "is")) {
-		const negated = takeWord(parser, "not");
-		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expectedError(parser, '"empty" or "not empty"');
+	if (consumeText(parser, "==")) return match("equal", { negated: false });
+	if (consumeText(parser, "!=")) return match("equal", { negated: true });
+	if (consumeKeyword(parser, "is")) {
+		const negated = consumeKeyword(parser, "not");
+		if (!consumeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expectedError(parser, '"empty" or "not empty"');
 		return { kind: "match", operator: "empty", negated, selector };
 	}
 
-	const negated = takeWord(parser, "not");
-	if (takeWord(parser, "contains")) return match("in", { negated });
-	if (takeWord(parser, "matches")) return match("matches", { negated });
+	const negated = consumeKeyword(parser, "not");
+	if (consumeKeyword(parser, "contains")) return match("in", { negated });
+	if (consumeKeyword(parser, "matches")) return match("matches", { negated });
 	throw expectedError(parser, '"!=", "==", "contains", "in", "is", "matches" or "not"');
 }
 
 function readSelector(parser: Parser): readonly string[] {
 	skipSpace(parser);
-	const first = takePattern(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
+	const first = consumePattern(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
 	if (first === undefined) throw expectedError(parser, "a field name");
 
 	const selector = [first];
@@ -124,9 +124,9 @@ function readSelector(parser: Parser): readonly string[] {
 
 /** Reads `.name` or `["name"]` (also with backticks) and returns the name. Returns undefined if neither comes next. */
 function readSelectorPart(parser: Parser): string | undefined {
-	if (parser.text[parser.at] !== "[") return takePattern(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
+	if (parser.text[parser.at] !== "[") return consumePattern(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
 
-	const bracketed = takePattern(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y);
+	const bracketed = consumePattern(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y);
 	const quoted = bracketed?.slice(1, -1).trim();
 	return quoted?.slice(1, -1);
 }
@@ -137,7 +137,7 @@ function readValue(parser: Parser): string {
 	const quote = parser.text[parser.at];
 	if (quote === '"' || quote === "`") return readQuoted(parser, quote);
 
-	const bare = takePattern(
+	const bare = consumePattern(
 		parser,
 		/[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y,
 	);
@@ -164,8 +164,8 @@ function readQuoted(parser: Parser, quote: string): string {
 }
 
 /** Matches a Go escape sequence: a control character, `\xNN`, `\uNNNN` or octal. A backslash on its own is invalid. */
-const escapeForm = /\\(?:([abfnrtv\\])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([0-7]{3}))|\\/g;
-const controls: Readonly<Record<string, string>> = {
+const escapePattern = /\\(?:([abfnrtv\\])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([0-7]{3}))|\\/g;
+const escapedCharacters: Readonly<Record<string, string>> = {
 	...controlEscapes,
 	"\\": "\\",
 };
@@ -177,9 +177,9 @@ function decodeEscapes(text: string): string | undefined {
 
 	let isValid = true;
 	const plain = text.replaceAll(
-		escapeForm,
-		(_whole, control?: string, hex?: string, unicode?: string, octal?: string) => {
-			if (control !== undefined) return controls[control] ?? "";
+		escapePattern,
+		(_match, control?: string, hex?: string, unicode?: string, octal?: string) => {
+			if (control !== undefined) return escapedCharacters[control] ?? "";
 			const digits = hex ?? unicode;
 			if (digits !== undefined) return String.fromCharCode(Number.parseInt(digits, 16));
 			if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
@@ -192,25 +192,25 @@ function decodeEscapes(text: string): string | undefined {
 }
 
 /** Consumes a keyword. Whitespace must follow it, even before a parenthesis (as observed in Consul). */
-function takeWord(parser: Parser, word: string): boolean {
-	return takeText(parser, word, /[ \t\r\n]/y);
+function consumeKeyword(parser: Parser, word: string): boolean {
+	return consumeText(parser, word, /[ \t\r\n]/y);
 }
 
 /**
  * Consumes whitespace and `expected`, and returns true. Consumes nothing and returns false if other text comes next, or
  * if `lookahead` does not match directly after it.
  */
-function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
-	const start = afterSpace(parser);
-	if (!parser.text.startsWith(wanted, start)) return false;
-	const end = start + wanted.length;
-	if (follows !== undefined && !matchesAt(parser.text, end, follows)) return false;
+function consumeText(parser: Parser, expected: string, lookahead?: RegExp): boolean {
+	const start = positionAfterSpace(parser);
+	if (!parser.text.startsWith(expected, start)) return false;
+	const end = start + expected.length;
+	if (lookahead !== undefined && !matchesAt(parser.text, end, lookahead)) return false;
 	parser.at = end;
 	return true;
 }
 
 /** Consumes and returns the text that a sticky pattern matches at the current position. */
-function takePattern(parser: Parser, pattern: RegExp): string | undefined {
+function consumePattern(parser: Parser, pattern: RegExp): string | undefined {
 	const { text, at } = parser;
 	if (!matchesAt(text, at, pattern)) return undefined;
 	parser.at = pattern.lastIndex;
@@ -223,10 +223,10 @@ function matchesAt(text: string, at: number, pattern: RegExp): boolean {
 }
 
 function skipSpace(parser: Parser): void {
-	parser.at = afterSpace(parser);
+	parser.at = positionAfterSpace(parser);
 }
 
-function afterSpace({ text, at }: Parser): number {
+function positionAfterSpace({ text, at }: Parser): number {
 	let end = at;
 	while (end < text.length && isSpace(text.charCodeAt(end))) end++;
 	return end;

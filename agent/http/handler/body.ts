@@ -14,7 +14,7 @@ const stepBytes = 64 * 1024;
  * Decodes a body as text, pausing between steps. UTF-16 is also accepted, because the body may come from a file that
  * was saved that way. Invalid UTF-8 becomes U+FFFD, as in Consul.
  */
-export function* textInSteps(body: Uint8Array): Steps<string> {
+export function* decodeTextInSteps(body: Uint8Array): Steps<string> {
 	if (utf16Order(body) !== undefined) {
 		if (body.length > stepBytes) yield;
 		return decodeText(body, "the body");
@@ -36,7 +36,7 @@ export function* textInSteps(body: Uint8Array): Steps<string> {
  * text.
  */
 export function jsonBody({ body, parsedBody }: ApiRequest): JsonBody {
-	return parsedBody ?? withoutPause(textInSteps(body));
+	return parsedBody ?? withoutPause(decodeTextInSteps(body));
 }
 
 /** Returns whether a body contains only whitespace. */
@@ -48,7 +48,7 @@ export function isBlank(body: JsonBody): boolean {
  * Decodes a JSON body like `decodeBody`, but starts the message of the 400 error with `prefix`. Some of Consul's
  * endpoints use a different prefix than the usual "Request decode failed".
  */
-export function decodeBodyOr<Value>(prefix: string, body: JsonBody, decode: Decoder<Value>): Value {
+export function decodeBodyWithPrefix<Value>(prefix: string, body: JsonBody, decode: Decoder<Value>): Value {
 	try {
 		return decodeBody(body, decode);
 	} catch (error) {

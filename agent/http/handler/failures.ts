@@ -68,17 +68,17 @@ export function badRequest(message: string): DiscoError {
 export function failureReply(thrown: unknown): { readonly reply: Reply; readonly unexpected: boolean } {
 	if (!(thrown instanceof DiscoError)) return { reply: plainText(500, errorMessage(thrown)), unexpected: true };
 	const status = statusByCode[thrown.code] ?? 500;
-	const headers = isOverload(status, thrown) ? { "Retry-After": "1" } : {};
-	return { reply: plainText(status, wireText(thrown), headers), unexpected: false };
+	const headers = isTemporaryOverload(status, thrown) ? { "Retry-After": "1" } : {};
+	return { reply: plainText(status, responseText(thrown), headers), unexpected: false };
 }
 
 /** Returns whether the error is a temporary overload, so that the same request is likely to succeed later. */
-function isOverload(status: number, { retryable }: DiscoError): boolean {
+function isTemporaryOverload(status: number, { retryable }: DiscoError): boolean {
 	return retryable && (status === 429 || status === 503);
 }
 
 /** Returns the body of the error response, with the prefix that Consul uses for this kind of error. */
-function wireText(error: DiscoError): string {
+function responseText(error: DiscoError): string {
 	switch (error.code) {
 		case "JSON_INVALID":
 		case "JSON_FIELD_INVALID":

@@ -12,12 +12,12 @@ const authorCharactersMax = 100;
  * Returns the KV key that a request refers to: the rest of its path, or else `?key=`. The parameter exists because
  * clients and proxies rewrite paths that contain `//` or `..`. Consul has no such parameter, so `-compat` ignores it.
  */
-export function keyName({ item, query }: ApiRequest, context: Pick<Context, "config">): string {
-	return item === "" && !context.config.compat ? checkedKey(query.first("key") ?? "", context) : item;
+export function readKeyName({ item, query }: ApiRequest, context: Pick<Context, "config">): string {
+	return item === "" && !context.config.compat ? validateKey(query.first("key") ?? "", context) : item;
 }
 
 /** Returns a key that did not come from the path, after checking it for the characters that are rejected in paths. */
-export function checkedKey(key: string, { config }: Pick<Context, "config">): string {
+export function validateKey(key: string, { config }: Pick<Context, "config">): string {
 	if (config.allowUnprintable === true || isPrintable(key)) return key;
 	throw badRequest(`key ${JSON.stringify(key)} contains control characters; nothing was written`);
 }

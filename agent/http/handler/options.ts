@@ -78,7 +78,7 @@ export interface UiOptions {
 	 * Set if `dir` holds a custom UI (`ui_config.dir`) instead of disco's. It has additional values for that UI's
 	 * `index.html`.
 	 */
-	readonly users?: { readonly primaryDatacenter: string };
+	readonly custom?: { readonly primaryDatacenter: string };
 	/** Base path of the pages, with a slash at both ends, such as `/ui/`. */
 	readonly contentPath: string;
 	/** URL templates for dashboard links: `service`, `instance`, `node` (`ui_config.dashboard_url_templates`). */
@@ -180,7 +180,7 @@ export interface HttpServerOptions {
 	/** Serves `/v1/disco/dns`. Without it, that endpoint rejects all lookups. */
 	readonly dnsLookup?: DnsLookup;
 	/** Computes the cluster's status for `/v1/disco/verdict`. Without it, that endpoint returns 404. */
-	readonly judge?: ComputeVerdict | undefined;
+	readonly computeVerdict?: ComputeVerdict | undefined;
 	/** Sends a sample notification to the receivers in `DISCO_NOTIFY`. Undefined if there are none. */
 	readonly sendSample?: (() => Promise<readonly NotifyResult[]>) | undefined;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */

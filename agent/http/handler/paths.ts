@@ -21,11 +21,11 @@ type PathCheckResult =
  * Matches paths without escapes, empty segments or segments that start with a dot. Most paths are like this, and they
  * need no other checks.
  */
-const plain = /^(?:\/[\w:~!$&'()*+,;=@-][\w.:~!$&'()*+,;=@-]*)+\/?$/;
+const plainPathPattern = /^(?:\/[\w:~!$&'()*+,;=@-][\w.:~!$&'()*+,;=@-]*)+\/?$/;
 
 /** Returns whether a path needs neither decoding nor a redirect. */
 export function isPlainPath(rawPath: string): boolean {
-	return plain.test(rawPath);
+	return plainPathPattern.test(rawPath);
 }
 
 /**
@@ -59,14 +59,14 @@ export function routedPath(url: string, path: string): string {
 
 /** Resolves `.` and `..`, and removes empty segments. A trailing slash is preserved. */
 export function cleanPath(path: string): string {
-	const kept: string[] = [];
-	for (const element of path.split("/")) {
-		if (element === "" || element === ".") continue;
-		if (element === "..") kept.pop();
-		else kept.push(element);
+	const segments: string[] = [];
+	for (const segment of path.split("/")) {
+		if (segment === "" || segment === ".") continue;
+		if (segment === "..") segments.pop();
+		else segments.push(segment);
 	}
 
-	const clean = `/${kept.join("/")}`;
+	const clean = `/${segments.join("/")}`;
 	return path.endsWith("/") && clean !== "/" ? `${clean}/` : clean;
 }
 

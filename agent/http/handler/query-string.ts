@@ -36,9 +36,9 @@ export function parseQueryString(text: string): Query | undefined {
 		if (decodedName === undefined || value === undefined) return undefined;
 
 		const name = decodedName === longDatacenter ? "dc" : decodedName;
-		const known = values.get(name);
-		if (known === undefined) values.set(name, [value]);
-		else known.push(value);
+		const existing = values.get(name);
+		if (existing === undefined) values.set(name, [value]);
+		else existing.push(value);
 	}
 
 	return createQuery(values);
@@ -56,7 +56,7 @@ function createQuery(values: ReadonlyMap<string, readonly string[]>): Query {
 /** The query of a request without parameters. */
 export const noParameters = createQuery(new Map());
 
-const percent = 0x25;
+const percentSignCode = 0x25;
 
 /**
  * Decodes a name or value. Returns undefined for a malformed escape. Invalid UTF-8, such as in a note from a Latin-1
@@ -64,22 +64,22 @@ const percent = 0x25;
  * and exceptions are too slow if there are thousands of parameters.
  */
 function decodeComponent(text: string): string | undefined {
-	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
-	if (!spaced.includes("%")) return spaced;
+	const withSpaces = text.includes("+") ? text.replaceAll("+", " ") : text;
+	if (!withSpaces.includes("%")) return withSpaces;
 
 	// If all escapes encode ASCII characters, they are valid UTF-8, so `decodeURIComponent` cannot throw.
-	const hasOnlyAsciiEscapes = !/%(?![0-7][0-9a-f])/i.test(spaced);
-	if (hasOnlyAsciiEscapes) return decodeURIComponent(spaced);
+	const hasOnlyAsciiEscapes = !/%(?![0-7][0-9a-f])/i.test(withSpaces);
+	if (hasOnlyAsciiEscapes) return decodeURIComponent(withSpaces);
 
-	const hasMalformedEscape = /%(?![0-9a-f]{2})/i.test(spaced);
+	const hasMalformedEscape = /%(?![0-9a-f]{2})/i.test(withSpaces);
 	if (hasMalformedEscape) return undefined;
 
 	// Decode in place: each `%XX` shrinks to one byte, so writing never overtakes reading.
-	const bytes = Buffer.from(spaced);
+	const bytes = Buffer.from(withSpaces);
 	let length = 0;
 	for (let at = 0; at < bytes.length; at++) {
 		const byte = bytes[at] as number;
-		bytes[length++] = byte === percent ? 16 * hexDigit(bytes[++at]) + hexDigit(bytes[++at]) : byte;
+		bytes[length++] = byte === percentSignCode ? 16 * hexDigit(bytes[++at]) + hexDigit(bytes[++at]) : byte;
 	}
 	return bytes.toString("utf8", 0, length);
 }

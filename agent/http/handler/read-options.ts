@@ -32,10 +32,10 @@ export interface ReadRequest extends ReadOptions {
 export function readOptions(request: ApiRequest): ReadRequest {
 	const { query, token, watchSet } = request;
 	// Most requests have no parameters, so they skip the parsing.
-	const isPlain = query.isEmpty && request.headers["cache-control"] === undefined;
-	const minIndex = isPlain ? 0 : parseIndex(query.first("index"));
-	const maxWaitMs = isPlain ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
-	const { consistency, effective, maxStaleMs, cached } = isPlain ? defaultConsistency : parseConsistency(request);
+	const usesDefaults = query.isEmpty && request.headers["cache-control"] === undefined;
+	const minIndex = usesDefaults ? 0 : parseIndex(query.first("index"));
+	const maxWaitMs = usesDefaults ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
+	const { consistency, effective, maxStaleMs, cached } = usesDefaults ? defaultConsistency : parseConsistency(request);
 
 	// Build the result as a single literal with the same fields for every request, because spreading objects into it
 	// takes ten times as long.

@@ -24,7 +24,7 @@ const watchedRoutes: ReadonlyMap<string, Use["Kind"]> = new Map([
  * The value of `X-Disco-Client` in requests from the web UI. These are not recorded, because viewing a service is not a
  * dependency on it.
  */
-const webUi = "disco-ui";
+const webUiClientName = "disco-ui";
 
 /**
  * Records that a client is watching a service, node or key, so that `/v1/disco/consumers` can list the programs that
@@ -42,7 +42,7 @@ export function recordWatch(
 	const datacenter = query.first("dc") ?? "";
 	const tool = headers["x-disco-client"];
 	const isForOtherDatacenter = datacenter !== "" && datacenter !== config.datacenter;
-	if (tool === webUi || isForOtherDatacenter) return undefined;
+	if (tool === webUiClientName || isForOtherDatacenter) return undefined;
 
 	return consumers.recordWatch({
 		use: describeUse(kind, route, request),

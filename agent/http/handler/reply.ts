@@ -48,7 +48,7 @@ export interface JsonPieces {
 	 * Returns the key that identifies a list element in `?stream&delta`. The elements must be sorted by key, in byte
 	 * order.
 	 */
-	readonly keyOf?: ((item: unknown) => string) | undefined;
+	readonly getKey?: ((item: unknown) => string) | undefined;
 	/**
 	 * The cache key for the encoded response. `source` is the state's result that the items come from, and `view` names
 	 * the format, because one result can be presented in several. Absent if the response is specific to this client.
@@ -87,7 +87,7 @@ interface PiecesOptions<Item> {
 	readonly headers: Headers;
 	readonly shared?: { readonly source: object; readonly view: string } | undefined;
 	readonly isSelection?: boolean;
-	readonly keyOf?: (item: Item) => string;
+	readonly getKey?: (item: Item) => string;
 }
 
 /** Responds with a list whose elements are `items`, encoded by `encode` (see `JsonPieces`). */
@@ -112,7 +112,7 @@ function piecesReply<Item>(
 	open: JsonPieces["open"],
 	items: readonly Item[],
 	encode: (item: Item, pretty: boolean) => string,
-	{ headers, shared, isSelection, keyOf }: PiecesOptions<Item>,
+	{ headers, shared, isSelection, getKey }: PiecesOptions<Item>,
 ): Reply {
 	const jsonPieces: JsonPieces = {
 		open,
@@ -120,7 +120,7 @@ function piecesReply<Item>(
 		encode: encode as JsonPieces["encode"],
 		shared,
 		isSelection,
-		keyOf: keyOf as JsonPieces["keyOf"],
+		getKey: getKey as JsonPieces["getKey"],
 	};
 	return { status: 200, headers, body: { kind: "json-pieces", pieces: jsonPieces } };
 }

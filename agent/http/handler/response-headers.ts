@@ -12,11 +12,11 @@ export function indexHeaders(result: Result<unknown>): Record<string, string> {
 		"X-Consul-Lastcontact": String(Math.round(result.lastContactMs)),
 		"X-Consul-Query-Backend": "blocking-query",
 	};
-	return result.filteredByAcls === true ? { ...filteredHeader(result), ...headers } : headers;
+	return result.filteredByAcls === true ? { ...filteredByAclsHeader(result), ...headers } : headers;
 }
 
 /** Returns the header that indicates that ACLs removed part of the response. */
-export function filteredHeader({ filteredByAcls }: Pick<Result<unknown>, "filteredByAcls">): Headers {
+export function filteredByAclsHeader({ filteredByAcls }: Pick<Result<unknown>, "filteredByAcls">): Headers {
 	return filteredByAcls === true ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {};
 }
 
@@ -24,7 +24,7 @@ export function filteredHeader({ filteredByAcls }: Pick<Result<unknown>, "filter
  * Returns the query metadata that Consul includes in a few response bodies. `Index` is always 1 there, and
  * `LastContact` is in nanoseconds.
  */
-export function readBodyFields(
+export function queryMetaFields(
 	result: Pick<Result<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
 	consistency: string,
 ) {

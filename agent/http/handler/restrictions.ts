@@ -9,7 +9,7 @@ export interface Restrictions {
 	/**
 	 * Whether `checkWrite` rejects any addresses. If not, callers can skip the slow lookup of the connection's address.
 	 */
-	readonly limitWrites: boolean;
+	readonly restrictsWrites: boolean;
 	/**
 	 * Returns the rejection for a write, or undefined if it is allowed. `address` is the connection's address; it is
 	 * empty for a Unix socket, which may always write. `visitor` is the address of a client that came through the
@@ -18,17 +18,17 @@ export interface Restrictions {
 	checkWrite(address: string, visitor?: string): Reply | undefined;
 }
 
-const blocked = plainText(403, "Endpoint is blocked by agent configuration");
-const restricted = plainText(403, "Access is restricted");
+const blockedReply = plainText(403, "Endpoint is blocked by agent configuration");
+const restrictedReply = plainText(403, "Access is restricted");
 
 export function createRestrictions({ blockEndpoints = [], allowWriteFrom = [] }: HttpConfig): Restrictions {
-	const writers = ipNetworks(allowWriteFrom);
+	const allowedNetworks = ipNetworks(allowWriteFrom);
 	return {
-		checkPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blocked : undefined),
-		limitWrites: !writers.isEmpty,
+		checkPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blockedReply : undefined),
+		restrictsWrites: !allowedNetworks.isEmpty,
 		checkWrite(address, visitor = "") {
-			const isAllowed = writers.isEmpty || [address, visitor].every((each) => each === "" || writers.has(each));
-			return isAllowed ? undefined : restricted;
+			const isAllowed = allowedNetworks.isEmpty || [address, visitor].every((each) => each === "" || allowedNetworks.has(each));
+			return isAllowed ? undefined : restrictedReply;
 		},
 	};
 }

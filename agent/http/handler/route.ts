@@ -43,7 +43,7 @@ export type Method = "GET" | "PUT" | "POST" | "DELETE";
 /** One HTTP method of a route. A `guarded` operation must list the endpoint methods that it calls. */
 export type Operation = OperationBase &
 	(
-		| { readonly permission: "guarded"; readonly asks: readonly MethodName[] }
+		| { readonly permission: "guarded"; readonly calls: readonly MethodName[] }
 		| { readonly permission: Exclude<OperationBase["permission"], "guarded"> }
 	);
 
@@ -64,7 +64,7 @@ interface OperationBase {
 		| "filtered"
 		| (Permission & { readonly of: (request: ApiRequest, context: Context) => string | undefined });
 	/** The methods of the datacenter's endpoints that the handler may call. A test fails if it calls any others. */
-	readonly asks?: readonly MethodName[];
+	readonly calls?: readonly MethodName[];
 	readonly handle: (request: ApiRequest, context: Context) => Reply | Promise<Reply>;
 	/**
 	 * The decoder of the request's JSON body, if it has one. The OpenAPI document derives the body's schema from it. If
@@ -103,7 +103,7 @@ export interface ApiRequest {
 	 * The token that the client sent, without falling back to the agent's default token. Registrations store this one, so
 	 * that a registration without a token keeps following the default token when that changes.
 	 */
-	readonly ownToken: string;
+	readonly explicitToken: string;
 	/** The token's permissions. Only available to operations whose permission is neither `open` nor `guarded`. */
 	readonly caller: TokenPermissions;
 	/**
@@ -111,7 +111,7 @@ export interface ApiRequest {
 	 * Handlers call it after a wait and before they send anything, because the token may have been revoked in the
 	 * meantime.
 	 */
-	readonly checkAgain: () => Promise<void>;
+	readonly reauthorize: () => Promise<void>;
 	/** Shorthand for `caller.permissions`. */
 	readonly authorizer: Authorizer;
 	/** The configured limits for reads. */

@@ -10,8 +10,8 @@ import { plainText, type Reply } from "./reply.ts";
 // connects from loopback, so such requests would look local; the route therefore marks them with a header. Any client
 // can send this header, so it must only ever reduce permissions.
 
-const needsToken = plainText(403, "Permission denied: requests through the web UI's route require a token");
-const needsAcls = plainText(403, "Permission denied: the web UI's route requires an agent with access control enabled");
+const tokenRequiredReply = plainText(403, "Permission denied: requests through the web UI's route require a token");
+const aclsRequiredReply = plainText(403, "Permission denied: the web UI's route requires an agent with access control enabled");
 
 /**
  * Returns the visitor's IP address, or undefined if the request is not from a visitor. An invalid or loopback address
@@ -27,10 +27,10 @@ export function visitorAddress(headers: IncomingHttpHeaders): string | undefined
  * Returns a 403 reply unless ACLs are enabled and the visitor has sent a token other than the anonymous one. The
  * default and anonymous tokens are meant for local clients only. Fails with `ACL_NOT_FOUND` for an unknown token.
  */
-export async function checkVisitor(ownToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
-	if (permissions === undefined) return needsAcls;
-	if (ownToken === "") return needsToken;
+export async function checkVisitor(explicitToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
+	if (permissions === undefined) return aclsRequiredReply;
+	if (explicitToken === "") return tokenRequiredReply;
 
-	const { accessorId } = await permissions.permissionsOf(ownToken);
-	return accessorId === anonymousToken.accessorId ? needsToken : undefined;
+	const { accessorId } = await permissions.permissionsOf(explicitToken);
+	return accessorId === anonymousToken.accessorId ? tokenRequiredReply : undefined;
 }

@@ -8,25 +8,25 @@ import type { EncodedBody, SentResponse } from "../wire/encode-body.ts";
  * date, so the buffer is valid for one second. It is built only on the third use within that second, because most
  * responses are requested just once.
  */
-export function cachedBytes(
+export function getOrJoinBytes(
 	{ content, isAscii }: EncodedBody,
-	sent: SentResponse,
+	lastSent: SentResponse,
 	{ head, end }: { readonly head: string; readonly end: string },
 ): Buffer | undefined {
 	if (Array.isArray(content)) return undefined;
 
-	if (sent.end !== end || sent.head !== head) {
+	if (lastSent.end !== end || lastSent.head !== head) {
 		// On the first use within a second, store only `end`; store `head` from the second use on. V8 represents a newly
 		// built head as a tree of many small strings, which the garbage collector would have to copy if it were kept.
-		sent.head = sent.end === end ? head : "";
-		sent.end = end;
-		sent.bytes = undefined;
+		lastSent.head = lastSent.end === end ? head : "";
+		lastSent.end = end;
+		lastSent.bytes = undefined;
 		return undefined;
 	}
 
-	sent.bytes ??=
+	lastSent.bytes ??=
 		typeof content === "string"
 			? Buffer.from(head + end + content, isAscii ? "latin1" : "utf8")
 			: Buffer.concat([Buffer.from(head + end, "latin1"), content as Uint8Array]);
-	return sent.bytes;
+	return lastSent.bytes;
 }

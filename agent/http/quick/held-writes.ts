@@ -6,7 +6,7 @@ import type { Writable } from "node:stream";
  */
 const heldMax = 32;
 
-const held: Writable[] = [];
+const heldSockets: Writable[] = [];
 let isScheduled = false;
 let lastSocket: Writable | undefined;
 
@@ -21,20 +21,20 @@ export function holdWrites(socket: Writable): void {
 	if (socket === lastSocket) return;
 	lastSocket = socket;
 
-	if (held.length === heldMax) release();
+	if (heldSockets.length === heldMax) flushAll();
 	socket.cork();
-	held.push(socket);
+	heldSockets.push(socket);
 
 	if (isScheduled) return;
 	isScheduled = true;
-	setImmediate(endTurn);
+	setImmediate(onTurnEnd);
 }
 
-function endTurn(): void {
+function onTurnEnd(): void {
 	isScheduled = false;
-	release();
+	flushAll();
 }
 
-function release(): void {
-	for (const socket of held.splice(0)) socket.uncork();
+function flushAll(): void {
+	for (const socket of heldSockets.splice(0)) socket.uncork();
 }

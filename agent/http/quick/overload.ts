@@ -3,14 +3,14 @@
  * lock or the health of a service. Consul's clients watch their locks with consistent reads, and many versions give up
  * a lock when such a read fails.
  */
-const vital =
+const vitalRequestPattern =
 	/^(?:PUT \/v1\/session\/renew\/|PUT \/v1\/agent\/check\/(?:pass|warn|fail|update)\/|PUT \/v1\/kv\/[^ ]*[?&]release=|GET \/v1\/kv\/[^ ]*[?&]consistent\b)/;
 
 /**
  * Returns whether a request is exempt from rejection under overload. `requestStart` must begin with its method and URL.
  */
-export function isVital(beginning: string): boolean {
-	return vital.test(beginning);
+export function isVital(requestStart: string): boolean {
+	return vitalRequestPattern.test(requestStart);
 }
 
 /** How long a rejected client should wait before retrying. */

@@ -20,7 +20,7 @@ export abstract class ParsedExchange implements Exchange {
 
 	abstract get remoteAddress(): string;
 	abstract get remotePort(): number;
-	abstract answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void;
+	abstract respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void;
 
 	get method(): string {
 		return this.request.method;

@@ -4,7 +4,7 @@ import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import { contentPieces, type EncodedBody } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
-import { cachedBytes } from "./cached-bytes.ts";
+import { getOrJoinBytes } from "./cached-bytes.ts";
 import { holdWrites } from "./held-writes.ts";
 import { isVital, overloadHead, overloadText } from "./overload.ts";
 import { formatHead, ParsedExchange } from "./parsed-exchange.ts";
@@ -35,16 +35,16 @@ export interface QuickDependencies {
 	 * Handles the request and returns true, or returns false if node:http must handle it. Calls `destroy` to close the
 	 * connection if the request fails without a response.
 	 */
-	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
+	readonly tryHandle: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
 	/** Replays the cached response to a raw request, and returns whether there was one. Absent if there is no cache. */
-	readonly repeat?: ((rawRequest: string, connection: QuickConnection) => boolean) | undefined;
+	readonly tryReplay?: ((rawRequest: string, connection: QuickConnection) => boolean) | undefined;
 	/** Decides when requests run if the agent is busy. Without it, they always run immediately. */
 	readonly queue?: FairQueue | undefined;
 	/**
 	 * Calls `callback` after a cooldown. A connection whose request was rejected waits this long before its next request
 	 * is read.
 	 */
-	readonly rest: (callback: () => void) => void;
+	readonly afterCooldown: (callback: () => void) => void;
 	/**
 	 * Hands the connection over to node:http permanently. The socket is paused, and the bytes read so far have been
 	 * pushed back into it.
@@ -56,7 +56,7 @@ export interface QuickDependencies {
 	 */
 	readonly headEnd: () => string;
 	/** Called when the connection has closed. */
-	readonly gone: (connection: QuickConnection) => void;
+	readonly onClosed: (connection: QuickConnection) => void;
 }
 
 /**
@@ -71,7 +71,7 @@ export class QuickConnection implements QueuedRequest {
 	readonly #socket: Socket;
 	readonly #deps: QuickDependencies;
 	/** The headers of the previous request. They are reused if the next request has the same header lines. */
-	#head: QuickHead | undefined;
+	#previousHead: QuickHead | undefined;
 	/** The request that is being handled. */
 	#exchange: QuickExchange | undefined;
 	/** Present while an event stream is being sent. */
@@ -81,18 +81,18 @@ export class QuickConnection implements QueuedRequest {
 	/** These three fields belong to `QueuedRequest`, and describe the request that is waiting in the queue. */
 	sizeBytes = 0;
 	isVital = false;
-	ranMs = Number.NEGATIVE_INFINITY;
+	lastRunAtMs = Number.NEGATIVE_INFINITY;
 
 	/** Whether the next request is waiting in the queue, or for the cooldown after a rejection. */
 	#isWaiting = false;
 	/** Whether a large response is still being written. */
-	#isSending = false;
+	#isSendingLarge = false;
 	/** Whether the client closed its side while a large response was being written. */
-	#isEnding = false;
+	#closesAfterResponse = false;
 	/** Number of the server's periodic timeout checks since data was last received or sent. The server increments it. */
 	idleChecks = 0;
 	/** Whether this connection has received at least one request. This determines which timeout applies. */
-	isUsed = false;
+	hasReceivedRequest = false;
 
 	constructor(socket: Socket, deps: QuickDependencies) {
 		this.#socket = socket;
@@ -107,12 +107,12 @@ export class QuickConnection implements QueuedRequest {
 
 	/** Whether a request is being handled, or the client has yet to read the response. */
 	get isBusy(): boolean {
-		return this.#exchange !== undefined || this.#isWaiting || this.#isSending || this.#socket.writableNeedDrain;
+		return this.#exchange !== undefined || this.#isWaiting || this.#isSendingLarge || this.#socket.writableNeedDrain;
 	}
 
 	/** Whether no request is in progress and nothing is left to send. */
 	get isIdle(): boolean {
-		const hasRequest = this.#exchange !== undefined || this.#isWaiting || this.#isSending;
+		const hasRequest = this.#exchange !== undefined || this.#isWaiting || this.#isSendingLarge;
 		return !hasRequest && this.#socket.writableLength === 0;
 	}
 
@@ -160,7 +160,7 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
-		const joined = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
+		const joined = body?.lastSent === undefined ? undefined : getOrJoinBytes(body, body.lastSent, { head, end });
 		const fullHead = joined === undefined ? head + end : "";
 
 		// Each branch writes the whole response in a single system call.
@@ -190,9 +190,9 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
-		this.#isSending = true;
+		this.#isSendingLarge = true;
 		const onEnd = () => {
-			this.#isSending = false;
+			this.#isSendingLarge = false;
 			this.#afterResponse();
 		};
 		writePaced(socket, body, onEnd, { head: head + end });
@@ -221,14 +221,14 @@ export class QuickConnection implements QueuedRequest {
 
 	/** Closes our side if the client has closed its side, and continues with the next request if one has arrived. */
 	#afterResponse(): void {
-		if (this.#isEnding) this.#socket.end();
-		if (this.#pending !== undefined) this.#readPending();
+		if (this.#closesAfterResponse) this.#socket.end();
+		if (this.#pending !== undefined) this.#continueWithPending();
 	}
 
 	readonly #onData = (chunk: Buffer): void => {
 		this.idleChecks = 0;
-		if (this.isBusy || this.#pending !== undefined) this.#buffer(chunk);
-		else this.#read(chunk);
+		if (this.isBusy || this.#pending !== undefined) this.#addPending(chunk);
+		else this.#handleOrQueue(chunk);
 	};
 
 	/**
@@ -237,14 +237,14 @@ export class QuickConnection implements QueuedRequest {
 	 */
 	readonly #onEnd = (): void => {
 		this.#dropRequest();
-		if (this.#isSending) this.#isEnding = true;
+		if (this.#isSendingLarge) this.#closesAfterResponse = true;
 		else this.#socket.end();
 	};
 
 	readonly #onDrain = (): void => {
 		this.idleChecks = 0;
 		this.#onStreamDrain?.();
-		this.#readPending();
+		this.#continueWithPending();
 	};
 
 	readonly #onError = (): void => {
@@ -252,7 +252,7 @@ export class QuickConnection implements QueuedRequest {
 	};
 
 	readonly #onClose = (): void => {
-		this.#deps.gone(this);
+		this.#deps.onClosed(this);
 		this.#dropRequest();
 	};
 
@@ -261,14 +261,14 @@ export class QuickConnection implements QueuedRequest {
 		this.#exchange?.markGone();
 	}
 
-	#buffer(chunk: Buffer): void {
+	#addPending(chunk: Buffer): void {
 		this.#pending = this.#pending === undefined ? chunk : Buffer.concat([this.#pending, chunk]);
 		if (this.#pending.length > pendingBytesMax) this.#socket.pause();
 	}
 
-	#readPending(): void {
+	#continueWithPending(): void {
 		const pending = this.#takePending();
-		if (pending !== undefined) this.#read(pending);
+		if (pending !== undefined) this.#handleOrQueue(pending);
 	}
 
 	/**
@@ -295,12 +295,12 @@ export class QuickConnection implements QueuedRequest {
 	}
 
 	/** Called by the queue to reject the waiting request, because the agent is overloaded. */
-	refuse(): void {
+	reject(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
 		if (pending === undefined) return;
 
-		const request = parseQuickRequest(pending, this.#head);
+		const request = parseQuickRequest(pending, this.#previousHead);
 		const isGet = pending[0] === letterG;
 		const { status, headers } = overloadHead(request?.method ?? (isGet ? "GET" : "PUT"));
 		// The end of an unparsed request is unknown, so the connection cannot be used for another one.
@@ -310,22 +310,22 @@ export class QuickConnection implements QueuedRequest {
 		}
 
 		if (request.sizeBytes < pending.length) this.#pending = pending.subarray(request.sizeBytes);
-		this.#head = request.head;
-		this.isUsed = true;
+		this.#previousHead = request.head;
+		this.hasReceivedRequest = true;
 		this.#socket.write(formatHead(status, headers) + this.#deps.headEnd() + overloadText, "latin1");
 
 		// Without a cooldown, clients that ignore `Retry-After` could keep the agent busy sending rejections.
 		this.#isWaiting = true;
-		this.#deps.rest(() => {
+		this.#deps.afterCooldown(() => {
 			this.#isWaiting = false;
-			this.#readPending();
+			this.#continueWithPending();
 		});
 	}
 
 	/** Handles received data immediately, or queues it if the agent is busy. */
-	#read(received: Buffer): void {
+	#handleOrQueue(received: Buffer): void {
 		const { queue } = this.#deps;
-		if (queue === undefined || queue.isFree()) {
+		if (queue === undefined || queue.canRunNow()) {
 			this.#handle(received);
 			return;
 		}
@@ -334,7 +334,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#isWaiting = true;
 		this.sizeBytes = received.length;
 		this.isVital = isVital(received.toString("latin1", 0, Math.min(received.length, vitalPrefixLength)));
-		queue.enter(this);
+		queue.enqueue(this);
 	}
 
 	/**
@@ -343,19 +343,19 @@ export class QuickConnection implements QueuedRequest {
 	#handle(received: Buffer): void {
 		const mayBeCached = received[0] === letterG && received.length <= cacheableRequestBytesMax;
 		const rawRequest = mayBeCached ? received.toString("latin1") : undefined;
-		if (rawRequest !== undefined && this.#deps.repeat?.(rawRequest, this) === true) {
-			this.isUsed = true;
+		if (rawRequest !== undefined && this.#deps.tryReplay?.(rawRequest, this) === true) {
+			this.hasReceivedRequest = true;
 			return;
 		}
 
 		// A request may have failed to parse only because its URL contains raw UTF-8, so escape that and try again.
 		let chunk = received;
-		let request = parseQuickRequest(chunk, this.#head, rawRequest);
+		let request = parseQuickRequest(chunk, this.#previousHead, rawRequest);
 		if (request === undefined) {
 			const escaped = withEscapedUrl(received);
 			if (escaped !== undefined) {
 				chunk = escaped;
-				request = parseQuickRequest(chunk, this.#head);
+				request = parseQuickRequest(chunk, this.#previousHead);
 			}
 		}
 
@@ -371,9 +371,9 @@ export class QuickConnection implements QueuedRequest {
 		this.#exchange = exchange;
 		if (request.sizeBytes < chunk.length) this.#pending = chunk.subarray(request.sizeBytes);
 
-		if (this.#deps.take(request, exchange, this.#onError)) {
-			this.isUsed = true;
-			this.#head = request.head;
+		if (this.#deps.tryHandle(request, exchange, this.#onError)) {
+			this.hasReceivedRequest = true;
+			this.#previousHead = request.head;
 			return;
 		}
 
@@ -448,7 +448,7 @@ export class QuickExchange extends ParsedExchange {
 		return this.connection.remotePort;
 	}
 
-	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
+	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		if (this.isGone) return;
 		const head = formatHead(status, headers);
 		this.pendingCacheEntry?.store(head, body);

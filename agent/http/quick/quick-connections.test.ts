@@ -12,16 +12,16 @@ const limits = { headersTimeoutMs: 1e6, keepAliveTimeoutMs: 1e6, idleTimeoutMs: 
 it("refuses a request that the queue refuses, and reads the next one after a pause", async () => {
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
-	queue.isFree = () => false;
+	queue.canRunNow = () => false;
 
 	const entered: QueuedRequest[] = [];
-	queue.enter = (queued) => void entered.push(queued);
+	queue.enqueue = (queued) => void entered.push(queued);
 	const taken: string[] = [];
 	const connections = createQuickConnections(
 		{
-			take(quickRequest, exchange) {
+			tryHandle(quickRequest, exchange) {
 				taken.push(quickRequest.url);
-				exchange.answer(200, [], undefined);
+				exchange.respond(200, [], undefined);
 				return true;
 			},
 			queue,
@@ -44,7 +44,7 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	expect(entered).toMatchObject([{ isVital: false }]);
 	expect(sent).toBe("");
 
-	entered[0]?.refuse();
+	entered[0]?.reject();
 	expect(sent).toMatch(/^HTTP\/1\.1 429 Too Many Requests\r\nRetry-After: 1\r\n.*Connection: keep-alive\r\n/s);
 	clock.advance(400);
 	expect(entered).toHaveLength(1);
@@ -64,8 +64,8 @@ it("sends all of a large response to a client that has closed its side", async (
 	const body = { content, byteLength: content.length, contentType: "", isCompressed: false, isAscii: true };
 	const connections = createQuickConnections(
 		{
-			take(_request, exchange) {
-				exchange.answer(200, [], body);
+			tryHandle(_request, exchange) {
+				exchange.respond(200, [], body);
 				return true;
 			},
 			handOver: () => {},

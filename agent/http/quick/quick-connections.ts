@@ -31,26 +31,26 @@ const cooldownMs = 500;
  * Returns a function that calls its callback after the cooldown. All callers share one timer: a callback first waits in
  * `newer`, moves to `older` at the next tick, and is called at the tick after that.
  */
-function createCooldown(clock: Clock): QuickDependencies["rest"] {
+function createCooldown(clock: Clock): QuickDependencies["afterCooldown"] {
 	let older: (() => void)[] = [];
 	let newer: (() => void)[] = [];
 
-	const wake = () => {
+	const onTick = () => {
 		const due = older;
 		[older, newer] = [newer, []];
-		if (older.length > 0) clock.after(cooldownMs, wake);
+		if (older.length > 0) clock.after(cooldownMs, onTick);
 		for (const callback of due) callback();
 	};
 
 	return (callback) => {
-		if (older.length === 0 && newer.length === 0) clock.after(cooldownMs, wake);
+		if (older.length === 0 && newer.length === 0) clock.after(cooldownMs, onTick);
 		newer.push(callback);
 	};
 }
 
 /** Creates an empty set of quick connections, which closes any connection that exceeds a timeout. */
 export function createQuickConnections(
-	{ take, repeat, queue, handOver }: Omit<QuickDependencies, "headEnd" | "rest" | "gone">,
+	{ tryHandle, tryReplay, queue, handOver }: Omit<QuickDependencies, "headEnd" | "afterCooldown" | "onClosed">,
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
 	const connections = new Set<QuickConnection>();
@@ -58,13 +58,13 @@ export function createQuickConnections(
 	// The end of the response head contains the date, so it is rebuilt at most once per second.
 	let headEnd = "";
 	let headEndSecond = 0;
-	const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(limits.keepAliveTimeoutMs / 1000)}\r\n\r\n`;
+	const keepAliveLines = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(limits.keepAliveTimeoutMs / 1000)}\r\n\r\n`;
 
 	const deps: QuickDependencies = {
-		take,
-		repeat,
+		tryHandle,
+		tryReplay,
 		queue,
-		rest: createCooldown(clock),
+		afterCooldown: createCooldown(clock),
 		handOver(connection, socket) {
 			connections.delete(connection);
 			handOver(connection, socket);
@@ -74,11 +74,11 @@ export function createQuickConnections(
 			const second = Math.floor(nowMs / 1000);
 			if (second !== headEndSecond) {
 				headEndSecond = second;
-				headEnd = `Date: ${new Date(nowMs).toUTCString()}\r\n${keepAlive}`;
+				headEnd = `Date: ${new Date(nowMs).toUTCString()}\r\n${keepAliveLines}`;
 			}
 			return headEnd;
 		},
-		gone(connection) {
+		onClosed(connection) {
 			connections.delete(connection);
 		},
 	};
@@ -96,7 +96,7 @@ export function createQuickConnections(
 			const idleChecks = connection.idleChecks++;
 			if (connection.isBusy) {
 				if (idleChecks > toCheckCount(limits.idleTimeoutMs)) connection.destroy();
-			} else if (connection.isUsed) {
+			} else if (connection.hasReceivedRequest) {
 				if (idleChecks > toCheckCount(limits.keepAliveTimeoutMs)) connection.destroy();
 			} else if (idleChecks > toCheckCount(limits.headersTimeoutMs)) {
 				connection.closeWith("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n");

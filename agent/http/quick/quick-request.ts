@@ -37,8 +37,8 @@ const noBody = new Uint8Array();
  * Captures the method, the path and the query. The query may contain any printable ASCII character except space and
  * `#`.
  */
-const requestLine = /^(GET|PUT|DELETE) (\/v1\/[^\s?#]*)(?:\?([!-"$-~]*))? HTTP\/1\.1$/;
-const headerLine = /^([A-Za-z][A-Za-z0-9-]*):([\t -~]*)$/;
+const requestLinePattern = /^(GET|PUT|DELETE) (\/v1\/[^\s?#]*)(?:\?([!-"$-~]*))? HTTP\/1\.1$/;
+const headerLinePattern = /^([A-Za-z][A-Za-z0-9-]*):([\t -~]*)$/;
 
 /** Headers that change the meaning of the connection or of the body. node:http handles them. */
 const unusualHeaders = new Set([
@@ -69,7 +69,7 @@ export function parseQuickRequest(
 	const headEnd = text.indexOf("\r\n\r\n", lineEnd);
 	if (lineEnd < 0 || headEnd < 0) return undefined;
 
-	const line = requestLine.exec(text.slice(0, lineEnd));
+	const line = requestLinePattern.exec(text.slice(0, lineEnd));
 	if (line === null) return undefined;
 	const [, method = "", path = "", search] = line;
 	if (!isPlainPath(path)) return undefined;
@@ -97,17 +97,17 @@ export function parseQuickRequest(
 }
 
 /** Matches a request line that may contain bytes that should have been percent-encoded. */
-const rawLine = /^([A-Z]{1,16} [!-~\x80-\xff]+ HTTP\/1\.[01])\r\n/;
+const rawRequestLinePattern = /^([A-Z]{1,16} [!-~\x80-\xff]+ HTTP\/1\.[01])\r\n/;
 /** Matches bytes that are not ASCII. Shells and older programs send them unencoded, as in `?note=läuft`. */
-const unencoded = /[\x80-\xff]/;
+const nonAsciiPattern = /[\x80-\xff]/;
 
 /**
  * Percent-encodes the URL of the first request in `chunk`, because node:http rejects raw UTF-8 there, unlike Go.
  * Returns undefined if nothing needs encoding.
  */
 export function withEscapedUrl(chunk: Buffer): Buffer | undefined {
-	const [, line] = rawLine.exec(chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax))) ?? [];
-	if (line === undefined || !unencoded.test(line)) return undefined;
+	const [, line] = rawRequestLinePattern.exec(chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax))) ?? [];
+	if (line === undefined || !nonAsciiPattern.test(line)) return undefined;
 	const escaped = line.replaceAll(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
 	return Buffer.concat([Buffer.from(escaped, "latin1"), chunk.subarray(line.length)]);
 }
@@ -122,8 +122,8 @@ export function asLastRequest(chunk: Buffer): Buffer {
 export function parseHead(lines: string): QuickHead | undefined {
 	const headers = Object.create(null) as Record<string, string>;
 	for (const line of lines.split("\r\n")) {
-		const [, rawName, padded = ""] = headerLine.exec(line) ?? [];
-		const value = padded.trim();
+		const [, rawName, paddedValue = ""] = headerLinePattern.exec(line) ?? [];
+		const value = paddedValue.trim();
 		if (rawName === undefined || value.includes("\t")) return undefined;
 
 		const name = rawName.toLowerCase();

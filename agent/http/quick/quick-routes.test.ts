@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { parseQuickRequest, type QuickRequest } from "./quick-request.ts";
-import { createQuickRoutes } from "./quick-routes.ts";
+import { createQuickRouteFinder } from "./quick-routes.ts";
 
-const routeOf = createQuickRoutes([{ path: "/v1/health/service/", methods: { GET: true } }]);
+const routeOf = createQuickRouteFinder([{ path: "/v1/health/service/", methods: { GET: true } }]);
 
 it.each([
 	["filter=Service.Port+%21%3D+80&index=4", true],

@@ -10,7 +10,7 @@ interface QuickRoute {
  * Returns a function that finds the route for a request. It returns undefined for requests that quick connections do
  * not handle, because their path, method or query is unusual, or their head is longer than `headerBytesMax`.
  */
-export function createQuickRoutes<Route extends QuickRoute>(
+export function createQuickRouteFinder<Route extends QuickRoute>(
 	routes: readonly Route[],
 	headerBytesMax = Number.POSITIVE_INFINITY,
 ): (request: QuickRequest) => Route | undefined {

@@ -10,7 +10,7 @@ import { requireFamily } from "./families.ts";
 
 /**
  * `/v1/disco/agents/NODE/ACTION` (disco only) makes the agent on another node act as if its `/v1/agent/ACTION` endpoint
- * had been called. The actions are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
+ * had been called. The actions are `maintenanceAction`, `service/maintenance/ID`, `service/drain/ID` and
  * `service/deregister/ID`.
  */
 export const agentsRoutes: readonly Route[] = [
@@ -24,11 +24,11 @@ export const agentsRoutes: readonly Route[] = [
 				query: ["dc", "enable", "reason", "for"],
 			},
 		},
-		methods: { PUT: { permission: "guarded", asks: ["agents.act"], handle: act } },
+		methods: { PUT: { permission: "guarded", calls: ["agents.act"], handle: runAction } },
 	},
 ];
 
-async function act(request: ApiRequest, context: Context): Promise<Reply> {
+async function runAction(request: ApiRequest, context: Context): Promise<Reply> {
 	const { node, action } = parseAction(request, context);
 	await requireFamily(context.endpoints, "agents").act(node, action, writeOptions(request));
 	return empty();
@@ -38,12 +38,12 @@ function parseAction(request: ApiRequest, context: Context): { readonly node: st
 	const [, node = "", path = ""] = /^([^/]*)\/(.*)$/s.exec(request.item) ?? [];
 	if (node === "") throw badRequest("Missing node name");
 
-	const maintenance = (serviceId: string): AgentAction => {
+	const maintenanceAction = (serviceId: string): AgentAction => {
 		const enable = parseEnableParam(request);
 		return { kind: "maintenance", serviceId, enable, reason: request.query.first("reason") ?? "" };
 	};
 	// An empty service ID selects maintenance mode for the whole node.
-	if (path === "maintenance") return { node, action: maintenance("") };
+	if (path === "maintenance") return { node, action: maintenanceAction("") };
 
 	const [, kind = "", serviceId = ""] = /^service\/(maintenance|drain|deregister)\/(.*)$/s.exec(path) ?? [];
 	if (kind === "")
@@ -53,7 +53,7 @@ function parseAction(request: ApiRequest, context: Context): { readonly node: st
 		);
 	if (serviceId === "") throw badRequest("Missing service ID");
 
-	if (kind === "maintenance") return { node, action: maintenance(serviceId) };
+	if (kind === "maintenance") return { node, action: maintenanceAction(serviceId) };
 	if (kind === "deregister") return { node, action: { kind, serviceId, enable: false, reason: "" } };
 	// Draining is maintenance mode with a reason that contains the deadline.
 	return { node, action: { kind: "maintenance", serviceId, enable: true, reason: drainReason(request, context) } };

@@ -6,12 +6,12 @@ import { type Endpoints, openToAll } from "../../endpoints/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import type { Method, Operation } from "../handler/route.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
-import { routes } from "./routes.ts";
+import { createRoutes } from "./routes.ts";
 
 afterEach(closeAgents);
 
 /** The options include only what the route table needs. */
-const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
+const table = createRoutes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
 
 /** Sample requests (path suffix and body) that make each handler call every method that it declares. */
 const samples: Readonly<Record<string, readonly (readonly [path: string, body?: unknown])[]>> = {
@@ -90,7 +90,7 @@ it("every route calls exactly the methods that it declares", async () => {
 	const declared: Record<string, readonly string[]> = {};
 
 	for (const { path, methods } of table) {
-		for (const [method, { asks = [] }] of Object.entries(methods) as [Method, Operation][]) {
+		for (const [method, { calls: asks = [] }] of Object.entries(methods) as [Method, Operation][]) {
 			const name = `${method} ${path}`;
 			if (skipped.has(name)) continue;
 			calls.clear();

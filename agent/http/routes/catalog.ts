@@ -16,7 +16,7 @@ import type { Predicate } from "../filter/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, compileFilterParam } from "../handler/filtering.ts";
-import { nearestFirst } from "../handler/near.ts";
+import { sortNearestFirst } from "../handler/near.ts";
 import { parseNodeMetaParams } from "../handler/parameters.ts";
 import { parseConsistency, type ReadRequest, readOptions } from "../handler/read-options.ts";
 import { json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
@@ -30,14 +30,14 @@ export const catalogRoutes: readonly Route[] = [
 		path: "/v1/catalog/register",
 		isQuick: true,
 		about: { PUT: { summary: "Register a node, with a service and checks" } },
-		methods: { PUT: { permission: "guarded", asks: ["catalog.register"], handle: register, body: registrationObject } },
+		methods: { PUT: { permission: "guarded", calls: ["catalog.register"], handle: register, body: registrationObject } },
 	},
 	{
 		path: "/v1/catalog/deregister",
 		isQuick: true,
 		about: { PUT: { summary: "Remove a node, a service or a check" } },
 		methods: {
-			PUT: { permission: "guarded", asks: ["catalog.deregister"], handle: deregister, body: deregistrationObject },
+			PUT: { permission: "guarded", calls: ["catalog.deregister"], handle: deregister, body: deregistrationObject },
 		},
 	},
 	{
@@ -46,7 +46,7 @@ export const catalogRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: "guarded",
-				asks: ["catalog.datacenters"],
+				calls: ["catalog.datacenters"],
 				handle: async (request, context) => {
 					const { cached } = parseConsistency(request);
 					return json(await context.endpoints.catalog.datacenters(), cached ? cacheHeaders(request, context) : {});
@@ -92,8 +92,8 @@ export const catalogRoutes: readonly Route[] = [
 	},
 ];
 
-function guardedRead(asks: readonly MethodName[], handle: Operation["handle"]): Operation {
-	return { permission: "guarded", asks, handle };
+function guardedRead(calls: readonly MethodName[], handle: Operation["handle"]): Operation {
+	return { permission: "guarded", calls, handle };
 }
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
@@ -126,11 +126,11 @@ async function listNodes(request: ApiRequest, context: Context): Promise<Reply> 
 	const result = await context.endpoints.catalog.nodes({ ...read, ...parseNodeMetaParams(request) });
 	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 
-	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
+	const sorted = await sortNearestFirst(request, context, result.value, ({ node }) => node);
 	const visible = await applyFilter(filter, sorted, nodeJson.view);
 	return jsonList(visible, encodeNode, {
 		headers,
-		keyOf: ({ node }) => node,
+		getKey: ({ node }) => node,
 		...sharedIfUnfiltered(visible, result, "nodes"),
 	});
 }
@@ -143,12 +143,12 @@ async function listServices(request: ApiRequest, context: Context): Promise<Repl
 	const headers = catalogHeaders(result, read, request, context, { hasCache: true });
 
 	const visible =
-		filter === undefined ? result.value : await filteredServices(result.value, filter, { request, read, context });
+		filter === undefined ? result.value : await filterServices(result.value, filter, { request, read, context });
 	return jsonMembers(visible, encodeServiceTags, { headers, ...sharedIfUnfiltered(visible, result, "services") });
 }
 
 /** Returns the services with at least one instance that passes the filter, along with the tags of those instances. */
-async function filteredServices(
+async function filterServices(
 	services: readonly TaggedService[],
 	filter: Predicate,
 	{ request, read, context }: { request: ApiRequest; read: ReadRequest; context: Context },
@@ -190,11 +190,11 @@ async function listInstances(request: ApiRequest, context: Context): Promise<Rep
 	});
 	const headers = catalogHeaders(result, read, request, context, { hasCache: true });
 
-	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node.node);
+	const sorted = await sortNearestFirst(request, context, result.value, ({ node }) => node.node);
 	const visible = await applyFilter(filter, sorted, catalogServiceJson.view);
 	return jsonList(visible, encodeCatalogService, {
 		headers,
-		keyOf: instanceKey,
+		getKey: instanceKey,
 		...sharedIfUnfiltered(visible, result, "catalog-service"),
 	});
 }

@@ -25,8 +25,8 @@ export const clusterStageRoutes: readonly Route[] = [
 			PUT: { summary: "Advance to the next stage of securing the cluster, or return to the previous one" },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["enrollment.stage"], handle: readStage },
-			PUT: { permission: "guarded", asks: ["enrollment.changeStage"], handle: changeStage, body: stageBody },
+			GET: { permission: "guarded", calls: ["enrollment.stage"], handle: readStage },
+			PUT: { permission: "guarded", calls: ["enrollment.changeStage"], handle: changeStage, body: stageBody },
 		},
 	},
 	{
@@ -55,7 +55,7 @@ export const clusterStageRoutes: readonly Route[] = [
 	},
 ];
 
-function stageJson({ stage, agents }: StageReport): Reply {
+function stageReply({ stage, agents }: StageReport): Reply {
 	return json({
 		Stage: stage,
 		Agents: agents.map(({ node, lacks, isMoving }) => ({ Node: node, Lacks: lacks, Moving: isMoving })),
@@ -63,13 +63,13 @@ function stageJson({ stage, agents }: StageReport): Reply {
 }
 
 async function readStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	return stageJson(await requireFamily(endpoints, "enrollment").stage(writeOptions(request)));
+	return stageReply(await requireFamily(endpoints, "enrollment").stage(writeOptions(request)));
 }
 
 async function changeStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { Direction: direction, Force: isForced = false } = decodeBody(jsonBody(request), stageBody);
 	if (direction !== "next" && direction !== "back") throw badRequest("Direction must be next or back");
-	return stageJson(
+	return stageReply(
 		await requireFamily(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)),
 	);
 }

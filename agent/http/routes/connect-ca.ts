@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { type CaRoots, type Result, rootDetails } from "../../endpoints/index.ts";
+import { type CaRoots, type Result, parseRootDetails } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { type ReadRequest, readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
@@ -12,19 +12,19 @@ import { requireFamily } from "./families.ts";
 
 /** The endpoints of the datacenter's CA: its root certificate, and the certificates that it signs for services. */
 export function connectCaRoutes(): readonly Route[] {
-	const readRoots: Operation = { permission: "guarded", asks: ["authority.roots"], handle: readCaRoots };
-	const leaves: Leaves = new BoundedMap({ entriesMax: leavesMax });
+	const rootsOperation: Operation = { permission: "guarded", calls: ["authority.roots"], handle: readCaRoots };
+	const leafCache: LeafCache = new BoundedMap({ entriesMax: cachedLeavesMax });
 
 	return [
 		{
 			path: "/v1/connect/ca/roots",
 			about: { GET: { summary: "Read the datacenter's CA certificate", query: ["modes", "pem"] } },
-			methods: { GET: readRoots },
+			methods: { GET: rootsOperation },
 		},
 		{
 			path: "/v1/agent/connect/ca/roots",
 			about: { GET: { summary: "Read the datacenter's CA certificate", query: ["modes", "pem"] } },
-			methods: { GET: readRoots },
+			methods: { GET: rootsOperation },
 		},
 		{
 			path: "/v1/agent/connect/ca/leaf/",
@@ -36,8 +36,8 @@ export function connectCaRoutes(): readonly Route[] {
 					// The agent serves certificates from its cache without contacting a server, so it must check the permission
 					// itself.
 					permission: { resource: "service", access: "write", of: ({ item }) => item },
-					asks: ["authority.signService"],
-					handle: (request, context) => leaf(request, context, leaves),
+					calls: ["authority.signService"],
+					handle: (request, context) => readLeaf(request, context, leafCache),
 				},
 			},
 		},
@@ -55,20 +55,20 @@ async function readCaRoots(request: ApiRequest, { endpoints }: Context): Promise
 	const certificates = (result.value?.roots ?? []).map(({ certificate }) => certificate);
 
 	if (pem === "true" || pem === "1") {
-		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChain } as const;
+		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChainContentType } as const;
 		return { status: 200, headers, body };
 	}
 	return json(rootsJson(result), headers);
 }
 
-const pemChain = "application/pem-certificate-chain";
+const pemChainContentType = "application/pem-certificate-chain";
 
 function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 	if (value === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 
 	const { trustDomain, roots: caRoots } = value;
 	const entries = caRoots.map((root, index) => {
-		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
+		const { id, serialNumber, notBeforeMs, notAfterMs } = parseRootDetails(root.certificate);
 		return {
 			ID: id,
 			Name: "disco CA",
@@ -99,33 +99,33 @@ interface Leaf {
 	readonly index: number;
 }
 
-type Leaves = BoundedMap<string, Leaf>;
+type LeafCache = BoundedMap<string, Leaf>;
 
 /** Maximum number of services whose certificates are cached. Beyond this, the oldest certificate is evicted. */
-const leavesMax = 4096;
+const cachedLeavesMax = 4096;
 
 /**
  * Returns the service's certificate with its key. The same certificate is returned until half of its lifetime has
  * passed. With `index`, the request waits for the next certificate.
  */
-async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Promise<Reply> {
+async function readLeaf(request: ApiRequest, context: Context, leafCache: LeafCache): Promise<Reply> {
 	const service = request.item;
 	if (service === "" || service.includes("/")) throw badRequest("Missing service name");
 
 	const read = readOptions(request);
-	let current = leaves.peek(service);
+	let current = leafCache.peek(service);
 	// If the client already has this certificate, block until it is due for renewal.
-	if (current !== undefined && current.index <= read.minIndex) await untilRenewal(current, read, context);
+	if (current !== undefined && current.index <= read.minIndex) await waitForRenewal(current, read, context);
 
 	if (current === undefined || current.renewAtMs <= context.clock.nowMs()) {
-		current = await issue(service, current, request, context);
-		leaves.set(service, current);
+		current = await issueLeaf(service, current, request, context);
+		leafCache.set(service, current);
 	}
 
 	return json(current.body, { "X-Consul-Index": String(current.index) });
 }
 
-async function issue(
+async function issueLeaf(
 	service: string,
 	previous: Leaf | undefined,
 	request: ApiRequest,
@@ -157,7 +157,7 @@ async function issue(
 }
 
 /** Resolves when the certificate is due for renewal, the wait time has expired or the request is aborted. */
-function untilRenewal({ renewAtMs }: Leaf, { maxWaitMs, signal }: ReadRequest, { clock }: Context): Promise<void> {
+function waitForRenewal({ renewAtMs }: Leaf, { maxWaitMs, signal }: ReadRequest, { clock }: Context): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
 			timer.cancel();

@@ -2,11 +2,11 @@ import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { announcementBody, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
-import { decodeBodyOr, jsonBody } from "../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
-import { filteredHeader } from "../handler/response-headers.ts";
+import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
 
@@ -19,7 +19,7 @@ const announcementBytesMax = 256 * 1024;
 const tracesDefault = 10;
 const tracesMax = 100;
 
-const subjects = ["service", "node", "key", "prefix"] as const;
+const subjectKinds = ["service", "node", "key", "prefix"] as const;
 
 /**
  * The endpoints for consumers, which are the programs that depend on a service, node or key, and for disco's tools,
@@ -34,12 +34,12 @@ export const consumerRoutes: readonly Route[] = [
 				query: ["dc", "service", "node", "key", "prefix"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["consumers.list"], handle: listConsumers } },
+		methods: { GET: { permission: "guarded", calls: ["consumers.list"], handle: listConsumers } },
 	},
 	{
 		path: "/v1/disco/tools",
 		about: { GET: { summary: "List the tools that have announced themselves to any agent", query: ["dc"] } },
-		methods: { GET: { permission: "guarded", asks: ["consumers.tools"], handle: tools } },
+		methods: { GET: { permission: "guarded", calls: ["consumers.tools"], handle: listTools } },
 	},
 	{
 		path: "/v1/disco/traces",
@@ -49,7 +49,7 @@ export const consumerRoutes: readonly Route[] = [
 				query: ["dc", "service", "limit"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["consumers.traces"], handle: traces } },
+		methods: { GET: { permission: "guarded", calls: ["consumers.traces"], handle: listTraces } },
 	},
 	{
 		path: "/v1/disco/announce",
@@ -70,15 +70,15 @@ export function leaderReadOptions(request: ApiRequest) {
 
 async function listConsumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const result = await requireFamily(endpoints, "consumers").list(parseSubject(request), leaderReadOptions(request));
-	return json(result.value as unknown as Encodable, filteredHeader(result));
+	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
-async function tools(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listTools(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const result = await requireFamily(endpoints, "consumers").tools(leaderReadOptions(request));
-	return json(result.value as unknown as Encodable, filteredHeader(result));
+	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
-async function traces(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listTraces(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const service = request.query.first("service") ?? "";
 	if (service === "") throw badRequest("Missing service name; specify ?service=NAME");
 
@@ -87,12 +87,12 @@ async function traces(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${tracesMax}`);
 
 	const result = await requireFamily(endpoints, "consumers").traces({ service, limit }, leaderReadOptions(request));
-	return json(result.value as unknown as Encodable, filteredHeader(result));
+	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
 /** Returns the service, node, key or prefix whose consumers are requested. */
 function parseSubject({ query }: ApiRequest): Use {
-	const specified = subjects.flatMap((kind) => {
+	const specified = subjectKinds.flatMap((kind) => {
 		const name = query.first(kind);
 		return name === undefined ? [] : [{ Kind: kind, Name: name }];
 	});
@@ -116,7 +116,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 		return log?.renew(renewed, owner) ? empty() : plainText(409, "This agent has no such announcement; send it again");
 
 	const announcement = toAnnouncement(
-		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
+		decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
 

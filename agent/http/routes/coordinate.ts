@@ -27,27 +27,27 @@ export const coordinateRoutes: readonly Route[] = [
 	{
 		path: "/v1/coordinate/datacenters",
 		about: { GET: { summary: "List the network coordinates of servers by datacenter" } },
-		methods: { GET: guarded("coordinate.datacenters", listDatacenters) },
+		methods: { GET: guardedOperation("coordinate.datacenters", listDatacenters) },
 	},
 	{
 		path: "/v1/coordinate/nodes",
 		about: { GET: { summary: "List the network coordinates of nodes", query: ["blocking", "segment"] } },
-		methods: { GET: guarded("coordinate.nodes", listNodes) },
+		methods: { GET: guardedOperation("coordinate.nodes", listNodes) },
 	},
 	{
 		path: "/v1/coordinate/node/",
 		about: { GET: { summary: "Read the network coordinates of a node", item: "node", query: ["blocking", "segment"] } },
-		methods: { GET: guarded("coordinate.node", readNode) },
+		methods: { GET: guardedOperation("coordinate.node", readNode) },
 	},
 	{
 		path: "/v1/coordinate/update",
 		about: { PUT: { summary: "Set a node's network coordinates", query: ["dc"] } },
-		methods: { PUT: { ...guarded("coordinate.update", update), body: updateObject } },
+		methods: { PUT: { ...guardedOperation("coordinate.update", update), body: updateObject } },
 	},
 ];
 
-function guarded(method: MethodName, handle: Operation["handle"]): Operation {
-	return { permission: "guarded", asks: [method], handle };
+function guardedOperation(method: MethodName, handle: Operation["handle"]): Operation {
+	return { permission: "guarded", calls: [method], handle };
 }
 
 /**
@@ -88,7 +88,7 @@ function listReply(request: ApiRequest, result: Result<readonly CoordinateRecord
 	const visible = segment === undefined ? result.value : result.value.filter((each) => each.segment === segment);
 	return jsonList(visible, encodeCoordinate, {
 		headers: indexHeaders(result),
-		keyOf: ({ node, segment }) => `${node}\t${segment}`,
+		getKey: ({ node, segment }) => `${node}\t${segment}`,
 	});
 }
 

@@ -1,4 +1,4 @@
-import { slicePauses } from "../../../lib/async/in-slices.ts";
+import { createSlicePause } from "../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { InstanceRecord, Result } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
@@ -6,7 +6,7 @@ import { badRequest } from "../handler/failures.ts";
 import { parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
-import { filteredHeader, indexHeaders } from "../handler/response-headers.ts";
+import { filteredByAclsHeader, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
 
@@ -33,7 +33,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 			},
 		},
 		isQuick: true,
-		methods: { GET: { permission: "guarded", asks: ["health.service"], handle: listInstances } },
+		methods: { GET: { permission: "guarded", calls: ["health.service"], handle: listInstances } },
 	},
 	{
 		path: "/v1/disco/service-changes",
@@ -43,7 +43,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 				query: ["blocking", "all"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["internal.serviceChanges"], handle: listServiceChanges } },
+		methods: { GET: { permission: "guarded", calls: ["internal.serviceChanges"], handle: listServiceChanges } },
 	},
 ];
 
@@ -71,7 +71,7 @@ async function listInstances(request: ApiRequest, { endpoints, clock }: Context)
 
 	const pieces: Piece[] = [];
 	const results: Result<readonly InstanceRecord[]>[] = [];
-	const pauseIfDue = slicePauses(clock);
+	const pauseIfDue = createSlicePause(clock);
 	for (let at = 0; at < names.length; at += concurrentReads) {
 		const batch = names.slice(at, at + concurrentReads);
 		const found = await Promise.all(batch.map((name) => endpoints.health.service(name, options)));
@@ -86,7 +86,7 @@ async function listInstances(request: ApiRequest, { endpoints, clock }: Context)
 	const lastContactMsMax = Math.max(...results.map(({ lastContactMs }) => lastContactMs));
 	return jsonList(pieces, encodePiece, {
 		headers: {
-			...filteredHeader(filteredResult ?? {}),
+			...filteredByAclsHeader(filteredResult ?? {}),
 			"X-Consul-Knownleader": String(results.every(({ knownLeader }) => knownLeader)),
 			"X-Consul-Lastcontact": String(Math.round(lastContactMsMax)),
 			"X-Consul-Effective-Consistency": read.effective,

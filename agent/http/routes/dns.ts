@@ -4,7 +4,7 @@ import type { DnsLookup } from "../handler/options.ts";
 import { json } from "../handler/reply.ts";
 import type { ApiRequest, Route } from "../handler/route.ts";
 
-const types: readonly DnsQuestionType[] = ["A", "AAAA", "ANY", "SRV", "TXT"];
+const recordTypes: readonly DnsQuestionType[] = ["A", "AAAA", "ANY", "SRV", "TXT"];
 
 /**
  * `/v1/disco/dns/NAME`: returns the answer that this agent's DNS server would give, so that people can see what clients
@@ -14,10 +14,10 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 	const handle = async ({ item, query, token }: ApiRequest) => {
 		if (item === "") throw badRequest("Missing name");
 
-		const wanted = (query.first("type") || "A").toUpperCase();
-		const type = types.find((each) => each === wanted);
+		const requestedType = (query.first("type") || "A").toUpperCase();
+		const type = recordTypes.find((each) => each === requestedType);
 		if (type === undefined)
-			throw badRequest(`Invalid value for type: ${JSON.stringify(wanted)}; expected one of ${types.join(", ")}`);
+			throw badRequest(`Invalid value for type: ${JSON.stringify(requestedType)}; expected one of ${recordTypes.join(", ")}`);
 
 		if (lookUp === undefined) throw badRequest("this agent has no DNS server");
 		return json(responseJson(await lookUp(item, type, token)));

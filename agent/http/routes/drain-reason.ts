@@ -12,11 +12,11 @@ const drainMaxMs = 24 * 3_600_000;
  */
 export function drainReason({ query }: ApiRequest, { clock }: Context): string {
 	const text = query.first("for") ?? "";
-	const forMs = text === "" ? drainDefaultMs : tryParseDurationMs(text);
-	if (forMs === undefined || forMs < 0 || forMs > drainMaxMs) {
+	const durationMs = text === "" ? drainDefaultMs : tryParseDurationMs(text);
+	if (durationMs === undefined || durationMs < 0 || durationMs > drainMaxMs) {
 		throw badRequest(
 			`Invalid value for ?for: ${JSON.stringify(text)}; expected a duration of at most 24h, such as 10s`,
 		);
 	}
-	return `draining until ${new Date(clock.nowMs() + forMs).toISOString()}`;
+	return `draining until ${new Date(clock.nowMs() + durationMs).toISOString()}`;
 }

@@ -30,22 +30,22 @@ export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/join-token",
 		about: { PUT: { summary: "Create a token that agents use to join the cluster", query: ["dc"] } },
-		methods: { PUT: { ...guarded("enrollment.createToken", createToken), body: tokenBody } },
+		methods: { PUT: { ...guardedOperation("enrollment.createToken", createToken), body: tokenBody } },
 	},
 	{
 		path: "/v1/disco/cluster/join-tokens",
 		about: { GET: { summary: "List the join tokens, without their secrets", query: ["dc"] } },
-		methods: { GET: guarded("enrollment.tokens", listTokens) },
+		methods: { GET: guardedOperation("enrollment.tokens", listTokens) },
 	},
 	{
 		path: "/v1/disco/cluster/join-token/",
 		about: { DELETE: { summary: "Revoke a join token", item: "join_token_id", query: ["dc"] } },
-		methods: { DELETE: guarded("enrollment.deleteToken", deleteToken) },
+		methods: { DELETE: guardedOperation("enrollment.deleteToken", deleteToken) },
 	},
 	{
 		path: "/v1/disco/cluster/agents",
 		about: { GET: { summary: "List the agents that were admitted to the cluster", query: ["dc"] } },
-		methods: { GET: guarded("enrollment.agents", listAgents) },
+		methods: { GET: guardedOperation("enrollment.agents", listAgents) },
 	},
 	{
 		path: "/v1/disco/cluster/authority",
@@ -54,14 +54,14 @@ export const enrollmentRoutes: readonly Route[] = [
 			PUT: { summary: "Rotate the CA that signs certificates", query: ["dc"] },
 		},
 		methods: {
-			GET: guarded("enrollment.authority", readCa),
-			PUT: { ...guarded("enrollment.rotateAuthority", rotateCa), body: rotationBody },
+			GET: guardedOperation("enrollment.authority", readCa),
+			PUT: { ...guardedOperation("enrollment.rotateAuthority", rotateCa), body: rotationBody },
 		},
 	},
 	{
 		path: "/v1/disco/cluster/agent/",
 		about: { DELETE: { summary: "Revoke the certificate and tokens of a node's agent", item: "node", query: ["dc"] } },
-		methods: { DELETE: guarded("enrollment.remove", remove) },
+		methods: { DELETE: guardedOperation("enrollment.remove", removeAgent) },
 	},
 	{
 		path: "/v1/disco/cluster/consul-agent",
@@ -71,7 +71,7 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: { ...guarded("enrollment.admitConsul", admitConsul), body: consulBody } },
+		methods: { PUT: { ...guardedOperation("enrollment.admitConsul", admitConsul), body: consulBody } },
 	},
 	{
 		path: "/v1/disco/cluster/gossip-key",
@@ -82,7 +82,7 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: guarded("enrollment.createGossipKey", createGossipKey) },
+		methods: { PUT: guardedOperation("enrollment.createGossipKey", createGossipKey) },
 	},
 	{
 		path: "/v1/disco/cluster/routes-key",
@@ -92,16 +92,16 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: { ...guarded("enrollment.replaceRoutesKey", replaceRoutesKey), body: routesKeyBody } },
+		methods: { PUT: { ...guardedOperation("enrollment.replaceRoutesKey", replaceRoutesKey), body: routesKeyBody } },
 	},
 ];
 
-type Handle = (enrollment: EnrollmentEndpoints, request: ApiRequest) => Promise<Reply>;
+type EnrollmentHandler = (enrollment: EnrollmentEndpoints, request: ApiRequest) => Promise<Reply>;
 
-function guarded(method: MethodName, handle: Handle): Operation {
+function guardedOperation(method: MethodName, handle: EnrollmentHandler): Operation {
 	return {
 		permission: "guarded",
-		asks: [method],
+		calls: [method],
 		handle: (request, context: Context) => handle(requireFamily(context.endpoints, "enrollment"), request),
 	};
 }
@@ -111,7 +111,7 @@ async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 		Kind: kind,
 		TTL: ttlMs = ttlMsDefault,
 		Uses: uses = 1,
-		Node: givenNode = "",
+		Node: nodeName = "",
 		NewDatacenter: newDatacenter = "",
 		NoBalancer: noBalancer,
 	} = decodeBody(jsonBody(request), tokenBody);
@@ -120,10 +120,10 @@ async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 		throw badRequest("Kind must be server, client or datacenter");
 	if ((kind === "datacenter") !== (newDatacenter !== ""))
 		throw badRequest("NewDatacenter must be the name of the datacenter if Kind is datacenter, and empty otherwise");
-	if (kind === "datacenter" && givenNode !== "") throw badRequest("Node must be empty if Kind is datacenter");
+	if (kind === "datacenter" && nodeName !== "") throw badRequest("Node must be empty if Kind is datacenter");
 
 	// A token for a new datacenter stores the datacenter's name in the `node` field.
-	const node = newDatacenter || givenNode;
+	const node = newDatacenter || nodeName;
 	const input = { kind, ttlMs, uses, node, ...(noBalancer && { noBalancer }) } as const;
 	const { id, token } = await enrollment.createToken(input, writeOptions(request));
 	return json({ ID: id, Token: token });
@@ -222,7 +222,7 @@ function caReply({ signerId, step, startedMs, isUrgent, waiting }: CaStatus): Re
 	});
 }
 
-async function remove(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+async function removeAgent(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	await enrollment.remove(request.item, writeOptions(request));
 	return empty();
 }

@@ -23,7 +23,7 @@ const features = [
 ] as const;
 
 /** The paths below `/v1/` whose objects belong to a namespace and a partition. All other endpoints ignore both. */
-const families = [
+const namespacedPaths = [
 	"acl",
 	"agent/service",
 	"agent/services",
@@ -38,9 +38,9 @@ const families = [
 	"coordinate/update",
 ];
 /** These paths support partitions but not namespaces, because they deal with nodes. */
-const partitionedOnly = ["agent/members", "agent/force-leave", "catalog/nodes", "coordinate/nodes", "coordinate/node"];
+const partitionOnlyPaths = ["agent/members", "agent/force-leave", "catalog/nodes", "coordinate/nodes", "coordinate/node"];
 /** These paths are below one of the `namespacedPaths`, but ignore namespaces and partitions. */
-const exempt = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
+const exemptPaths = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
 
 /**
  * Fails with 400 if a request specifies a namespace or partition, in the same cases as Consul's community edition.
@@ -52,18 +52,18 @@ export function rejectNamespaces(request: Pick<ApiRequest, "query" | "headers">,
 		return;
 
 	for (const { parameter, alias, header, headerName, name } of features) {
-		const byHeader = (request.headers[header] ?? "") !== "";
-		const given = [parameter, alias].find((each) => (request.query.first(each) ?? "") !== "");
-		if (!byHeader && given === undefined) continue;
-		if (!appliesTo(path, parameter)) continue;
+		const hasHeader = (request.headers[header] ?? "") !== "";
+		const usedParameter = [parameter, alias].find((each) => (request.query.first(each) ?? "") !== "");
+		if (!hasHeader && usedParameter === undefined) continue;
+		if (!isFeatureApplicable(path, parameter)) continue;
 
-		const what = byHeader ? `Invalid header: "${headerName}"` : `Invalid query parameter: "${given}"`;
-		throw badRequest(`${what} - ${name} are a Consul Enterprise feature`);
+		const problem = hasHeader ? `Invalid header: "${headerName}"` : `Invalid query parameter: "${usedParameter}"`;
+		throw badRequest(`${problem} - ${name} are a Consul Enterprise feature`);
 	}
 }
 
-function appliesTo(path: string, parameter: "ns" | "partition"): boolean {
-	const within = (family: string) => `${path}/`.startsWith(`/v1/${family}/`);
-	if (partitionedOnly.some(within)) return parameter === "partition";
-	return families.some(within) && !exempt.some(within);
+function isFeatureApplicable(path: string, parameter: "ns" | "partition"): boolean {
+	const isUnder = (family: string) => `${path}/`.startsWith(`/v1/${family}/`);
+	if (partitionOnlyPaths.some(isUnder)) return parameter === "partition";
+	return namespacedPaths.some(isUnder) && !exemptPaths.some(isUnder);
 }

@@ -5,7 +5,7 @@ import { badRequest } from "../handler/failures.ts";
 import { parseUint64 } from "../handler/numbers.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { filteredHeader } from "../handler/response-headers.ts";
+import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
 
@@ -22,7 +22,7 @@ export const eventRoutes: readonly Route[] = [
 			},
 		},
 		methods: {
-			PUT: { permission: "guarded", asks: ["event.fire"], handle: fire },
+			PUT: { permission: "guarded", calls: ["event.fire"], handle: fire },
 		},
 	},
 	{
@@ -33,7 +33,7 @@ export const eventRoutes: readonly Route[] = [
 				query: ["name", "node", "service", "tag", "index", "wait", "stream", "delta"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["event.list"], handle: list } },
+		methods: { GET: { permission: "guarded", calls: ["event.list"], handle: list } },
 	},
 ];
 
@@ -83,7 +83,7 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 	});
 
 	const { value, index } = result;
-	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(result) };
+	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredByAclsHeader(result) };
 	return json(value.map(eventJson), headers);
 }
 

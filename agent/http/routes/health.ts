@@ -3,7 +3,7 @@ import type { MethodName } from "../../security/authorization/index.ts";
 import { checkJson, healthEntryJson } from "../../structs/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, compileFilterParam } from "../handler/filtering.ts";
-import { nearestFirst } from "../handler/near.ts";
+import { sortNearestFirst } from "../handler/near.ts";
 import { parseNodeMetaParams, parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { jsonList, type Reply } from "../handler/reply.ts";
@@ -12,7 +12,7 @@ import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts"
 import { briefCheckJson, checkKey, elementEncoder, instanceKey, recordEncoder } from "../handler/shapes.ts";
 import { sharedIfUnfiltered } from "./catalog.ts";
 
-type Read = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
+type HealthReadOptions = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
 
 /** `/v1/health/...` lists checks, and service instances with their checks. An empty result is `[]`, never null. */
 export const healthRoutes: readonly Route[] = [
@@ -62,7 +62,7 @@ export const healthRoutes: readonly Route[] = [
 			},
 		},
 		isQuick: true,
-		methods: { GET: { permission: "guarded", asks: ["health.service", "coordinate.sortNear"], handle: listInstances } },
+		methods: { GET: { permission: "guarded", calls: ["health.service", "coordinate.sortNear"], handle: listInstances } },
 	},
 ];
 
@@ -77,11 +77,11 @@ const encodeBriefEntry = elementEncoder((entry: InstanceRecord) => ({
 function checksOperation(
 	method: MethodName,
 	missingItemMessage: string,
-	readChecks: (item: string, read: Read, context: Context) => Promise<Result<readonly CheckRecord[]>>,
+	readChecks: (item: string, read: HealthReadOptions, context: Context) => Promise<Result<readonly CheckRecord[]>>,
 ): Operation {
 	return {
 		permission: "guarded",
-		asks: [method, "coordinate.sortNear"],
+		calls: [method, "coordinate.sortNear"],
 		handle: async (request, context) => {
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest(missingItemMessage);
@@ -90,11 +90,11 @@ function checksOperation(
 			const result = await readChecks(request.item, { ...read, ...parseNodeMetaParams(request) }, context);
 			const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 
-			const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
+			const sorted = await sortNearestFirst(request, context, result.value, ({ node }) => node);
 			const visible = await applyFilter(filter, sorted, checkJson.view);
 			return jsonList(visible, encodeCheck, {
 				headers,
-				keyOf: checkKey,
+				getKey: checkKey,
 				...sharedIfUnfiltered(visible, result, "checks"),
 			});
 		},
@@ -116,12 +116,12 @@ async function listInstances(request: ApiRequest, context: Context): Promise<Rep
 	if (context.config.compat) Object.assign(headers, streamingHeaders(read, request));
 	if (hasProtectedInstances(result.value)) headers["X-Disco-Protected"] = "true";
 
-	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node.node);
+	const sorted = await sortNearestFirst(request, context, result.value, ({ node }) => node.node);
 	const visible = await applyFilter(filter, sorted, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
 	return jsonList(visible, isBrief ? encodeBriefEntry : encodeEntry, {
 		headers,
-		keyOf: instanceKey,
+		getKey: instanceKey,
 		isSelection: visible !== result.value,
 		...sharedIfUnfiltered(visible, result, isBrief ? "brief-health-service" : "health-service"),
 	});

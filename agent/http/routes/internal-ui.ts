@@ -38,7 +38,7 @@ export const internalUiRoutes: readonly Route[] = [
 			},
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["internal.serviceSummaries", "internal.serviceDump"], handle: listServices },
+			GET: { permission: "guarded", calls: ["internal.serviceSummaries", "internal.serviceDump"], handle: listServices },
 		},
 	},
 	{
@@ -47,7 +47,7 @@ export const internalUiRoutes: readonly Route[] = [
 			GET: { summary: "List nodes with their services and checks", query: ["blocking", "filter", "brief"] },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["internal.nodeSummaries", "internal.nodeDump"], handle: listNodes },
+			GET: { permission: "guarded", calls: ["internal.nodeSummaries", "internal.nodeDump"], handle: listNodes },
 		},
 	},
 	{
@@ -55,12 +55,12 @@ export const internalUiRoutes: readonly Route[] = [
 		about: {
 			GET: { summary: "Read a node with its services and checks", item: "node", query: ["blocking", "brief"] },
 		},
-		methods: { GET: { permission: "guarded", asks: ["internal.nodeInfo"], handle: readNode } },
+		methods: { GET: { permission: "guarded", calls: ["internal.nodeInfo"], handle: readNode } },
 	},
 	{
 		path: "/v1/internal/ui/catalog-overview",
 		about: { GET: { summary: "Count nodes, instances and checks by their health", query: ["blocking"] } },
-		methods: { GET: { permission: "guarded", asks: ["internal.catalogOverview"], handle: overview } },
+		methods: { GET: { permission: "guarded", calls: ["internal.catalogOverview"], handle: readOverview } },
 	},
 ];
 
@@ -86,15 +86,15 @@ const serviceFields = [
 	...(["ConnectNative", "ConnectedWithProxy", "ConnectedWithGateway"] as const),
 ] satisfies readonly (keyof ServiceSummary)[];
 
-const encodeService = withCache(elementEncoder((service: ServiceDigest) => withFields(service, serviceFields)));
+const encodeService = withCache(elementEncoder((service: ServiceDigest) => pickFields(service, serviceFields)));
 const encodeBriefService = withCache(
-	elementEncoder((service: ServiceDigest) => withFields(service, briefServiceFields)),
+	elementEncoder((service: ServiceDigest) => pickFields(service, briefServiceFields)),
 );
 const encodeNode = withCache(elementEncoder(nodeInfoShape));
 const encodeBriefNode = withCache(elementEncoder((summary: BriefNodeSummary) => ({ ...summary })));
 
 /** Returns an object with the listed fields of the summary, in that order. Fields that are undefined are omitted. */
-function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
+function pickFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
 	const shape: Record<string, Encodable> = {};
 	for (const name of fields) {
 		const value = summary[name];
@@ -116,7 +116,7 @@ async function listServices(request: ApiRequest, context: Context): Promise<Repl
 	const isBrief = request.query.has("brief");
 	return jsonList(result.value, isBrief ? encodeBriefService : encodeService, {
 		headers: indexHeaders(result),
-		keyOf: ({ Name }) => Name,
+		getKey: ({ Name }) => Name,
 		shared: { source: result.value, view: isBrief ? "brief-summaries" : "summaries" },
 	});
 }
@@ -137,7 +137,7 @@ async function summarizeMatching(
 async function listNodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = compileFilterParam(request, "node-info");
-	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
+	if (request.query.has("brief") && filter === undefined) return listBriefNodes(read, context);
 
 	const internal = requireFamily(context.endpoints, "internal");
 	const result = await internal.nodeDump(read);
@@ -149,18 +149,18 @@ async function listNodes(request: ApiRequest, context: Context): Promise<Reply> 
 		const names = new Set(visible.map(({ node: { node: name } }) => name));
 		const summaries = await internal.nodeSummaries({ ...read, minIndex: 0 });
 		const matching = summaries.value.filter(({ Node }) => names.has(Node));
-		return jsonList(matching, encodeBriefNode, { headers, keyOf: ({ Node }) => Node });
+		return jsonList(matching, encodeBriefNode, { headers, getKey: ({ Node }) => Node });
 	}
 
-	const keyOf = (info: NodeInfoRecord) => info.node.node;
-	return jsonList(visible, encodeNode, { headers, keyOf, ...sharedIfUnfiltered(visible, result, "nodes") });
+	const getKey = (info: NodeInfoRecord) => info.node.node;
+	return jsonList(visible, encodeNode, { headers, getKey, ...sharedIfUnfiltered(visible, result, "nodes") });
 }
 
-async function briefNodes(read: ReadOptions, context: Context): Promise<Reply> {
+async function listBriefNodes(read: ReadOptions, context: Context): Promise<Reply> {
 	const result = await requireFamily(context.endpoints, "internal").nodeSummaries(read);
 	return jsonList(result.value, encodeBriefNode, {
 		headers: indexHeaders(result),
-		keyOf: ({ Node }) => Node,
+		getKey: ({ Node }) => Node,
 		shared: { source: result.value, view: "brief-nodes" },
 	});
 }
@@ -178,7 +178,7 @@ async function readNode(request: ApiRequest, context: Context): Promise<Reply> {
 	return json({ ...shape, Checks: result.value.checks.map(briefCheckJson) }, headers);
 }
 
-async function overview(request: ApiRequest, context: Context): Promise<Reply> {
+async function readOverview(request: ApiRequest, context: Context): Promise<Reply> {
 	const result = await requireFamily(context.endpoints, "internal").catalogOverview(readOptions(request));
 	const { nodes: nodeCounts, services: serviceCounts, checks } = result.value;
 	const lists = [

@@ -12,7 +12,7 @@ export const locksRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/locks",
 		about: { GET: { summary: "List sessions with their locks", query: ["modes"] } },
-		methods: { GET: { permission: "guarded", asks: ["session.locks"], handle: list } },
+		methods: { GET: { permission: "guarded", calls: ["session.locks"], handle: list } },
 	},
 ];
 

@@ -19,37 +19,37 @@ export const logLevelRoutes: readonly Route[] = [
 			PUT: { summary: "Change the agent's log levels until the next reload or restart" },
 		},
 		methods: {
-			GET: { permission: permission("read"), handle: (_request, { logger }) => levelsReply(logger) },
-			PUT: { permission: permission("write"), handle: change, body: levelsBody },
+			GET: { permission: agentPermission("read"), handle: (_request, { logger }) => levelsReply(logger) },
+			PUT: { permission: agentPermission("write"), handle: changeLevels, body: levelsBody },
 		},
 	},
 ];
 
-function permission(access: "read" | "write") {
+function agentPermission(access: "read" | "write") {
 	return { resource: "agent", access, of: (_request: ApiRequest, { config }: Context) => config.nodeName } as const;
 }
 
 function levelsReply({ levels }: Context["logger"]): Reply {
-	const found = levels?.();
-	if (found === undefined) return plainText(404, "this agent does not write a log");
-	return json({ Level: found.level, Modules: Object.fromEntries(found.ofModules) });
+	const current = levels?.();
+	if (current === undefined) return plainText(404, "this agent does not write a log");
+	return json({ Level: current.level, Modules: Object.fromEntries(current.moduleLevels) });
 }
 
 /** Changes the levels that the request specifies. An empty level for a module removes that module's override. */
-function change(request: ApiRequest, { logger }: Context): Reply {
-	const { Level: general = "", Modules: requested = {} } = decodeBody(jsonBody(request), levelsBody);
+function changeLevels(request: ApiRequest, { logger }: Context): Reply {
+	const { Level: defaultLevel = "", Modules: requestedModules = {} } = decodeBody(jsonBody(request), levelsBody);
 	const before = logger.levels?.();
 	// If the agent writes no log, this returns 404.
 	if (before === undefined) return levelsReply(logger);
 
-	const moduleLevels = new Map(before.ofModules);
-	for (const [name, level] of Object.entries(requested)) {
+	const moduleLevels = new Map(before.moduleLevels);
+	for (const [name, level] of Object.entries(requestedModules)) {
 		if (level === "") moduleLevels.delete(moduleName(name));
 		else moduleLevels.set(moduleName(name), requireLogLevel(level));
 	}
 	if (moduleLevels.size > modulesMax) throw badRequest(`at most ${modulesMax} modules can have their own log level`);
 
-	logger.setLevel(general === "" ? before.level : requireLogLevel(general), moduleLevels);
+	logger.setLevel(defaultLevel === "" ? before.level : requireLogLevel(defaultLevel), moduleLevels);
 	return levelsReply(logger);
 }
 

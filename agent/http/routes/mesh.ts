@@ -14,7 +14,7 @@ import { streamingHeaders } from "./health.ts";
  * Endpoints that list the proxies or gateways of a service. Their responses are always empty. `schema` defines the
  * fields for `?filter=`, and is `none` if the endpoint has no filter.
  */
-const readPaths: readonly {
+const emptyListEndpoints: readonly {
 	readonly path: string;
 	readonly schema: SchemaName | "none";
 	readonly about: Description;
@@ -50,7 +50,7 @@ const readPaths: readonly {
 ];
 
 /** Endpoints that need a service mesh, config entries or peering, with their methods. They return 404. */
-const unsupported: Readonly<Record<string, readonly Method[]>> = {
+const unsupportedEndpoints: Readonly<Record<string, readonly Method[]>> = {
 	"/v1/agent/connect/authorize": ["POST"],
 	"/v1/config": ["PUT"],
 	"/v1/config/": ["GET", "DELETE"],
@@ -71,8 +71,8 @@ const unsupported: Readonly<Record<string, readonly Method[]>> = {
  * Requests that Consul's UI makes to detect whether there is a service mesh. They get the responses that the UI
  * expects, instead of the 404 for `unsupportedEndpoints`.
  */
-const meshDetection: Readonly<Record<string, Route["methods"]>> = {
-	"/v1/connect/intentions": { GET: { permission: "guarded", asks: ["catalog.service"], handle: intentions } },
+const meshDetectionOperations: Readonly<Record<string, Route["methods"]>> = {
+	"/v1/connect/intentions": { GET: { permission: "guarded", calls: ["catalog.service"], handle: intentions } },
 	"/v1/discovery-chain/": {
 		GET: { permission: "open", handle: discoveryChain },
 		POST: { permission: "open", handle: discoveryChain },
@@ -83,7 +83,7 @@ const meshDetection: Readonly<Record<string, Route["methods"]>> = {
  * Requests from Consul's UI for mesh services and gateways. Without a mesh, the UI does not link to those pages, but
  * bookmarks can still lead there.
  */
-const uiPaths: Readonly<Record<string, Operation>> = {
+const uiOperations: Readonly<Record<string, Operation>> = {
 	"/v1/internal/ui/service-topology/": uiOperation("service", (request) => {
 		const kind = request.query.first("kind");
 		if (kind === undefined) throw badRequest("Missing service kind");
@@ -98,24 +98,24 @@ const uiPaths: Readonly<Record<string, Operation>> = {
 	"/v1/internal/ui/gateway-intentions/": uiOperation("gateway", () => []),
 };
 
-export const unsupportedMeshPaths = Object.keys(unsupported);
+export const unsupportedMeshPaths = Object.keys(unsupportedEndpoints);
 
 /**
  * The service mesh endpoints. Those that query a service return an empty result, and all others report that disco has
  * no service mesh.
  */
 export const meshRoutes: readonly Route[] = [
-	...readPaths.map(
+	...emptyListEndpoints.map(
 		({ path, schema, about }): Route => ({
 			path,
 			about: { GET: about },
 			methods: { GET: emptyListOperation(path, schema) },
 		}),
 	),
-	...Object.entries(unsupported).map(
-		([path, methods]): Route => ({ path, methods: { ...unsupportedMethods(path, methods), ...meshDetection[path] } }),
+	...Object.entries(unsupportedEndpoints).map(
+		([path, methods]): Route => ({ path, methods: { ...unsupportedMethods(path, methods), ...meshDetectionOperations[path] } }),
 	),
-	...Object.entries(uiPaths).map(
+	...Object.entries(uiOperations).map(
 		([path, operation]): Route => ({
 			path,
 			about: { GET: { summary: "Show a part of the service mesh; always empty", item: "name", query: ["blocking"] } },
@@ -137,12 +137,12 @@ async function constantReply(value: Encodable, request: ApiRequest, { endpoints 
 	return json(value, indexHeaders(result));
 }
 
-function uiOperation(what: string, buildBody: (request: ApiRequest) => Encodable): Operation {
+function uiOperation(itemName: string, buildBody: (request: ApiRequest) => Encodable): Operation {
 	return {
 		permission: { resource: "service", access: "read", of: ({ item }) => (item === "" ? undefined : item) },
-		asks: ["catalog.service"],
+		calls: ["catalog.service"],
 		handle: async (request, context) => {
-			if (request.item === "") throw badRequest(`Missing ${what} name`);
+			if (request.item === "") throw badRequest(`Missing ${itemName} name`);
 			return constantReply(buildBody(request), request, context);
 		},
 	};
@@ -158,7 +158,7 @@ function discoveryChain({ item }: ApiRequest): Reply {
 
 function emptyListOperation(path: string, schema: SchemaName | "none"): Operation {
 	const operation = {
-		asks: ["catalog.service"],
+		calls: ["catalog.service"],
 		handle: async (request: ApiRequest, context: Context): Promise<Reply> => {
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest("Missing service name");

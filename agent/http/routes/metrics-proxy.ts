@@ -28,7 +28,7 @@ export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] 
 		requireEvery(request.caller, { resource: "node", access: "read" });
 		requireEvery(request.caller, { resource: "service", access: "read" });
 
-		const path = allowedPath(`/${request.item}`, proxy);
+		const path = resolveAllowedPath(`/${request.item}`, proxy);
 		if (path === undefined) {
 			return plainText(403, `The path /${request.item} is not in ui_config.metrics_proxy.path_allowlist\n`);
 		}
@@ -48,7 +48,7 @@ export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] 
  * Returns the path to request from the metrics server, or undefined if the allowlist does not contain it. Consul
  * compares the allowlist with the full path; disco also accepts entries that omit the base URL's path.
  */
-function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig): string | undefined {
+function resolveAllowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig): string | undefined {
 	const { pathname } = new URL(baseUrl);
 	const fullPath = `${pathname.replace(/\/$/, "")}${item}`;
 	return allowedPaths.includes(fullPath) || allowedPaths.includes(item) ? encodeURI(fullPath) : undefined;
@@ -68,15 +68,15 @@ async function forward(
 	{ logger }: Context,
 ): Promise<Reply> {
 	const disconnected = new AbortController();
-	const limit = createTimeoutSignal(disconnected.signal, timeoutMs);
+	const timeout = createTimeoutSignal(disconnected.signal, timeoutMs);
 	request.signal().addEventListener("abort", () => disconnected.abort());
 
 	try {
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {
-			const start = url.protocol === "https:" ? requestHttps : requestHttp;
-			start(url, {
+			const sendRequest = url.protocol === "https:" ? requestHttps : requestHttp;
+			sendRequest(url, {
 				...(url.protocol === "https:" ? clientTls() : {}),
-				signal: limit.signal,
+				signal: timeout.signal,
 				headers: { accept: request.headers.accept ?? "*/*", ...Object.fromEntries(headers) },
 			})
 				.on("response", resolve)
@@ -88,7 +88,7 @@ async function forward(
 		const contentType = response.headers["content-type"] ?? "application/octet-stream";
 		return { status: response.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
 	} catch (error) {
-		const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
+		const reason = timeout.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
 		// Do not log a failure that was caused by the client disconnecting.
 		if (!disconnected.signal.aborted) {
 			logger.warn("failed to query the web UI's metrics server", {
@@ -98,7 +98,7 @@ async function forward(
 		}
 		return plainText(502, "The metrics server did not respond; see the agent's log for details.\n");
 	} finally {
-		limit.end();
+		timeout.end();
 	}
 }
 

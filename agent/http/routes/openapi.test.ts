@@ -4,10 +4,10 @@ import type { HttpServerOptions } from "../handler/options.ts";
 import { unsupportedMeshPaths } from "./mesh.ts";
 import { openApiDocument } from "./openapi.ts";
 import { removedRoutes } from "./removed.ts";
-import { routes } from "./routes.ts";
+import { createRoutes } from "./routes.ts";
 
 /** The options include only what the route table needs. */
-const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
+const table = createRoutes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
 
 describe("OpenAPI document", () => {
 	it("describes every operation but those that are refused, and nothing else", () => {

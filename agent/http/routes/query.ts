@@ -6,7 +6,7 @@ import { jsonBody } from "../handler/body.ts";
 import { isForOtherDatacenter } from "../handler/near.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, plainText, type Reply } from "../handler/reply.ts";
-import { catalogHeaders, indexHeaders, readBodyFields } from "../handler/response-headers.ts";
+import { catalogHeaders, indexHeaders, queryMetaFields } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { bareCheckJson, bareServiceJson, recordEncoder } from "../handler/shapes.ts";
 import { requireFamily } from "./families.ts";
@@ -20,8 +20,8 @@ export const queryRoutes: readonly Route[] = [
 			POST: { summary: "Create a prepared query", query: ["dc"] },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["query.list"], handle: list },
-			POST: { permission: "guarded", asks: ["query.create"], handle: create, body: queryInput },
+			GET: { permission: "guarded", calls: ["query.list"], handle: list },
+			POST: { permission: "guarded", calls: ["query.create"], handle: create, body: queryInput },
 		},
 	},
 	{
@@ -37,9 +37,9 @@ export const queryRoutes: readonly Route[] = [
 			DELETE: { summary: "Delete a prepared query", item: "query", query: ["dc"] },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["query.get", "query.execute", "query.explain"], handle: read },
-			PUT: { permission: "guarded", asks: ["query.update"], handle: update, body: queryInput },
-			DELETE: { permission: "guarded", asks: ["query.delete"], handle: remove },
+			GET: { permission: "guarded", calls: ["query.get", "query.execute", "query.explain"], handle: read },
+			PUT: { permission: "guarded", calls: ["query.update"], handle: update, body: queryInput },
+			DELETE: { permission: "guarded", calls: ["query.delete"], handle: remove },
 		},
 		otherMethod,
 	},
@@ -64,9 +64,9 @@ const encodeQuery = recordEncoder(queryJson);
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
 	const options = readOptions(request);
-	const response = await requireFamily(context.endpoints, "query").list(options);
-	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
-	return jsonList(response.value, encodeQuery, { headers, keyOf: ({ id }) => id });
+	const result = await requireFamily(context.endpoints, "query").list(options);
+	const headers = catalogHeaders(result, options, request, context, { hasCache: false });
+	return jsonList(result.value, encodeQuery, { headers, getKey: ({ id }) => id });
 }
 
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
@@ -97,43 +97,43 @@ function read(request: ApiRequest, context: Context): Promise<Reply> {
 	const name = request.item.replace(actionSuffix, "");
 	if (action === "execute") return execute(request, context, name);
 	if (action === "explain") return explain(request, context, name);
-	return show(request, context, name);
+	return readDefinition(request, context, name);
 }
 
-async function show(request: ApiRequest, context: Context, id: string): Promise<Reply> {
+async function readDefinition(request: ApiRequest, context: Context, id: string): Promise<Reply> {
 	const options = readOptions(request);
-	const response = await requireFamily(context.endpoints, "query").get(id, options);
-	const { value } = response;
-	if (value === undefined) return unknownQuery(context, response);
+	const result = await requireFamily(context.endpoints, "query").get(id, options);
+	const { value } = result;
+	if (value === undefined) return unknownQueryReply(context, result);
 
 	return jsonList([value], encodeQuery, {
-		headers: catalogHeaders(response, options, request, context, { hasCache: false }),
+		headers: catalogHeaders(result, options, request, context, { hasCache: false }),
 	});
 }
 
 async function explain(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
-	const response: Result<PreparedQueryRecord | undefined> = await requireFamily(context.endpoints, "query").explain(
+	const result: Result<PreparedQueryRecord | undefined> = await requireFamily(context.endpoints, "query").explain(
 		name,
 		options,
 	);
-	const { value } = response;
-	if (value === undefined) return unknownQuery(context, response);
+	const { value } = result;
+	if (value === undefined) return unknownQueryReply(context, result);
 
-	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
-	return json({ Query: queryJson.shape(value), ...readBodyFields(response, options.effective) }, headers);
+	const headers = catalogHeaders(result, options, request, context, { hasCache: false });
+	return json({ Query: queryJson.shape(value), ...queryMetaFields(result, options.effective) }, headers);
 }
 
 async function execute(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
 	// Distances are known only within this datacenter, so results from another one cannot be sorted by them.
-	const elsewhere = isForOtherDatacenter(request, context.config);
-	const near = elsewhere ? "" : (request.query.first("near") ?? "");
+	const isRemote = isForOtherDatacenter(request, context.config);
+	const near = isRemote ? "" : (request.query.first("near") ?? "");
 
-	const response = await requireFamily(context.endpoints, "query").execute(
+	const result = await requireFamily(context.endpoints, "query").execute(
 		name,
 		{
-			agentNode: elsewhere ? "" : context.config.nodeName,
+			agentNode: isRemote ? "" : context.config.nodeName,
 			...(near === "" ? {} : { near }),
 			sourceIp: request.clientAddress(),
 			limit: parseLimit(request),
@@ -141,14 +141,14 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 		options,
 	);
 
-	const { value } = response;
+	const { value } = result;
 	if (value === undefined) {
 		// When Consul serves this request from its cache, it loses the type of the error and returns 500.
 		const status = options.cached && context.config.compat ? 500 : 404;
-		return { ...unknownQuery(context, response), status };
+		return { ...unknownQueryReply(context, result), status };
 	}
 
-	const headers = catalogHeaders(response, options, request, context, { hasCache: true });
+	const headers = catalogHeaders(result, options, request, context, { hasCache: true });
 	const nodes = value.instances.map(({ node, service, checks }) => ({
 		Node: nodeJson.shape(node),
 		Service: bareServiceJson(service),
@@ -163,7 +163,7 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 			DNS: { TTL: value.dnsTtl },
 			Datacenter: value.datacenter,
 			Failovers: value.failovers,
-			...readBodyFields(response, options.effective),
+			...queryMetaFields(result, options.effective),
 		},
 		headers,
 	);
@@ -181,9 +181,9 @@ function parseLimit({ query }: ApiRequest): number {
  * Returns the 404 response for a query that does not exist. In this response, Consul wrongly reports that no leader is
  * known; disco imitates that only with `-compat`.
  */
-function unknownQuery(context: Context, response: Result<unknown>): Reply {
+function unknownQueryReply(context: Context, result: Result<unknown>): Reply {
 	return plainText(404, "Query not found", {
-		...indexHeaders(response),
+		...indexHeaders(result),
 		...(context.config.compat ? { "X-Consul-Knownleader": "false" } : {}),
 	});
 }

@@ -3,11 +3,11 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
 import { parseTrafficQuestion, toBalancerTurn, turnBody, turnBytesMax, turnWaitMs } from "../../datacenter/index.ts";
-import { decodeBodyOr, jsonBody } from "../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
-import { filteredHeader } from "../handler/response-headers.ts";
+import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { leaderReadOptions } from "./consumers.ts";
 import { requireFamily } from "./families.ts";
@@ -28,8 +28,8 @@ export const requestRoutes: readonly Route[] = [
 		},
 		bodyBytesMax: turnBytesMax,
 		methods: {
-			GET: { permission: "guarded", asks: ["consumers.requests"], handle: listRequests },
-			PUT: { permission: "guarded", asks: ["consumers.balancerTurn"], handle: balancerTurn, body: turnBody },
+			GET: { permission: "guarded", calls: ["consumers.requests"], handle: listRequests },
+			PUT: { permission: "guarded", calls: ["consumers.balancerTurn"], handle: exchangeWithBalancer, body: turnBody },
 		},
 	},
 	{
@@ -41,19 +41,19 @@ export const requestRoutes: readonly Route[] = [
 				query: ["dc", "route", "service", "view", "probe"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["consumers.traffic"], handle: readTraffic } },
+		methods: { GET: { permission: "guarded", calls: ["consumers.traffic"], handle: readTraffic } },
 	},
 ];
 
 async function readTraffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await requireFamily(endpoints, "consumers").traffic(
-		trafficQuestion(request),
+	const result = await requireFamily(endpoints, "consumers").traffic(
+		parseTrafficParameters(request),
 		leaderReadOptions(request),
 	);
-	return json(response.value as unknown as Encodable, filteredHeader(response));
+	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
-function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
+function parseTrafficParameters({ query }: ApiRequest): TrafficQuestion {
 	try {
 		const view = query.first("view") ?? "counts";
 		return parseTrafficQuestion(query.all("route"), query.all("service"), view, query.first("probe"));
@@ -68,7 +68,7 @@ async function listRequests(request: ApiRequest, { endpoints }: Context): Promis
 	if (!/^\d{1,9}$/.test(limit))
 		throw badRequest(`Invalid value for limit; expected a number from 0 to ${loggedRequestsMax}`);
 
-	const question = {
+	const logQuery = {
 		Address: query.first("address") ?? "",
 		Route: query.first("route") ?? "",
 		After: query.first("after") ?? "",
@@ -76,21 +76,21 @@ async function listRequests(request: ApiRequest, { endpoints }: Context): Promis
 		Limit: Number(limit),
 	};
 	try {
-		if (question.Address !== "") parseRouteAddress(question.Address);
+		if (logQuery.Address !== "") parseRouteAddress(logQuery.Address);
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}
 
-	const response = await requireFamily(endpoints, "consumers").requests(question, leaderReadOptions(request));
-	return json(response.value as unknown as Encodable, filteredHeader(response));
+	const result = await requireFamily(endpoints, "consumers").requests(logQuery, leaderReadOptions(request));
+	return json(result.value as unknown as Encodable, filteredByAclsHeader(result));
 }
 
 /**
  * Handles a balancer's long poll. The leader cannot call the balancers, so each of them polls: its request (a turn)
  * carries the reply to the previous log query, and the response carries the next query.
  */
-async function balancerTurn(request: ApiRequest, { endpoints, config, local }: Context): Promise<Reply> {
-	const turn = decodeBodyOr("Failed to decode request body", jsonBody(request), (value, field) =>
+async function exchangeWithBalancer(request: ApiRequest, { endpoints, config, local }: Context): Promise<Reply> {
+	const turn = decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), (value, field) =>
 		toBalancerTurn(turnBody(value, field)),
 	);
 
@@ -103,6 +103,6 @@ async function balancerTurn(request: ApiRequest, { endpoints, config, local }: C
 
 	const maxWaitMs = request.query.first("wait") ? Math.min(readOptions(request).maxWaitMs, turnWaitMs) : 0;
 	const options = { ...leaderReadOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
-	const response = await requireFamily(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
-	return json(response.value as unknown as Encodable);
+	const result = await requireFamily(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
+	return json(result.value as unknown as Encodable);
 }

@@ -73,7 +73,7 @@ const aclRoutes: readonly Route[] = [
 ];
 
 /** Returns all routes of the HTTP API and the web UI. */
-export function routes(options: HttpServerOptions): readonly Route[] {
+export function createRoutes(options: HttpServerOptions): readonly Route[] {
 	const valueBytesMax = options.config.kvValueBytesMax ?? kvValueBytesMaxDefault;
 	const commonRoutes = [
 		...agentRoutes,
@@ -93,7 +93,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...healthRoutes,
 		...internalUiRoutes,
 		...searchRoutes,
-		...verdictRoutes(options.judge),
+		...verdictRoutes(options.computeVerdict),
 		notifyRoute(options),
 		...kvRoutes(valueBytesMax),
 		...kvHistoryRoutes,
@@ -151,7 +151,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 function webUiRoutes(options: HttpServerOptions): readonly Route[] {
 	const { ui } = options;
 	if (ui === undefined) return [];
-	return ui.users === undefined ? uiRoutes(ui, options) : uiDirRoutes(ui, options);
+	return ui.custom === undefined ? uiRoutes(ui, options) : uiDirRoutes(ui, options);
 }
 
 function defaultMetricsOptions({ clock }: HttpServerOptions): MetricsOptions {

@@ -6,7 +6,7 @@ import { bestMatches } from "../handler/best-matches.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { filteredHeader } from "../handler/response-headers.ts";
+import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily, requireKvMethod } from "./families.ts";
 
@@ -26,7 +26,7 @@ export const searchRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: "guarded",
-				asks: [
+				calls: [
 					"internal.serviceSummaries",
 					"internal.nodeSummaries",
 					"health.byAddress",
@@ -55,9 +55,9 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	 * Returns the items of a read, and records whether ACLs hid any. A read that is denied entirely yields an empty list
 	 * instead of failing the whole search.
 	 */
-	const allowedItems = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
+	const allowedItems = async <Item>(pendingRead: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
 		try {
-			const { value, filteredByAcls } = await reading;
+			const { value, filteredByAcls } = await pendingRead;
 			isPartial ||= filteredByAcls === true;
 			return value;
 		} catch (error) {
@@ -66,7 +66,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 			return [];
 		}
 	};
-	const best = <Item>(items: readonly Item[], searchableTexts: (item: Item) => readonly string[]) =>
+	const topMatches = <Item>(items: readonly Item[], searchableTexts: (item: Item) => readonly string[]) =>
 		bestMatches(items, text, matchesMax, searchableTexts);
 
 	const internal = requireFamily(endpoints, "internal");
@@ -82,24 +82,24 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const instances = (await Promise.all(searchInstances(text, names, endpoints, options).map(allowedItems))).flat();
 
 	const results: SearchResults = {
-		Services: best(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
-		Nodes: best(nodes, ({ Node: name, Address: address }) => [name, address]).map(({ Node, Address, Status }) => ({
+		Services: topMatches(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
+		Nodes: topMatches(nodes, ({ Node: name, Address: address }) => [name, address]).map(({ Node, Address, Status }) => ({
 			Node,
 			Address,
 			Status,
 		})),
 		Instances: instances.slice(0, matchesMax).map(instanceJson),
 		Keys: keys,
-		Sessions: best(sessions, ({ id, name }) => [id, name]).map(({ id, name, node }) => ({
+		Sessions: topMatches(sessions, ({ id, name }) => [id, name]).map(({ id, name, node }) => ({
 			ID: id,
 			Name: name,
 			Node: node,
 		})),
-		Queries: best(queries, ({ id, name }) => [id, name]).map(({ id, name }) => ({ ID: id, Name: name })),
+		Queries: topMatches(queries, ({ id, name }) => [id, name]).map(({ id, name }) => ({ ID: id, Name: name })),
 	};
 
 	// As on all other endpoints, the header that reports filtered results is sent only if the request has a token.
-	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
+	return json({ ...results }, filteredByAclsHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
 async function searchKeys(
@@ -107,9 +107,9 @@ async function searchKeys(
 	endpoints: Endpoints,
 	options: ReadOptions,
 ): Promise<Result<readonly string[]>> {
-	const question = { prefix: "", search: text, inValues: false, after: "", limit: matchesMax };
-	const response = await requireKvMethod(endpoints, "page")(question, options);
-	return { ...response, value: response.value.entries.map(({ name }) => name) };
+	const pageQuery = { prefix: "", search: text, inValues: false, after: "", limit: matchesMax };
+	const result = await requireKvMethod(endpoints, "page")(pageQuery, options);
+	return { ...result, value: result.value.entries.map(({ name }) => name) };
 }
 
 /** Starts the reads that find instances: by address if the text is an IP address, and otherwise by instance ID. */
@@ -127,14 +127,14 @@ function searchInstances(
 
 	// An instance ID usually starts with the name of its service, so search only the services whose names the text starts
 	// with, longest name first.
-	const wanted = text.toLowerCase();
+	const searchText = text.toLowerCase();
 	return services
-		.filter((name) => wanted !== name.toLowerCase() && wanted.startsWith(name.toLowerCase()))
+		.filter((name) => searchText !== name.toLowerCase() && searchText.startsWith(name.toLowerCase()))
 		.toSorted((a, b) => b.length - a.length)
 		.slice(0, servicesWithIdsMax)
 		.map(async (name) => {
-			const response = await catalog.service(name, options);
-			return { ...response, value: bestMatches(response.value, text, matchesMax, ({ service: { id } }) => [id]) };
+			const result = await catalog.service(name, options);
+			return { ...result, value: bestMatches(result.value, text, matchesMax, ({ service: { id } }) => [id]) };
 		});
 }
 

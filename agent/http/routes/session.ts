@@ -65,7 +65,7 @@ export const sessionRoutes: readonly Route[] = [
 	{
 		path: "/v1/session/info/",
 		about: { GET: { summary: "Read a session", item: "session_id", query: ["blocking"] } },
-		methods: { GET: guardedOperation("session.get", info) },
+		methods: { GET: guardedOperation("session.get", readSession) },
 	},
 	{
 		path: "/v1/session/node/",
@@ -80,7 +80,7 @@ export const sessionRoutes: readonly Route[] = [
 ];
 
 function guardedOperation(method: MethodName, handle: Operation["handle"]): Operation {
-	return { permission: "guarded", asks: [method], handle };
+	return { permission: "guarded", calls: [method], handle };
 }
 
 function sessionEndpoints({ endpoints }: Context): SessionEndpoints {
@@ -93,12 +93,12 @@ async function create(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 /** Parses a request to create a session. An empty body selects all defaults. */
-function parseSessionRequest(body: JsonBody, ownNode: string): SessionRequest {
+function parseSessionRequest(body: JsonBody, agentNodeName: string): SessionRequest {
 	const fields = isBlank(body) ? {} : decodeBody(body, sessionBody);
 	return {
-		...boundChecks(fields),
+		...resolveNodeChecks(fields),
 		name: fields.Name ?? "",
-		node: fields.Node || ownNode,
+		node: fields.Node || agentNodeName,
 		behavior: fields.Behavior ?? "",
 		lockDelayMs: fields.LockDelay ?? lockDelayMsDefault,
 		ttl: fields.TTL ?? "",
@@ -111,16 +111,16 @@ function parseSessionRequest(body: JsonBody, ownNode: string): SessionRequest {
  * fields take effect, and each defaults to `serfHealth`. If either is an empty list, the other is emptied too (as
  * observed in Consul).
  */
-function boundChecks({ Checks: legacy, NodeChecks: current }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
+function resolveNodeChecks({ Checks: legacy, NodeChecks: current }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
 	if (legacy === undefined) return current === undefined ? {} : { nodeChecks: current };
 	if (legacy.length === 0 || current?.length === 0) return { nodeChecks: [] };
 	return {
 		...(current === undefined ? {} : { nodeChecks: current }),
-		...(isDefault(legacy) ? {} : { oldChecks: legacy }),
+		...(isOnlySerfHealth(legacy) ? {} : { oldChecks: legacy }),
 	};
 }
 
-function isDefault([first, second]: readonly string[]): boolean {
+function isOnlySerfHealth([first, second]: readonly string[]): boolean {
 	return first === "serfHealth" && second === undefined;
 }
 
@@ -137,29 +137,29 @@ async function renew(request: ApiRequest, context: Context): Promise<Reply> {
 	return json([sessionJson.shape(session)]);
 }
 
-async function info(request: ApiRequest, context: Context): Promise<Reply> {
+async function readSession(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const id = requiredItem(request, "Missing session");
-	const response = await sessionEndpoints(context).get(id, read);
-	return listReply(response, response.value === undefined ? [] : [response.value]);
+	const result = await sessionEndpoints(context).get(id, read);
+	return listReply(result, result.value === undefined ? [] : [result.value]);
 }
 
 async function listByNode(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const node = requiredItem(request, "Missing node name");
-	const response = await sessionEndpoints(context).node(node, read);
-	return listReply(response, response.value);
+	const result = await sessionEndpoints(context).node(node, read);
+	return listReply(result, result.value);
 }
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
-	const response = await sessionEndpoints(context).list(readOptions(request));
-	return listReply(response, response.value);
+	const result = await sessionEndpoints(context).list(readOptions(request));
+	return listReply(result, result.value);
 }
 
 const encodeSession = recordEncoder(sessionJson);
 
-function listReply(response: Result<unknown>, sessions: readonly SessionRecord[]): Reply {
-	return jsonList(sessions, encodeSession, { headers: indexHeaders(response), keyOf: ({ id }) => id });
+function listReply(result: Result<unknown>, sessions: readonly SessionRecord[]): Reply {
+	return jsonList(sessions, encodeSession, { headers: indexHeaders(result), getKey: ({ id }) => id });
 }
 
 function requiredItem({ item }: ApiRequest, missingMessage: string): string {

@@ -18,8 +18,8 @@ export const snapshotRoutes: readonly Route[] = [
 		},
 		streamsBody: true,
 		methods: {
-			GET: { permission: "guarded", asks: ["snapshot.save"], handle: save },
-			PUT: { permission: "guarded", asks: ["snapshot.restore"], handle: restore },
+			GET: { permission: "guarded", calls: ["snapshot.save"], handle: save },
+			PUT: { permission: "guarded", calls: ["snapshot.restore"], handle: restore },
 		},
 	},
 ];

@@ -9,7 +9,7 @@ export const statusRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: "guarded",
-				asks: ["status.leader"],
+				calls: ["status.leader"],
 				handle: async ({ query }, { endpoints }) => json(await endpoints.status.leader(query.first("dc"))),
 			},
 		},
@@ -20,7 +20,7 @@ export const statusRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: "guarded",
-				asks: ["status.peers"],
+				calls: ["status.peers"],
 				handle: async ({ query }, { endpoints }) => json(await endpoints.status.peers(query.first("dc"))),
 			},
 		},

@@ -23,14 +23,14 @@ export const timelineRoutes: readonly Route[] = [
 				query: ["blocking", "since", "service", "node", "key", "session", "kind", "search", "limit", "after"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["timeline.changes"], handle: timeline } },
+		methods: { GET: { permission: "guarded", calls: ["timeline.changes"], handle: listChanges } },
 	},
 ];
 
-async function timeline(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
-	const question = parseQuestion(request, clock.nowMs());
-	const response = await requireFamily(endpoints, "timeline").changes(question, readOptions(request));
-	const { sinceMs, changes, next } = response.value;
+async function listChanges(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
+	const timelineQuery = parseTimelineQuery(request, clock.nowMs());
+	const result = await requireFamily(endpoints, "timeline").changes(timelineQuery, readOptions(request));
+	const { sinceMs, changes, next } = result.value;
 
 	return json(
 		{
@@ -38,11 +38,11 @@ async function timeline(request: ApiRequest, { endpoints, clock }: Context): Pro
 			Entries: changes.map(entryJson),
 			Next: next,
 		},
-		indexHeaders(response),
+		indexHeaders(result),
 	);
 }
 
-function parseQuestion({ query }: ApiRequest, nowMs: number): TimelineQuery {
+function parseTimelineQuery({ query }: ApiRequest, nowMs: number): TimelineQuery {
 	const text = (name: string) => query.first(name) || undefined;
 	const [since, after, kind, limit] = [text("since"), text("after"), text("kind"), text("limit")];
 	const [service, node, key, session] = [text("service"), text("node"), text("key"), text("session")];
@@ -63,11 +63,11 @@ function parseQuestion({ query }: ApiRequest, nowMs: number): TimelineQuery {
 }
 
 function parseKinds(text: string): readonly TimelineKind[] {
-	return text.split(",").map((given) => {
-		const known = kinds.find((kind) => kind === given);
-		if (known === undefined)
-			throw badRequest(`Invalid value for kind: ${JSON.stringify(given)}; expected one of ${kinds.join(", ")}`);
-		return known;
+	return text.split(",").map((name) => {
+		const knownKind = kinds.find((kind) => kind === name);
+		if (knownKind === undefined)
+			throw badRequest(`Invalid value for kind: ${JSON.stringify(name)}; expected one of ${kinds.join(", ")}`);
+		return knownKind;
 	});
 }
 

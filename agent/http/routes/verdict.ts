@@ -6,26 +6,26 @@ import { badRequest } from "../handler/failures.ts";
 import type { ComputeVerdict } from "../handler/options.ts";
 import { empty, json } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { readsOwnAgent } from "./agent/agent.ts";
+import { agentReadPermission } from "./agent/agent.ts";
 
 /** `/v1/disco/verdict` (disco only) reports the cluster's status: the problems that the token is allowed to see. */
-export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route[] {
+export function verdictRoutes(computeVerdict: ComputeVerdict | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
-		if (judge === undefined) return empty(404);
+		if (computeVerdict === undefined) return empty(404);
 
 		const { query, authorizer: permissions } = request;
 		const limit = parseNumberParameter(request, "limit") ?? problemsPerCodeMax;
 		const clockMs = parseNumberParameter(request, "clock");
 		// The name is undefined if the caller needs no permission to read this agent.
-		const agent = readsOwnAgent.of(request, context);
+		const agentName = agentReadPermission.of(request, context);
 
-		const verdict = await judge({
+		const verdict = await computeVerdict({
 			endpoints: context.endpoints,
 			// Servers report that ACLs filtered a result only if the request has a token, so pass the anonymous token
 			// explicitly if ACLs are enabled.
 			token: request.token || (permissions === allowAll ? "" : anonymousToken.secretId),
 			permissions,
-			mayReadAgent: agent === undefined || permissions.allows(readsOwnAgent, agent),
+			mayReadAgent: agentName === undefined || permissions.allows(agentReadPermission, agentName),
 			datacenter: query.first("dc") ?? "",
 			clockAheadMs: clockMs === undefined ? undefined : context.clock.nowMs() - clockMs,
 			withRoutes: query.has("routes"),
@@ -50,8 +50,8 @@ export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route
 }
 
 function parseNumberParameter({ query }: ApiRequest, name: string): number | undefined {
-	const given = query.first(name);
-	if (given === undefined) return undefined;
-	if (!/^\d{1,15}$/.test(given)) throw badRequest(`Invalid value for ${name}; expected a whole number`);
-	return Number(given);
+	const text = query.first(name);
+	if (text === undefined) return undefined;
+	if (!/^\d{1,15}$/.test(text)) throw badRequest(`Invalid value for ${name}; expected a whole number`);
+	return Number(text);
 }

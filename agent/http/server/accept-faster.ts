@@ -28,7 +28,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	const pipes: SocketPipe[] = [];
 	let isClosed = false;
 
-	const onHandle = (handle: Handle) => {
+	const onDuplicate = (handle: Handle) => {
 		const original = (server as unknown as WithHandle)._handle;
 		if (isClosed || original === null) handle.close();
 		else {
@@ -41,7 +41,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		for (const pipe of pipes.splice(0)) pipe.close();
 	};
 
-	const keepPipe = (pipe: SocketPipe) => {
+	const trackPipe = (pipe: SocketPipe) => {
 		if (isClosed) pipe.close();
 		else pipes.push(pipe);
 	};
@@ -51,12 +51,12 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	try {
 		// The accepting end of the pipe sends the descriptor once for each duplicate, and the connecting end receives them.
 		stopWaiting = awaitPipe(address, (pipe) => {
-			keepPipe(pipe);
+			trackPipe(pipe);
 			const original = (server as unknown as WithHandle)._handle;
 			if (!isClosed && original !== null) for (let count = 0; count < extraHandlesMax; count++) pipe.send(original);
 		});
 		// If the server closes immediately, this connection fails, and neither callback is called.
-		openPipe(address, keepPipe, onHandle);
+		openPipe(address, trackPipe, onDuplicate);
 	} catch {
 		// The system does not allow abstract Unix sockets, so the server accepts connections at the normal rate.
 	}

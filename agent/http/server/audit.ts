@@ -8,7 +8,7 @@ const readMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 /**
  * Tools report their state to these paths every few seconds. These requests change no data, so they are not audited.
  */
-const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
+const toolReportPattern = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
 
 /**
  * Starts the audit record of a write. Call the returned function with the response status to complete it. Returns
@@ -20,10 +20,10 @@ export function startAudit(
 	deps: { readonly audit: RecordWrite; readonly permissions: PermissionsSource | undefined; readonly clock: Clock },
 ): ((status: number) => void) | undefined {
 	const { method, url, headers } = exchange;
-	if (readMethods.has(method) || announcements.test(url)) return undefined;
+	if (readMethods.has(method) || toolReportPattern.test(url)) return undefined;
 
 	// Look up the accessor ID now, because the write may delete its own token.
-	const author = lookUpAccessorId(token, deps.permissions);
+	const accessorIdPromise = lookUpAccessorId(token, deps.permissions);
 	const id = requestId(headers);
 	const request = {
 		...(id === undefined ? {} : { id }),
@@ -36,7 +36,7 @@ export function startAudit(
 
 	return (status) => {
 		const timestamp = new Date(deps.clock.nowMs()).toISOString();
-		void author.then((accessor_id) =>
+		void accessorIdPromise.then((accessor_id) =>
 			deps.audit({
 				type: "HTTPEvent",
 				timestamp,

@@ -19,7 +19,7 @@ export function descriptorWarning(limits: string, connectionsMax: number): strin
 }
 
 /** Returns the warning for this process, if any. The file with the limits exists only on Linux. */
-export async function ownDescriptorWarning(connectionsMax: number): Promise<string | undefined> {
+export async function checkDescriptorLimit(connectionsMax: number): Promise<string | undefined> {
 	const limits = await readFile("/proc/self/limits", "utf8").catch(() => "");
 	return descriptorWarning(limits, connectionsMax);
 }

@@ -17,12 +17,12 @@ import { rejectNamespaces } from "../routes/enterprise.ts";
 import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
-import { parseInTurn, smallBodyBytesMax } from "../wire/large-body.ts";
+import { parseLargeBody, smallBodyBytesMax } from "../wire/large-body.ts";
 import type { RecentResponses } from "../wire/recent-responses.ts";
 import { acceptsEncoding, send } from "../wire/send.ts";
-import type { Turns } from "../wire/turns.ts";
+import type { ResponseThrottle } from "../wire/turns.ts";
 import { startAudit } from "./audit.ts";
-import type { PageGuard } from "./foreign-pages.ts";
+import type { CrossSiteGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { logFinished, requestId } from "./request-log.ts";
 
@@ -36,11 +36,11 @@ export interface Dispatcher {
 	/** Caches the encoded bodies that several clients share. */
 	readonly encoded: EncodedResponses;
 	/** The requests that are waiting, for example in a blocking query. */
-	readonly open: OpenRequests;
+	readonly openRequests: OpenRequests;
 	/** Spreads the responses to blocking queries over several turns of the event loop. */
-	readonly turns: Turns;
+	readonly throttle: ResponseThrottle;
 	/** Recent responses that an event stream can use as the base of its first delta. */
-	readonly recent: RecentResponses;
+	readonly recentResponses: RecentResponses;
 	/**
 	 * Returns the headers of every response as a flat list of names and values. If the client is one of disco's tools, an
 	 * additional header says that the tool may announce its state to this agent.
@@ -48,11 +48,11 @@ export interface Dispatcher {
 	readonly headers: (isForTools: boolean) => readonly string[];
 	readonly timers: RequestTimers;
 	readonly restrictions: Restrictions;
-	readonly pages: PageGuard;
+	readonly crossSiteGuard: CrossSiteGuard;
 	readonly readLimits: ReadLimits;
 }
 
-interface Incoming {
+interface IncomingRequest {
 	readonly exchange: Exchange;
 	/** The decoded path. */
 	readonly path: string;
@@ -71,11 +71,11 @@ const noBody = new Uint8Array();
  */
 export async function dispatch(
 	{ route, item }: { readonly route: Route; readonly item: string },
-	incoming: Incoming,
+	incoming: IncomingRequest,
 	dispatcher: Dispatcher,
 ): Promise<void> {
 	const { exchange, path, search } = incoming;
-	const { context, open } = dispatcher;
+	const { context, openRequests } = dispatcher;
 	const startMs = context.clock.monotonicMs();
 	const query = parseQueryString(search);
 
@@ -98,16 +98,16 @@ export async function dispatch(
 					);
 		status = reply.status;
 
-		const sent = send(exchange, reply, {
+		const sending = send(exchange, reply, {
 			pretty: context.config.pretty || query?.has("pretty") === true,
 			gzip: acceptsEncoding("gzip", exchange.headers["accept-encoding"]),
 			encoded: dispatcher.encoded,
 			clock: context.clock,
 			headers: dispatcher.headers(exchange.headers["x-disco-client"] !== undefined),
 		});
-		if (sent !== undefined) await sent;
+		if (sending !== undefined) await sending;
 	} finally {
-		open.done(exchange);
+		openRequests.done(exchange);
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 		dispatcher.timers(route, exchange.method)(elapsedMs);
 		logFinished(exchange, elapsedMs, context.logger);
@@ -118,15 +118,15 @@ export async function dispatch(
 /** Applies the restrictions, identifies the caller and runs the route's handler. Errors are converted to replies. */
 async function produceReply(
 	route: Route,
-	incoming: Incoming & { readonly item: string; readonly query: Query },
+	incoming: IncomingRequest & { readonly item: string; readonly query: Query },
 	dispatcher: Dispatcher,
 ): Promise<Reply> {
-	const { options, context, open, turns, restrictions, pages } = dispatcher;
+	const { options, context, openRequests, throttle, restrictions, crossSiteGuard } = dispatcher;
 	const { exchange, item, query } = incoming;
 	const { method } = exchange;
 
 	const blocked =
-		restrictions.checkPath(incoming.path) ?? pages.check(method, exchange.headers, () => exchange.remoteAddress);
+		restrictions.checkPath(incoming.path) ?? crossSiteGuard.check(method, exchange.headers, () => exchange.remoteAddress);
 	if (blocked !== undefined) return blocked;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
@@ -135,26 +135,26 @@ async function produceReply(
 		return handleOtherMethod(method, item);
 	}
 
-	const mayBeRestricted = method !== "GET" && restrictions.limitWrites;
+	const mayBeRestricted = method !== "GET" && restrictions.restrictsWrites;
 	const visitor = visitorAddress(exchange.headers);
 	const restricted = mayBeRestricted ? restrictions.checkWrite(exchange.remoteAddress, visitor) : undefined;
 	if (restricted !== undefined) return restricted;
 
 	try {
-		const ownToken = extractToken(exchange.headers, query);
+		const explicitToken = extractToken(exchange.headers, query);
 		// Clients from outside need a token for everything except the web UI's static files.
 		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
-			const refusal = await checkVisitor(ownToken, options);
-			if (refusal !== undefined) return refusal;
+			const rejection = await checkVisitor(explicitToken, options);
+			if (rejection !== undefined) return rejection;
 		}
 		rejectNamespaces({ query, headers: exchange.headers }, route);
 
 		const body =
 			method === "GET" || route.streamsBody === true ? noBody : await readRequestBody(exchange, route, context.config);
 		const isLargeJson = body.length > smallBodyBytesMax && operation.body !== undefined;
-		const parsedBody = isLargeJson ? await parseInTurn(body, parseBody) : undefined;
+		const parsedBody = isLargeJson ? await parseLargeBody(body, parseBody) : undefined;
 
-		const token = ownToken || (options.tokens?.forRequests() ?? "");
+		const token = explicitToken || (options.tokens?.forRequests() ?? "");
 		// Await only a real promise, because each `await` costs time on this hot path.
 		const callerOrPromise = resolveCaller(token, operation, options);
 		const caller = callerOrPromise instanceof Promise ? await callerOrPromise : callerOrPromise;
@@ -164,7 +164,7 @@ async function produceReply(
 			body,
 			parsedBody,
 			token,
-			ownToken,
+			explicitToken,
 			caller,
 			operation,
 			dispatcher,
@@ -178,26 +178,26 @@ async function produceReply(
 			? await eventStream(apiRequest, context, operation, dispatcher)
 			: await operation.handle(apiRequest, context);
 
-		if (!isStreamed) dispatcher.recent.note(apiRequest, reply);
+		if (!isStreamed) dispatcher.recentResponses.record(apiRequest, reply);
 		// One change can wake thousands of blocking queries, so they respond a few at a time.
-		if (open.isOpen(exchange)) await turns.next();
+		if (openRequests.hasSignal(exchange)) await throttle.next();
 		return reply;
 	} catch (error) {
-		const { reply: refusal, unexpected } = failureReply(error);
+		const { reply: rejection, unexpected } = failureReply(error);
 		if (unexpected) {
 			const request = requestId(exchange.headers);
 			context.logger.error("request failed", { method, path: incoming.path, error: errorMessage(error), request });
 		}
-		return refusal;
+		return rejection;
 	}
 }
 
 /** The caller of every request while ACLs are disabled. */
-const anyCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
+const unrestrictedCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
 
 /**
  * Returns the permissions of the request's token, and fails with `ACL_NOT_FOUND` if it is unknown. Returns undefined
- * for `open` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a call to
+ * for `openRequests` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a call to
  * a server.
  */
 function resolveCaller(
@@ -205,12 +205,12 @@ function resolveCaller(
 	{ permission }: Operation,
 	{ permissions }: HttpServerOptions,
 ): TokenPermissions | undefined | Promise<TokenPermissions> {
-	if (permissions === undefined) return anyCaller;
+	if (permissions === undefined) return unrestrictedCaller;
 	return permission === "open" || permission === "guarded" ? undefined : permissions.permissionsOf(token);
 }
 
 /**
- * Checks the permission that an operation declares. Operations that are `open`, `guarded` or `filtered` have none to
+ * Checks the permission that an operation declares. Operations that are `openRequests`, `guarded` or `filtered` have none to
  * check here.
  */
 function authorizeOperation(request: ApiRequest, { permission }: Operation, context: Context): void {
@@ -226,7 +226,7 @@ class HandlerRequest implements ApiRequest {
 	readonly body: Uint8Array;
 	readonly parsedBody: ParsedBody | undefined;
 	readonly token: string;
-	readonly ownToken: string;
+	readonly explicitToken: string;
 	#caller: TokenPermissions | undefined;
 	readonly #route: Route;
 	readonly #operation: Operation;
@@ -234,13 +234,13 @@ class HandlerRequest implements ApiRequest {
 	readonly #exchange: Exchange;
 
 	constructor(
-		incoming: Incoming & { readonly item: string; readonly query: Query },
+		incoming: IncomingRequest & { readonly item: string; readonly query: Query },
 		fields: {
 			readonly route: Route;
 			readonly body: Uint8Array;
 			readonly parsedBody: ParsedBody | undefined;
 			readonly token: string;
-			readonly ownToken: string;
+			readonly explicitToken: string;
 			readonly caller: TokenPermissions | undefined;
 			readonly operation: Operation;
 			readonly dispatcher: Dispatcher;
@@ -251,7 +251,7 @@ class HandlerRequest implements ApiRequest {
 		this.body = fields.body;
 		this.parsedBody = fields.parsedBody;
 		this.token = fields.token;
-		this.ownToken = fields.ownToken;
+		this.explicitToken = fields.explicitToken;
 		this.#caller = fields.caller;
 		this.#route = fields.route;
 		this.#operation = fields.operation;
@@ -265,7 +265,7 @@ class HandlerRequest implements ApiRequest {
 		return this.#caller;
 	}
 
-	async checkAgain(): Promise<void> {
+	async reauthorize(): Promise<void> {
 		const { options, context } = this.#dispatcher;
 		this.#caller = await resolveCaller(this.token, this.#operation, options);
 		authorizeOperation(this, this.#operation, context);
@@ -301,9 +301,9 @@ class HandlerRequest implements ApiRequest {
 	}
 
 	signal(): EndSignal {
-		const { open, context } = this.#dispatcher;
+		const { openRequests, context } = this.#dispatcher;
 		// Only requests that wait need a signal, so this is also the place to record that the client watches something.
-		return open.signalOf(this.#exchange, () => recordWatch(this.#route.path, this, context));
+		return openRequests.getSignal(this.#exchange, () => recordWatch(this.#route.path, this, context));
 	}
 
 	connectionAddress(): string {
@@ -380,8 +380,8 @@ function effectiveToken(
 
 /** Returns the token from `?token`, the `X-Consul-Token` header or the bearer token, in that order, as in Consul. */
 function extractToken(headers: IncomingHttpHeaders, query: Query): string {
-	const given = query.first("token") || headers["x-consul-token"];
-	if (typeof given === "string" && given !== "") return given;
+	const token = query.first("token") || headers["x-consul-token"];
+	if (typeof token === "string" && token !== "") return token;
 
 	const { authorization } = headers;
 	if (authorization === undefined) return "";

@@ -5,7 +5,7 @@ import { compilePermissions } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { noParameters } from "../handler/query-string.ts";
 import type { ApiRequest } from "../handler/route.ts";
-import { routes } from "../routes/routes.ts";
+import { createRoutes } from "../routes/routes.ts";
 import { bodyBytesMax, type Dispatcher, tooLargeText } from "./dispatch.ts";
 
 /**
@@ -13,16 +13,16 @@ import { bodyBytesMax, type Dispatcher, tooLargeText } from "./dispatch.ts";
  * over RPC. The function rebuilds the HTTP request and passes it to the route's handler.
  */
 export function explainForAgents(options: HttpServerOptions, { context, readLimits }: Dispatcher): Explain {
-	const operation = routes(options).find(({ path }) => path === "/v1/acl/explain")?.methods.POST;
+	const operation = createRoutes(options).find(({ path }) => path === "/v1/acl/explain")?.methods.POST;
 
-	return async (question, signal) => {
+	return async (forwarded, signal) => {
 		if (operation === undefined) {
 			throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server cannot explain requests, because it runs with -compat");
 		}
 
-		const request = toApiRequest(question, readLimits, signal);
+		const request = toApiRequest(forwarded, readLimits, signal);
 		// Some requests default to the agent's own node, so use the node name of the client agent.
-		const agentContext = { ...context, config: { ...context.config, nodeName: question.node } };
+		const agentContext = { ...context, config: { ...context.config, nodeName: forwarded.node } };
 		const { body } = await operation.handle(request, agentContext);
 		return encodeJson(body.kind === "json" ? body.value : null);
 	};
@@ -51,9 +51,9 @@ function toApiRequest(
 		clientAddress: () => "",
 		connectionAddress: () => "",
 		token,
-		ownToken: token,
+		explicitToken: token,
 		caller: { accessorId: "", permissions },
-		checkAgain: async () => undefined,
+		reauthorize: async () => undefined,
 		authorizer: permissions,
 		readLimits,
 		signal: () => signal,

@@ -8,7 +8,7 @@ import { plainText, type Reply } from "../handler/reply.ts";
  * browser send requests to the agent. Browsers are recognized by headers that a page cannot remove, so requests from
  * other programs are never rejected.
  */
-export interface PageGuard {
+export interface CrossSiteGuard {
 	/**
 	 * Returns the 403 reply, or undefined if the request is allowed. `address` returns the client's address, which is
 	 * empty for a Unix socket.
@@ -17,7 +17,7 @@ export interface PageGuard {
 }
 
 /** Host names that resolve to the local machine, including from inside containers. No other site can own them. */
-const ownNames = [
+const localHostNames = [
 	"localhost",
 	"*.localhost",
 	"*.localdomain",
@@ -30,23 +30,23 @@ const ownNames = [
 
 type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "dnsDomains" | "nodeName">;
 
-export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], nodeName }: Settings): PageGuard {
+export function createCrossSiteGuard({ allowedHosts = [], compat, dnsDomains = [], nodeName }: Settings): CrossSiteGuard {
 	if (compat || allowedHosts.includes("*")) return { check: () => undefined };
 
-	const isOwn = createMatcher([...ownNames, nodeName.toLowerCase()]);
-	const isInOwnDns = createMatcher(dnsDomains.map((domain) => `*.${domain}`));
+	const isLocalName = createMatcher([...localHostNames, nodeName.toLowerCase()]);
+	const isInAgentDomain = createMatcher(dnsDomains.map((domain) => `*.${domain}`));
 	const isAllowed = createMatcher(allowedHosts);
 
 	/**
 	 * Detects DNS rebinding, in which another site's name is made to resolve to this machine, so that the browser treats
 	 * the agent as part of that site.
 	 */
-	function isRebound(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
+	function isDnsRebinding(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
 		const { name, hasPort } = splitHost(host);
 		// An attacker needs a public DNS name. An IP address is not one, and a name without a dot belongs to the local
 		// network.
 		if (name === "" || !name.includes(".") || isIP(name) !== 0) return false;
-		if (isOwn(name) || isInOwnDns(name) || isAllowed(name)) return false;
+		if (isLocalName(name) || isInAgentDomain(name) || isAllowed(name)) return false;
 
 		// A browser that connects directly to the agent includes the port in `Host`. Without a port, the request came
 		// through a proxy on port 80 or 443, so its name is legitimate.
@@ -55,7 +55,7 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 	}
 
 	// Returns whether the request was triggered by a page from a site that is neither the agent nor explicitly allowed.
-	function isForeign(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
+	function isCrossSite(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
 		const site = headers["sec-fetch-site"];
 		if (site === "same-origin" || site === "none") return false;
 		if (origin === undefined) return site === "cross-site";
@@ -63,7 +63,7 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 		const { name } = splitHost(origin.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ""));
 		if (isAllowed(name)) return false;
 		if (origin === "null" || site === "cross-site") return true;
-		return name !== splitHost(host).name && !isOwn(name) && !isLoopback(name);
+		return name !== splitHost(host).name && !isLocalName(name) && !isLoopback(name);
 	}
 
 	return {
@@ -74,9 +74,9 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 			const isWrite = method !== "GET" && method !== "HEAD" && method !== "OPTIONS";
 
 			if (!isFromBrowser(headers)) return undefined;
-			if (isWrite && isForeign(host, headers, origin)) return forbiddenReply(origin ?? "another site");
+			if (isWrite && isCrossSite(host, headers, origin)) return forbiddenReply(origin ?? "another site");
 			// Rebinding is checked only for browsers on this machine, which connect from a loopback address.
-			return isLoopback(address()) && isRebound(host, headers, origin) ? forbiddenReply(host) : undefined;
+			return isLoopback(address()) && isDnsRebinding(host, headers, origin) ? forbiddenReply(host) : undefined;
 		},
 	};
 }

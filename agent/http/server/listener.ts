@@ -3,21 +3,21 @@ import fastify, { type FastifyInstance } from "fastify";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { ClientRates } from "../../util/client-rates.ts";
-import type { Take } from "../cache/index.ts";
+import type { QuickRequestHandler } from "../cache/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { checkRequestPath, routedPath } from "../handler/paths.ts";
 import { resolveReadLimits } from "../handler/read-options.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import { createRestrictions } from "../handler/restrictions.ts";
 import type { Context, Route } from "../handler/route.ts";
-import { createQuickRoutes } from "../quick/quick-routes.ts";
-import { routes } from "../routes/routes.ts";
+import { createQuickRouteFinder } from "../quick/quick-routes.ts";
+import { createRoutes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
 import { createRecentResponses } from "../wire/recent-responses.ts";
-import { sendBare } from "../wire/send.ts";
-import { createTurns } from "../wire/turns.ts";
+import { sendWithoutCommonHeaders } from "../wire/send.ts";
+import { createResponseThrottle } from "../wire/turns.ts";
 import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";
-import { createPageGuard } from "./foreign-pages.ts";
+import { createCrossSiteGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { createPathTable, type PathTable } from "./path-table.ts";
 
@@ -28,7 +28,7 @@ import { createPathTable, type PathTable } from "./path-table.ts";
 const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE"];
 
 /** Maximum number of `?cached` requests that are remembered for the `X-Cache` header. */
-const cachedQuestionsMax = 10_000;
+const cachedRequestsMax = 10_000;
 
 /** Handles a request whose path has already been validated. `search` is the text after the `?`. */
 type PathHandler = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
@@ -77,7 +77,7 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 			return handler(path, search, exchange);
 		};
 
-		followPathRules(new NodeExchange(request, response), handle, allowUnprintable)?.catch((error: unknown) => {
+		checkPathAndHandle(new NodeExchange(request, response), handle, allowUnprintable)?.catch((error: unknown) => {
 			logFailure(options, request.method ?? "", error);
 			response.destroy();
 		});
@@ -103,7 +103,7 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 /** Builds the table of handlers by path, from the routes and their redirects. */
 function buildPathTable(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<PathHandler> {
 	const handlers = createPathTable<PathHandler>();
-	const allRoutes = routes(options);
+	const allRoutes = createRoutes(options);
 	const routePaths = new Set(allRoutes.map(({ path }) => path));
 
 	for (const route of allRoutes) {
@@ -137,12 +137,12 @@ const noSchemas = (): never => {
 	throw new Error("the routes of the HTTP API have no schemas");
 };
 
-const sendUnknownPath: PathHandler = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
+const sendUnknownPath: PathHandler = (path, _search, exchange) => sendWithoutCommonHeaders(exchange, unknownPathReply(path));
 
 /** Creates the state that routes need. Requests through node:http and on quick connections share it. */
 export function createDispatcher(
 	options: HttpServerOptions,
-	open: OpenRequests,
+	openRequests: OpenRequests,
 	ownCertificates: Context["ownCertificates"],
 ): Dispatcher {
 	// The default ACL policy is the only common header that can change while the agent runs.
@@ -153,19 +153,19 @@ export function createDispatcher(
 		if (headers[1] !== defaultAclPolicy) headers = commonHeaders(options);
 		return headers;
 	};
-	const forTools = options.consumers === undefined ? [] : ["X-Disco-Announce", "true"];
+	const toolHeaders = options.consumers === undefined ? [] : ["X-Disco-Announce", "true"];
 
 	return {
 		options,
 		context: createContext(options, ownCertificates),
 		encoded: new Map(),
-		open,
-		turns: createTurns(),
-		recent: createRecentResponses(),
-		headers: (isForTools) => (isForTools ? [...currentHeaders(), ...forTools] : currentHeaders()),
-		timers: requestTimers(options),
+		openRequests,
+		throttle: createResponseThrottle(),
+		recentResponses: createRecentResponses(),
+		headers: (isForTools) => (isForTools ? [...currentHeaders(), ...toolHeaders] : currentHeaders()),
+		timers: createRequestTimers(options),
 		restrictions: createRestrictions(options.config),
-		pages: createPageGuard(options.config),
+		crossSiteGuard: createCrossSiteGuard(options.config),
 		readLimits: resolveReadLimits(options.config),
 	};
 }
@@ -174,8 +174,8 @@ export function createDispatcher(
  * Returns a function that handles common requests to the busiest routes without Fastify. It looks the route up in a
  * short table and calls `dispatch`, just as the Fastify handler does. For all other requests, it returns false.
  */
-export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatcher): Take {
-	const findRoute = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);
+export function createQuickDispatch(options: HttpServerOptions, dispatcher: Dispatcher): QuickRequestHandler {
+	const findRoute = createQuickRouteFinder(quickRoutes(options), options.config.headerBytesMax);
 	return (request, exchange, destroy) => {
 		const { path, search, method } = request;
 		const route = findRoute(request);
@@ -193,7 +193,7 @@ export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatch
 
 /** Returns the routes whose common requests are handled without Fastify. */
 export function quickRoutes(options: HttpServerOptions): readonly Route[] {
-	return routes(options).filter((route) => route.isQuick === true);
+	return createRoutes(options).filter((route) => route.isQuick === true);
 }
 
 function logFailure({ logger }: HttpServerOptions, method: string, error: unknown): void {
@@ -204,21 +204,21 @@ function logFailure({ logger }: HttpServerOptions, method: string, error: unknow
  * Rejects paths with unprintable characters and redirects non-canonical paths to their canonical form. Passes all other
  * requests to `handle`.
  */
-function followPathRules(exchange: Exchange, handle: PathHandler, allowUnprintable: boolean): Promise<void> | void {
+function checkPathAndHandle(exchange: Exchange, handle: PathHandler, allowUnprintable: boolean): Promise<void> | void {
 	const { url } = exchange;
 	const queryStart = url.indexOf("?");
 	const search = queryStart < 0 ? "" : url.slice(queryStart + 1);
 
-	const verdict = checkRequestPath(queryStart < 0 ? url : url.slice(0, queryStart), allowUnprintable);
-	if (verdict.kind === "refused") {
-		return sendBare(exchange, verdict.why === "" ? empty(400) : plainText(400, verdict.why));
+	const result = checkRequestPath(queryStart < 0 ? url : url.slice(0, queryStart), allowUnprintable);
+	if (result.kind === "refused") {
+		return sendWithoutCommonHeaders(exchange, result.why === "" ? empty(400) : plainText(400, result.why));
 	}
-	if (verdict.kind === "moved") return sendBare(exchange, redirectReply(exchange, verdict.location, search, 307));
-	return handle(verdict.path, search, exchange);
+	if (result.kind === "moved") return sendWithoutCommonHeaders(exchange, redirectReply(exchange, result.location, search, 307));
+	return handle(result.path, search, exchange);
 }
 
 function redirectHandler(location: string, status: number): PathHandler {
-	return (_path, search, exchange) => sendBare(exchange, redirectReply(exchange, location, search, status));
+	return (_path, search, exchange) => sendWithoutCommonHeaders(exchange, redirectReply(exchange, location, search, status));
 }
 
 function commonHeaders({ config }: HttpServerOptions): readonly string[] {
@@ -234,7 +234,7 @@ function commonHeaders({ config }: HttpServerOptions): readonly string[] {
  * Returns the timers for requests. There is one metric per route and method, named as in Consul:
  * `api.http{method="GET",path="v1_kv_"}`, in milliseconds.
  */
-function requestTimers({ metrics }: HttpServerOptions): RequestTimers {
+function createRequestTimers({ metrics }: HttpServerOptions): RequestTimers {
 	if (metrics === undefined) return () => () => {};
 
 	const timers = new WeakMap<Route, Map<string, (elapsedMs: number) => void>>();
@@ -269,7 +269,7 @@ function createContext(options: HttpServerOptions, ownCertificates: Context["own
 		reload: options.reload,
 		cluster: options.cluster,
 		ownCertificates,
-		cachedRequests: new BoundedMap({ entriesMax: cachedQuestionsMax }),
+		cachedRequests: new BoundedMap({ entriesMax: cachedRequestsMax }),
 		consumers: options.consumers,
 		logins: new ClientRates(options.clock),
 		logger: options.logger,
@@ -302,7 +302,7 @@ function escapeHtml(text: string): string {
 	return text.replaceAll(/[&<>"']/g, (character) => htmlEscapes[character] ?? character);
 }
 
-function unknownPath(path: string): Reply {
+function unknownPathReply(path: string): Reply {
 	return plainText(
 		404,
 		path.startsWith("/v1/")

@@ -94,7 +94,7 @@ describe("limits", () => {
 
 	it("never let a blocking query end early", () => {
 		const config = { listen: [], nodeName: "n", datacenter: "d", pretty: false, scriptChecks: false, compat: false };
-		const short = resolveTimeLimits({ ...config, timeLimits: { answerMs: 1_000, requestMs: 10, headersMs: 20.5 } });
+		const short = resolveTimeLimits({ ...config, timeLimits: { responseMs: 1_000, requestMs: 10, headersMs: 20.5 } });
 		expect(short.idleTimeoutMs).toBeGreaterThan(637_500);
 		expect(short).toMatchObject({ requestTimeoutMs: 10, headersTimeoutMs: 10, checkEveryMs: 50 });
 		expect(resolveTimeLimits({ ...config, timeLimits: { keepAliveMs: 2_000 } }).checkEveryMs).toBe(500);

@@ -11,12 +11,12 @@ export interface OpenRequests {
 	 * been sent. The first call for a request creates the signal and calls `onStart`. If `onStart` returns a function,
 	 * that function is called when the request completes.
 	 */
-	signalOf(exchange: Exchange, begin?: () => (() => void) | undefined): EndSignal;
+	getSignal(exchange: Exchange, onStart?: () => (() => void) | undefined): EndSignal;
 	/**
 	 * Returns whether `getSignal` has been called for the request. If so, it has probably been waiting, and may have been
 	 * woken together with many others.
 	 */
-	isOpen(exchange: Exchange): boolean;
+	hasSignal(exchange: Exchange): boolean;
 	/** Stops tracking a request after its response has been sent. */
 	done(exchange: Exchange): void;
 	/** Aborts the signals of all current and future requests. */
@@ -24,36 +24,36 @@ export interface OpenRequests {
 }
 
 export function createOpenRequests(): OpenRequests {
-	const open = new Map<Exchange, RequestSignal>();
-	let closing = false;
+	const signals = new Map<Exchange, RequestSignal>();
+	let isClosing = false;
 
 	return {
-		signalOf(exchange, begin) {
-			const known = open.get(exchange);
-			if (known !== undefined) return known;
+		getSignal(exchange, onStart) {
+			const existing = signals.get(exchange);
+			if (existing !== undefined) return existing;
 
 			const signal = new RequestSignal();
-			open.set(exchange, signal);
-			signal.onDone = begin?.();
+			signals.set(exchange, signal);
+			signal.onDone = onStart?.();
 			exchange.onGone(() => signal.abort());
-			if (closing || exchange.isGone) signal.abort();
+			if (isClosing || exchange.isGone) signal.abort();
 			return signal;
 		},
 
-		isOpen: (exchange) => open.has(exchange),
+		hasSignal: (exchange) => signals.has(exchange),
 
 		done(exchange) {
-			const signal = open.get(exchange);
+			const signal = signals.get(exchange);
 			if (signal === undefined) return;
 
-			open.delete(exchange);
+			signals.delete(exchange);
 			exchange.onGone(undefined);
 			signal.onDone?.();
 		},
 
 		abortAll() {
-			closing = true;
-			for (const signal of open.values()) signal.abort();
+			isClosing = true;
+			for (const signal of signals.values()) signal.abort();
 		},
 	};
 }

@@ -12,15 +12,15 @@ import { createQuickConnections, type QuickConnections, type QuickLimits } from 
 export function attachQuickConnections(
 	server: Server,
 	{
-		take,
-		repeat,
+		tryHandle,
+		tryReplay,
 		queue,
-		onGeneral,
-	}: Pick<QuickDependencies, "take" | "repeat" | "queue"> & {
+		onHandOver,
+	}: Pick<QuickDependencies, "tryHandle" | "tryReplay" | "queue"> & {
 		/**
 		 * Called just before a connection is handed over to node:http. Its current request has already waited in the queue.
 		 */
-		readonly onGeneral?: (socket: Socket) => void;
+		readonly onHandOver?: (socket: Socket) => void;
 	},
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
@@ -33,11 +33,11 @@ export function attachQuickConnections(
 
 	const connections = createQuickConnections(
 		{
-			take,
-			repeat,
+			tryHandle,
+			tryReplay,
 			queue,
 			handOver(_connection, socket) {
-				onGeneral?.(socket);
+				onHandOver?.(socket);
 				for (const accept of httpListeners) accept.call(server, socket);
 				socket.resume();
 			},

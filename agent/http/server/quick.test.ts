@@ -98,7 +98,7 @@ describe("parseQuickRequest", () => {
 					taken++;
 					seen.length = 0;
 					const client = new Client(port);
-					await client.send(sent).answer();
+					await client.send(sent).readResponse();
 					client.destroy();
 					const body = Buffer.from(quick.body).toString("latin1");
 					const { method, url, head } = quick;
@@ -134,7 +134,7 @@ describe("a quick connection", () => {
 	async function startWithData() {
 		const made = await agent({ pretty: false, responseHeaders: { "X-Own": "yes" } });
 		const client = new Client(made.port);
-		const put = async (path: string, body: string) => client.send(request(`PUT ${path}`, unusual, body)).answer();
+		const put = async (path: string, body: string) => client.send(request(`PUT ${path}`, unusual, body)).readResponse();
 		for (const number of [1, 2]) await put("/v1/catalog/register", registration(number));
 		await put("/v1/kv/a/one", "1");
 		await put("/v1/kv/a/two", "zwei ä");
@@ -191,9 +191,9 @@ describe("a quick connection", () => {
 				expect(parseQuickRequest(Buffer.from(request(line, headers, body)), undefined)).toBeDefined();
 				// Repeat each read, because a shared response is sent differently from the second time on.
 				for (let again = 0; again < 2 && line.startsWith("GET"); again++)
-					await quick.send(request(line, headers, body)).answer();
-				const got = await quick.send(request(line, headers, body)).answer();
-				const expected = await general.send(request(line, headers + unusual, body)).answer();
+					await quick.send(request(line, headers, body)).readResponse();
+				const got = await quick.send(request(line, headers, body)).readResponse();
+				const expected = await general.send(request(line, headers + unusual, body)).readResponse();
 				expect(`${line}\n${got}`).toBe(`${line}\n${expected}`);
 				expect(got).toContain("Date: then\r\nConnection: keep-alive\r\nKeep-Alive: timeout=120\r\n\r\n");
 			}
@@ -205,10 +205,10 @@ describe("a quick connection", () => {
 		const client = new Client(port);
 		const parts = ["GET /v1/kv/a/one?raw", "GET /v1/kv/a/two?raw", "GET /v1/kv/none"].map((line) => request(line));
 		client.send(parts.join("") + request("HEAD /v1/status/leader", "Accept-Encoding: gzip\r\n") + parts[0]);
-		expect(await client.answer()).toMatch(/\r\n\r\n1$/);
-		expect(await client.answer()).toContain("zwei");
-		expect(await client.answer()).toMatch(/^HTTP\/1.1 404 /);
-		expect(await client.answer()).toMatch(/^HTTP\/1.1 405 /);
+		expect(await client.readResponse()).toMatch(/\r\n\r\n1$/);
+		expect(await client.readResponse()).toContain("zwei");
+		expect(await client.readResponse()).toMatch(/^HTTP\/1.1 404 /);
+		expect(await client.readResponse()).toMatch(/^HTTP\/1.1 405 /);
 	});
 
 	it("reads a request that comes in pieces, between others", async () => {
@@ -220,8 +220,8 @@ describe("a quick connection", () => {
 			connection.send(put.slice(0, at));
 			await new Promise((resolve) => setImmediate(resolve));
 			connection.send(put.slice(at));
-			expect(await connection.answer()).toMatch(/\r\n\r\ntrue$/);
-			expect(await connection.send(request("GET /v1/kv/pieces?raw")).answer()).toMatch(/a value in pieces$/);
+			expect(await connection.readResponse()).toMatch(/\r\n\r\ntrue$/);
+			expect(await connection.send(request("GET /v1/kv/pieces?raw")).readResponse()).toMatch(/a value in pieces$/);
 			if (connection !== client) connection.destroy();
 		}
 		client.destroy();
@@ -256,8 +256,8 @@ describe("a quick connection", () => {
 
 		const writer = new Client(port);
 		for (let index = 0; index < 100; index++)
-			await writer.send(request("PUT /v1/kv/a/one", "", String(index))).answer();
-		for (const client of waiting.slice(1)) expect(await client.answer()).toMatch(/^HTTP\/1.1 200 /);
+			await writer.send(request("PUT /v1/kv/a/one", "", String(index))).readResponse();
+		for (const client of waiting.slice(1)) expect(await client.readResponse()).toMatch(/^HTTP\/1.1 200 /);
 
 		await until(0);
 		for (const client of [...waiting, writer]) client.destroy();
@@ -266,13 +266,13 @@ describe("a quick connection", () => {
 	it("ends long polls, and closes idle connections, when the server closes", async () => {
 		const { port, server } = await startWithData();
 		const [idle, used, waiting] = [new Client(port), new Client(port), new Client(port)];
-		expect(await used.send(request("GET /v1/kv/a/one")).answer()).toMatch(/^HTTP\/1.1 200 /);
+		expect(await used.send(request("GET /v1/kv/a/one")).readResponse()).toMatch(/^HTTP\/1.1 200 /);
 		waiting.send(request("GET /v1/kv/a/one?index=100&wait=60s"));
-		await used.send(request("GET /v1/kv/a/one")).answer();
+		await used.send(request("GET /v1/kv/a/one")).readResponse();
 		const closed = server.close();
-		expect(await waiting.answer()).toMatch(/^HTTP\/1.1 503 /);
+		expect(await waiting.readResponse()).toMatch(/^HTTP\/1.1 503 /);
 		await closed;
-		expect([await idle.answer(), await used.answer()]).toEqual(["ended: ", "ended: "]);
+		expect([await idle.readResponse(), await used.readResponse()]).toEqual(["ended: ", "ended: "]);
 	});
 
 	it("sends a response that is stored in pieces, plain and compressed", async () => {
@@ -285,7 +285,7 @@ describe("a quick connection", () => {
 		expect(JSON.parse(compressed)).toHaveLength(250);
 		expect(compressed.length).toBeGreaterThan(6_000_000);
 		for (const headers of ["", unusual]) {
-			const response = await new Client(port).send(request(`GET ${path}`, headers)).answer();
+			const response = await new Client(port).send(request(`GET ${path}`, headers)).readResponse();
 			expect(response.endsWith(`\r\n\r\n${compressed}`)).toBe(true);
 		}
 	});
@@ -293,14 +293,14 @@ describe("a quick connection", () => {
 	it("does not send a second response to a client that is not reading", async () => {
 		const { port } = await agent({ kvValueBytesMax: 4_000_000 });
 		const writer = new Client(port);
-		await writer.send(request("PUT /v1/kv/large", "", "x".repeat(1_000_000))).answer();
+		await writer.send(request("PUT /v1/kv/large", "", "x".repeat(1_000_000))).readResponse();
 
 		const socket = connect(port, "127.0.0.1");
 		socket.pause();
 		socket.write(request("GET /v1/kv/large?raw").repeat(40));
 
 		// Another client is served in the meantime, and the slow one then reads complete responses in the right order.
-		await writer.send(request("GET /v1/kv/none")).answer();
+		await writer.send(request("GET /v1/kv/none")).readResponse();
 		let size = 0;
 
 		const whole = new Promise<void>((resolve) => {

@@ -9,7 +9,7 @@ import type { Exchange } from "../wire/exchange.ts";
  * level.
  */
 export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logger): void {
-	if (logger.isRead?.("debug") !== true) return;
+	if (logger.isLevelEnabled?.("debug") !== true) return;
 
 	const { method, url, headers } = exchange;
 	logger.debug("Request finished", {

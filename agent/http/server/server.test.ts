@@ -109,7 +109,7 @@ describe("permissions", () => {
 
 	it("are checked as soon as access control is on", async () => {
 		let rights: PermissionsSource | undefined;
-		const { base } = await agent({}, { tokens: noAgentTokens, presentPermissions: () => rights });
+		const { base } = await agent({}, { tokens: noAgentTokens, currentPermissions: () => rights });
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(200);
 		rights = { permissionsOf: (token) => ({ accessorId: "a", permissions: permissions(token) }) };
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(403);

@@ -9,19 +9,19 @@ import { createReadCache, type ReadCache, Versions } from "../cache/index.ts";
 import type { HttpListenAddress, HttpServer, HttpServerOptions, HttpTls } from "../handler/options.ts";
 import { withoutOrigin } from "../handler/paths.ts";
 import type { QuickConnections } from "../quick/quick-connections.ts";
-import { createQuickRoutes, isQuickStream } from "../quick/quick-routes.ts";
+import { createQuickRouteFinder, isQuickStream } from "../quick/quick-routes.ts";
 import { acceptFaster } from "./accept-faster.ts";
 import { limitConnections } from "./connection-limit.ts";
-import { ownDescriptorWarning } from "./descriptor-limit.ts";
+import { checkDescriptorLimit } from "./descriptor-limit.ts";
 import type { Dispatcher } from "./dispatch.ts";
 import { explainForAgents } from "./explain-for-agents.ts";
-import { createDispatcher, createListener, createQuickTake, quickRoutes } from "./listener.ts";
+import { createDispatcher, createListener, createQuickDispatch, quickRoutes } from "./listener.ts";
 import { createOpenRequests } from "./open-requests.ts";
 import { attachQuickConnections } from "./quick-server.ts";
 import { rejectMalformed } from "./reject-malformed.ts";
 import { createSecureServer, replaceTls } from "./secure-server.ts";
 import { resolveTimeLimits } from "./time-limits.ts";
-import { WaitForTurn } from "./wait-for-turn.ts";
+import { NodeRequestQueue } from "./wait-for-turn.ts";
 
 /** Maximum size of the request line and headers together, in bytes. The request line contains the KV key. */
 const headerBytesMaxDefault = 128 * 1024;
@@ -37,7 +37,7 @@ const closeGraceMs = 1_000;
 /** How often `close` looks for connections that have finished their response. */
 const closePollMs = 10;
 
-interface Listening {
+interface ListeningServer {
 	readonly server: Server;
 	readonly isSecure: boolean;
 	/** The quick connections in front of the server. */
@@ -47,23 +47,23 @@ interface Listening {
 }
 
 /** Creates the HTTP API server. It does not listen until `start` is called. */
-export function createHttpServer(given: HttpServerOptions): HttpServer {
-	const open = createOpenRequests();
-	const versions = given.cache && new Versions(given.cache.store);
+export function createHttpServer(originalOptions: HttpServerOptions): HttpServer {
+	const openRequests = createOpenRequests();
+	const versions = originalOptions.cache && new Versions(originalOptions.cache.store);
 	// Cached responses may depend on the agent's tokens, so replacing a token invalidates them.
-	const options = withTokenListener(given, () => versions?.rulesChanged());
+	const options = withTokenListener(originalOptions, () => versions?.startNewEpoch());
 	let { tls } = options;
 
-	const dispatcher = createDispatcher(options, open, () => ({
+	const dispatcher = createDispatcher(options, openRequests, () => ({
 		rpc: options.rpcCertificate?.(),
 		https: tls?.files.cert,
 	}));
 	const app = createListener(options, dispatcher);
 	const quickHandler = createQuickHandler(options, dispatcher, versions);
 	const { queue = new FairQueue(options.clock) } = options;
-	const turns = new WaitForTurn(queue);
+	const nodeQueue = new NodeRequestQueue(queue);
 
-	const servers: Listening[] = [];
+	const servers: ListeningServer[] = [];
 	const limits = resolveTimeLimits(options.config);
 	let closing: Promise<void> | undefined;
 
@@ -72,7 +72,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 			const bound: HttpListenAddress[] = [];
 			try {
 				await app.ready();
-				const warning = await ownDescriptorWarning(connectionsMax);
+				const warning = await checkDescriptorLimit(connectionsMax);
 				if (warning !== undefined) options.logger.warn(warning);
 
 				for (const address of options.config.listen) {
@@ -80,11 +80,11 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 					assert(!isSecure || tls !== undefined, "an HTTPS address must have TLS settings");
 					const server = createNodeServer(options, isSecure ? tls : undefined, (request, response) => {
 						request.url = withoutOrigin(request.url ?? "/");
-						turns.enter(request, response, () => app.routing(request, response));
+						nodeQueue.enqueue(request, response, () => app.routing(request, response));
 					});
 					const quick = attachQuickConnections(
 						server,
-						{ ...quickHandler, queue, onGeneral: (socket) => turns.admit(socket) },
+						{ ...quickHandler, queue, onHandOver: (socket) => nodeQueue.admit(socket) },
 						{ clock: options.clock, limits },
 					);
 
@@ -110,12 +110,12 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 
 		replaceTls(next) {
 			tls = next;
-			versions?.rulesChanged();
+			versions?.startNewEpoch();
 			for (const { server, isSecure } of servers) if (isSecure) replaceTls(server, next);
 		},
 
 		close() {
-			closing ??= closeAll(servers, options.clock, () => open.abortAll())
+			closing ??= closeAll(servers, options.clock, () => openRequests.abortAll())
 				.then(() => {
 					quickHandler.close();
 					versions?.close();
@@ -132,9 +132,9 @@ function withTokenListener(options: HttpServerOptions, changed: () => void): Htt
 	if (tokens === undefined) return options;
 
 	const replace: typeof tokens.replace = (name, secret) => {
-		const stored = tokens.replace(name, secret);
+		const persisting = tokens.replace(name, secret);
 		changed();
-		return stored;
+		return persisting;
 	};
 
 	return {
@@ -157,26 +157,26 @@ function createQuickHandler(
 	versions: Versions | undefined,
 ): ReadCache {
 	const { cache, clock, logger, config } = options;
-	const take = createQuickTake(options, dispatcher);
+	const tryHandle = createQuickDispatch(options, dispatcher);
 	if (cache === undefined || versions === undefined) {
 		return {
-			take: (request, exchange, destroy) => !isQuickStream(request) && take(request, exchange, destroy),
+			tryHandle: (request, exchange, destroy) => !isQuickStream(request) && tryHandle(request, exchange, destroy),
 			close: () => {},
 		};
 	}
 
-	cache.onLeadership(() => versions.rulesChanged());
-	const findRoute = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
+	cache.onLeadership(() => versions.startNewEpoch());
+	const findRoute = createQuickRouteFinder(quickRoutes(options), config.headerBytesMax);
 	return createReadCache({
-		take,
+		tryHandle,
 		versions,
 		// Cached and shared responses bypass `dispatch`, which writes the request log, so they are disabled at debug level.
-		mayShare: () => cache.mayServeReads() && logger.isRead?.("debug") !== true,
+		mayShare: () => cache.mayServeReads() && logger.isLevelEnabled?.("debug") !== true,
 		findDurationRecorder(request) {
 			const route = findRoute(request);
 			return route && dispatcher.timers(route, request.method);
 		},
-		waits: dispatcher.readLimits,
+		waitLimits: dispatcher.readLimits,
 		clock,
 		random: Math.random,
 	});
@@ -257,18 +257,18 @@ async function removeStaleSocket(path: string): Promise<void> {
 }
 
 function listenError(error: unknown, address: HttpListenAddress): DiscoError {
-	const where = "path" in address ? address.path : `${address.host}:${address.port}`;
+	const addressText = "path" in address ? address.path : `${address.host}:${address.port}`;
 	const code = errorCode(error);
 	if (code === "EADDRINUSE") {
 		return new DiscoError(
 			"ADDRESS_IN_USE",
-			`HTTP address ${where} is in use by another process; stop it, or choose another port with -http-port (ports.http)`,
+			`HTTP address ${addressText} is in use by another process; stop it, or choose another port with -http-port (ports.http)`,
 			{ cause: error },
 		);
 	}
 
 	const problem = describeListenProblem(error);
-	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${where} ${problem}`, { cause: error });
+	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${addressText} ${problem}`, { cause: error });
 }
 
 /** Returns the end of a sentence that begins with "HTTP address X". */
@@ -285,7 +285,7 @@ function describeListenProblem(error: unknown): string {
  * Stops accepting connections and aborts waiting requests. Then closes each connection once it is idle, or when the
  * grace period ends.
  */
-async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits: () => void): Promise<void> {
+async function closeAll(servers: readonly ListeningServer[], clock: Clock, abortWaits: () => void): Promise<void> {
 	const closed = servers.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve())));
 	for (const { closeExtraHandles } of servers) closeExtraHandles();
 	abortWaits();
@@ -296,9 +296,9 @@ async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits:
 
 	function closeIdle(): void {
 		const isPastDeadline = clock.monotonicMs() >= deadlineMs;
-		for (const part of servers.flatMap(({ server, quick }) => [server, quick])) {
-			if (isPastDeadline) part.closeAllConnections();
-			else part.closeIdleConnections();
+		for (const connections of servers.flatMap(({ server, quick }) => [server, quick])) {
+			if (isPastDeadline) connections.closeAllConnections();
+			else connections.closeIdleConnections();
 		}
 		timer = clock.after(closePollMs, closeIdle);
 	}

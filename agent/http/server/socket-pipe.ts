@@ -66,15 +66,15 @@ const backlog = 4;
  * descriptor, and only that one is closed later. The originals are kept here forever: if one were garbage-collected, it
  * would close its descriptor, whose number may belong to something else by then.
  */
-const retired: Handle[] = [];
+const retainedHandles: Handle[] = [];
 
 /**
  * Waits for a connection to `name` that presents `secret`. The secret is needed because other programs on this machine
  * could connect too. Call the returned function to stop waiting.
  */
-export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe) => void): () => void {
-	const node = requireBindings();
-	const server = new node.Pipe(node.constants.SERVER);
+export function awaitPipe({ name, secret }: PipeAddress, onPipe: (pipe: SocketPipe) => void): () => void {
+	const bindings = requireBindings();
+	const server = new bindings.Pipe(bindings.constants.SERVER);
 	let isOpen = true;
 	const stop = () => {
 		if (isOpen) server.close();
@@ -87,8 +87,8 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 
 	server.onconnection = (status, accepted) => {
 		if (status !== 0) return;
-		retired.push(accepted);
-		const handle = new node.Pipe(node.constants.IPC);
+		retainedHandles.push(accepted);
+		const handle = new bindings.Pipe(bindings.constants.IPC);
 		handle.open(accepted.fd);
 		handle.unref();
 
@@ -98,7 +98,7 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 			if (isOpen && received === secret) {
 				stop();
 				handle.onread = () => {};
-				onPipe(wrapPipe(handle, node));
+				onPipe(wrapPipe(handle, bindings));
 			} else if (data === undefined || received.length >= secret.length) handle.close();
 		};
 		handle.readStart();
@@ -112,49 +112,49 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
  * connection fails, neither callback is called.
  */
 export function openPipe(
-	{ name, secret }: PipeName,
+	{ name, secret }: PipeAddress,
 	onPipe: (pipe: SocketPipe) => void,
 	onHandle: (handle: Handle) => void,
 ): void {
-	const node = requireBindings();
-	const handle = new node.Pipe(node.constants.IPC);
-	const request = new node.PipeConnectWrap();
+	const bindings = requireBindings();
+	const handle = new bindings.Pipe(bindings.constants.IPC);
+	const request = new bindings.PipeConnectWrap();
 	request.oncomplete = (status) => {
 		if (status !== 0) {
 			handle.close();
 			return;
 		}
 
-		handle.writeLatin1String(new node.WriteWrap(), secret);
+		handle.writeLatin1String(new bindings.WriteWrap(), secret);
 		handle.onread = () => {
 			const { pendingHandle } = handle;
 			handle.pendingHandle = null;
 			if (pendingHandle) onHandle(pendingHandle);
 		};
 		handle.readStart();
-		onPipe(wrapPipe(handle, node));
+		onPipe(wrapPipe(handle, bindings));
 	};
 
 	handle.connect(request, `\0${name}`);
 }
 
-interface PipeName {
+interface PipeAddress {
 	readonly name: string;
 	readonly secret: string;
 }
 
 function requireBindings(): Bindings {
-	const node = loadBindings();
-	if (node === undefined) throw new Error("this version of Node cannot send descriptors");
-	return node;
+	const bindings = loadBindings();
+	if (bindings === undefined) throw new Error("this version of Node cannot send descriptors");
+	return bindings;
 }
 
-function wrapPipe(pipe: Handle, node: Bindings): SocketPipe {
+function wrapPipe(pipe: Handle, bindings: Bindings): SocketPipe {
 	let isOpen = true;
 	return {
 		send(handle) {
 			// A descriptor can only be sent together with data.
-			pipe.writeLatin1String(new node.WriteWrap(), "x", handle);
+			pipe.writeLatin1String(new bindings.WriteWrap(), "x", handle);
 		},
 		close() {
 			if (isOpen) pipe.close();

@@ -36,7 +36,7 @@ export function resolveTimeLimits({ timeLimits = {}, waitMaxMs = waitMsMaxDefaul
 	const requestTimeoutMs = toTimeoutMs(timeLimits.requestMs ?? requestTimeoutMsDefault);
 	// A blocking query's connection has no traffic while it waits, so the idle timeout must exceed the longest wait. That
 	// is the maximum wait time plus a sixteenth of jitter, and a minute is added as a margin.
-	const waitMs = waitMaxMs * (1 + 1 / 16) + 60_000;
+	const idleTimeoutMsMin = waitMaxMs * (1 + 1 / 16) + 60_000;
 
 	// Node does not allow a headers timeout that is longer than the request timeout.
 	const headersTimeoutMs = Math.min(toTimeoutMs(timeLimits.headersMs ?? headersTimeoutMsDefault), requestTimeoutMs);
@@ -48,7 +48,7 @@ export function resolveTimeLimits({ timeLimits = {}, waitMaxMs = waitMsMaxDefaul
 		headersTimeoutMs,
 		keepAliveTimeoutMs,
 		checkEveryMs: toTimeoutMs(Math.min(checkEveryMsMax, Math.max(checkEveryMsMin, checkEveryMs))),
-		idleTimeoutMs: toTimeoutMs(Math.max(timeLimits.answerMs ?? idleTimeoutMsDefault, waitMs)),
+		idleTimeoutMs: toTimeoutMs(Math.max(timeLimits.responseMs ?? idleTimeoutMsDefault, idleTimeoutMsMin)),
 	};
 }
 

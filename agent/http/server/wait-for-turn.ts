@@ -9,11 +9,11 @@ const headBytes = 2 * 1024;
 const bodyBytesMax = 64 * 1024;
 
 /** Lets requests that arrive through node:http wait in the same queue as those of quick connections. */
-export class WaitForTurn {
+export class NodeRequestQueue {
 	readonly #queue: FairQueue;
 	/** Connections whose next request skips the queue, because it already waited there while on a quick connection. */
 	readonly #admitted = new WeakSet<Socket>();
-	readonly #lastRunMs = new WeakMap<Socket, number>();
+	readonly #lastRunAtMs = new WeakMap<Socket, number>();
 
 	constructor(queue: FairQueue) {
 		this.#queue = queue;
@@ -28,35 +28,35 @@ export class WaitForTurn {
 	 * Calls `handle` immediately if the agent is not busy, or else once the queue lets the request run. If the queue
 	 * rejects the request, responds with 429 or 503.
 	 */
-	enter(request: IncomingMessage, response: ServerResponse, handle: () => void): void {
+	enqueue(request: IncomingMessage, response: ServerResponse, handle: () => void): void {
 		const { socket, method = "GET", url = "/", headers } = request;
-		if (this.#admitted.delete(socket) || this.#queue.isFree()) {
+		if (this.#admitted.delete(socket) || this.#queue.canRunNow()) {
 			handle();
 			return;
 		}
 
-		const lastRunAtMs = this.#lastRunMs;
+		const lastRunAtMs = this.#lastRunAtMs;
 		const queued: QueuedRequest = {
 			client: socket.remoteAddress ?? "",
 			sizeBytes: headBytes + Math.min(bodyBytesMax, Number(headers["content-length"] ?? 0)),
 			isVital: isVital(`${method} ${url}`),
 			// The queue tracks this time per connection, but this object lives for only one request, so store it by socket.
-			get ranMs() {
+			get lastRunAtMs() {
 				return lastRunAtMs.get(socket) ?? Number.NEGATIVE_INFINITY;
 			},
-			set ranMs(nowMs) {
+			set lastRunAtMs(nowMs) {
 				lastRunAtMs.set(socket, nowMs);
 			},
 			run: () => {
 				if (!response.destroyed) handle();
 			},
-			refuse: () => {
-				const { status, headers: refusalHeaders } = overloadHead(method);
-				response.writeHead(status, [...refusalHeaders, "Connection", "close"]);
+			reject: () => {
+				const { status, headers: rejectionHeaders } = overloadHead(method);
+				response.writeHead(status, [...rejectionHeaders, "Connection", "close"]);
 				response.end(overloadText);
 			},
 		};
 
-		this.#queue.enter(queued);
+		this.#queue.enqueue(queued);
 	}
 }

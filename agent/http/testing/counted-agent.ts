@@ -9,7 +9,7 @@ import { agent } from "./test-agent.ts";
  * `hasLastingPermissions` whenever it generates a cacheable response, so that is where they are counted.
  */
 function createCountingCache(store: () => CacheOptions["store"], mayServeReads: () => boolean = () => true) {
-	let made = 0;
+	let generatedCount = 0;
 	let leadershipChanged = () => {};
 
 	const cache: CacheOptions = {
@@ -24,12 +24,12 @@ function createCountingCache(store: () => CacheOptions["store"], mayServeReads: 
 			leadershipChanged = changed;
 		},
 		hasLastingPermissions(token) {
-			made++;
+			generatedCount++;
 			return token !== "short";
 		},
 	};
 
-	return { cache, made: () => made, leadershipChanged: () => leadershipChanged() };
+	return { cache, generatedCount: () => generatedCount, leadershipChanged: () => leadershipChanged() };
 }
 
 /**
@@ -56,12 +56,12 @@ export async function countedAgent(
 
 	/** Sends a read several times, and returns how often its response was generated rather than replayed. */
 	const read = async (line: string, headers = "", times = 5) => {
-		const before = counted.made();
-		for (let time = 0; time < times; time++) await client.send(request(`GET ${line}`, headers)).answer();
-		return counted.made() - before;
+		const before = counted.generatedCount();
+		for (let time = 0; time < times; time++) await client.send(request(`GET ${line}`, headers)).readResponse();
+		return counted.generatedCount() - before;
 	};
 
-	const put = (path: string, body: string) => client.send(request(`PUT ${path}`, "", body)).answer();
+	const put = (path: string, body: string) => client.send(request(`PUT ${path}`, "", body)).readResponse();
 
 	return { ...started, ...counted, client, read, put, metrics };
 }

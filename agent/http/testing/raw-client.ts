@@ -34,7 +34,7 @@ export class RawClient {
 	/**
 	 * Returns the next response as text. If the connection ends first, returns `ended: ` followed by the remaining data.
 	 */
-	async answer(): Promise<string> {
+	async readResponse(): Promise<string> {
 		for (;;) {
 			const headEnd = this.#received.indexOf("\r\n\r\n");
 			const head = this.#received.toString("latin1", 0, Math.max(0, headEnd));

@@ -43,10 +43,10 @@ export async function agent(
 	 * change while the agent runs.
 	 */
 	{
-		presentPermissions,
+		currentPermissions,
 		...overrides
 	}: Partial<HttpServerOptions> & {
-		readonly presentPermissions?: () => HttpServerOptions["permissions"];
+		readonly currentPermissions?: () => HttpServerOptions["permissions"];
 	} = {},
 	/** The clock of the endpoints, for their waits, batches and delays. */
 	rpcClock: Clock = nodeClock,
@@ -110,8 +110,8 @@ export async function agent(
 		},
 		...overrides,
 	};
-	if (presentPermissions !== undefined)
-		Object.defineProperty(options, "permissions", { get: presentPermissions, enumerable: true });
+	if (currentPermissions !== undefined)
+		Object.defineProperty(options, "permissions", { get: currentPermissions, enumerable: true });
 
 	const server = createHttpServer(options);
 	cleanups.push(() => server.close());

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { afterOthers } from "./after-others.ts";
+import { afterOtherTasks } from "./after-others.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -13,7 +13,7 @@ async function turnsBefore(turnMs: number): Promise<number> {
 		if (!isOver) setImmediate(other);
 	};
 	setImmediate(other);
-	await new Promise<void>(afterOthers);
+	await new Promise<void>(afterOtherTasks);
 	isOver = true;
 	return turns;
 }

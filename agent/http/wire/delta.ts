@@ -9,14 +9,14 @@ import { elementText } from "./element-text.ts";
 export interface Elements {
 	readonly items: readonly unknown[];
 	/** Returns the key of a list element. Undefined for the members of an object, whose keys are their names. */
-	readonly keyOf?: ((item: unknown) => string) | undefined;
+	readonly getKey?: ((item: unknown) => string) | undefined;
 	/** Returns an element as JSON. */
-	readonly textOf: (item: unknown) => string;
+	readonly encodeItem: (item: unknown) => string;
 	/** Returns the JSON of each element by key. Sorting the keys by their bytes gives the order of the response. */
 	readonly byKey: () => ReadonlyMap<string, string>;
 }
 
-export const noElements: Elements = { items: [], textOf: () => "", byKey: () => new Map() };
+export const noElements: Elements = { items: [], encodeItem: () => "", byKey: () => new Map() };
 
 /** The key of an element, and the element as JSON. */
 type Element = readonly [string, string];
@@ -30,29 +30,29 @@ const sharedElements = new WeakMap<object, Map<string, Elements>>();
  */
 export function keyedElements(pieces: JsonPieces): Elements | undefined {
 	const { shared } = pieces;
-	if (shared === undefined) return makeElements(pieces);
+	if (shared === undefined) return createElements(pieces);
 
 	const byView = sharedElements.get(shared.source) ?? new Map<string, Elements>();
 	sharedElements.set(shared.source, byView);
-	const elements = byView.get(shared.view) ?? makeElements(pieces);
+	const elements = byView.get(shared.view) ?? createElements(pieces);
 	if (elements !== undefined) byView.set(shared.view, elements);
 	return elements;
 }
 
-function makeElements({ items, encode, open, keyOf }: JsonPieces): Elements | undefined {
-	if (open === "[" && keyOf === undefined) return items.length === 0 ? noElements : undefined;
+function createElements({ items, encode, open, getKey }: JsonPieces): Elements | undefined {
+	if (open === "[" && getKey === undefined) return items.length === 0 ? noElements : undefined;
 
 	const encodeItem = (item: unknown) => elementText(item, encode);
 	let texts: ReadonlyMap<string, string> | undefined;
 	const byKey = () => {
 		// For an object, the key of each member is its name.
 		texts ??= new Map(
-			items.map((item) => (open === "{" ? splitMember(encodeItem(item)) : [keyOf?.(item) ?? "", encodeItem(item)])),
+			items.map((item) => (open === "{" ? splitMember(encodeItem(item)) : [getKey?.(item) ?? "", encodeItem(item)])),
 		);
 		return texts;
 	};
 
-	return { items, keyOf: open === "{" ? undefined : keyOf, textOf: encodeItem, byKey };
+	return { items, getKey: open === "{" ? undefined : getKey, encodeItem, byKey };
 }
 
 /** Splits `"name":value` into name and value. */
@@ -76,12 +76,12 @@ export function deltaJson(before: Elements, after: Elements): string | undefined
 	const cached = lastDeltas.get(before);
 	if (cached?.after.deref() === after) return cached.json;
 
-	const json = makeDelta(before, after);
+	const json = computeDelta(before, after);
 	lastDeltas.set(before, { after: new WeakRef(after), json });
 	return json;
 }
 
-function makeDelta(before: Elements, after: Elements): string | undefined {
+function computeDelta(before: Elements, after: Elements): string | undefined {
 	const inPlace = changedInPlace(before, after);
 	if (inPlace !== undefined) return inPlace.length === 0 ? undefined : formatDelta([], inPlace, []);
 
@@ -104,18 +104,18 @@ function makeDelta(before: Elements, after: Elements): string | undefined {
  * into a map.
  */
 function changedInPlace(before: Elements, after: Elements): readonly Element[] | undefined {
-	const { keyOf } = after;
-	if (keyOf === undefined || before.keyOf === undefined || before.items.length !== after.items.length) return undefined;
+	const { getKey } = after;
+	if (getKey === undefined || before.getKey === undefined || before.items.length !== after.items.length) return undefined;
 
 	const changed: Element[] = [];
 	for (const [at, item] of after.items.entries()) {
 		const previous = before.items[at];
 		if (previous === item) continue;
 
-		const key = keyOf(item);
-		if (before.keyOf(previous) !== key) return undefined;
-		const text = after.textOf(item);
-		if (before.textOf(previous) !== text) changed.push([key, text]);
+		const key = getKey(item);
+		if (before.getKey(previous) !== key) return undefined;
+		const text = after.encodeItem(item);
+		if (before.encodeItem(previous) !== text) changed.push([key, text]);
 	}
 
 	return changed;

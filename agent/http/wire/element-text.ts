@@ -1,7 +1,7 @@
 import type { JsonPieces } from "../handler/reply.ts";
 
 /** Caches the JSON of records, per encoder. An entry is freed once the state no longer holds the record. */
-const encoded = new WeakMap<JsonPieces["encode"], WeakMap<object, string>>();
+const textsByEncoder = new WeakMap<JsonPieces["encode"], WeakMap<object, string>>();
 
 /**
  * Returns the compact JSON of a list element. Records are immutable, so each is encoded only once for all streams and
@@ -10,10 +10,10 @@ const encoded = new WeakMap<JsonPieces["encode"], WeakMap<object, string>>();
 export function elementText(item: unknown, encode: JsonPieces["encode"]): string {
 	if (typeof item !== "object" || item === null) return encode(item, false);
 
-	let texts = encoded.get(encode);
+	let texts = textsByEncoder.get(encode);
 	if (texts === undefined) {
 		texts = new WeakMap();
-		encoded.set(encode, texts);
+		textsByEncoder.set(encode, texts);
 	}
 
 	let text = texts.get(item);

@@ -5,7 +5,7 @@ import { encodeJson, joinJsonElements } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
-import { EncodingTurns } from "./encoding-turns.ts";
+import { EncodingScheduler } from "./encoding-turns.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
 
 /** Time after which encoding yields to other tasks. */
@@ -27,7 +27,7 @@ const textBytesMax = 16 * 1024;
 const joinedBytesMax = 512 * 1024;
 const jsonType = "application/json";
 
-const encodingTurns = new EncodingTurns();
+const encodingScheduler = new EncodingScheduler();
 
 const gzipAsync = promisify(gzip);
 const gzipOptions = { level: constants.Z_BEST_SPEED };
@@ -53,7 +53,7 @@ export interface EncodedBody {
 	 * How the response was last sent, so that the same bytes can be sent again. Set only for responses that several
 	 * clients may share.
 	 */
-	readonly sent?: SentResponse;
+	readonly lastSent?: SentResponse;
 }
 
 /**
@@ -127,7 +127,7 @@ function makeShareable({ content, byteLength, contentType, isCompressed, isAscii
 		isCompressed,
 		isAscii,
 		blocks,
-		sent: { head: "", end: "", bytes: undefined },
+		lastSent: { head: "", end: "", bytes: undefined },
 	};
 }
 
@@ -194,7 +194,7 @@ async function encodeInSlices(
 	try {
 		for (let next = 0, newBytes = 0; next < items.length; ) {
 			// The `blocks` array serves as this response's identity in the scheduler.
-			await encodingTurns.next(blocks, newBytes);
+			await encodingScheduler.next(blocks, newBytes);
 			newBytes = 0;
 
 			const endMs = clock.monotonicMs() + sliceMs;
@@ -211,11 +211,11 @@ async function encodeInSlices(
 		const body = joinBlocks(blocks, { start, separator, end });
 		if (cache === undefined) return await maybeCompress(body, isCompressed);
 
-		const shared = blocksIn(body, blocks, { start, separator });
+		const shared = blocksBackedByBody(body, blocks, { start, separator });
 		for (const block of shared) cache.add(block);
 		return await maybeCompress({ ...body, blocks: shared }, isCompressed);
 	} finally {
-		encodingTurns.end(blocks);
+		encodingScheduler.end(blocks);
 	}
 }
 
@@ -239,7 +239,7 @@ function joinBlocks(
  * Returns the blocks to cache for a body. If the body was joined into one buffer, the returned blocks are views into
  * that buffer, so that the data is not kept twice.
  */
-function blocksIn(
+function blocksBackedByBody(
 	{ content }: EncodedBody,
 	blocks: readonly Block[],
 	{ start, separator }: { readonly start: string; readonly separator: string },

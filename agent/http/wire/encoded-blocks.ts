@@ -34,17 +34,17 @@ export class BlockCache {
 	}
 
 	/** Returns the cached block that matches the items from position `start` on, if any. */
-	find(items: readonly unknown[], next: number): Block | undefined {
-		const first = items[next];
+	find(items: readonly unknown[], start: number): Block | undefined {
+		const first = items[start];
 		const block = isObject(first) ? this.#blocks.get(first)?.deref() : undefined;
 		if (block === undefined) return undefined;
 
-		for (let at = 1; at < block.items.length; at++) if (block.items[at] !== items[next + at]) return undefined;
+		for (let at = 1; at < block.items.length; at++) if (block.items[at] !== items[start + at]) return undefined;
 		return block;
 	}
 
 	/** Returns whether a cached block begins with this item. */
-	hasFirst(item: unknown): boolean {
+	hasBlockStartingWith(item: unknown): boolean {
 		return isObject(item) && this.#blocks.has(item);
 	}
 }
@@ -56,18 +56,18 @@ function isObject(item: unknown): item is object {
 /** Returns the block that begins with the item at position `start`, either from the cache or by encoding it. */
 export function nextBlock(
 	{ items, encode }: JsonPieces,
-	next: number,
+	start: number,
 	{
 		pretty,
 		separator,
 		cache,
 	}: { readonly pretty: boolean; readonly separator: string; readonly cache?: BlockCache | undefined },
 ): Block {
-	const cached = cache?.find(items, next);
+	const cached = cache?.find(items, start);
 	if (cached !== undefined) return cached;
 
-	let text = encode(items[next], pretty);
-	let end = next + 1;
+	let text = encode(items[start], pretty);
+	let end = start + 1;
 	/** The position at which the block must end. It is chosen once the block has reached its target size. */
 	let endMax: number | undefined;
 
@@ -75,22 +75,22 @@ export function nextBlock(
 		if (cache === undefined) {
 			if (text.length >= targetSize.characters) break;
 		} else {
-			const size = Math.max((end - next) / targetSize.items, text.length / targetSize.characters);
+			const fractionOfTarget = Math.max((end - start) / targetSize.items, text.length / targetSize.characters);
 			// From half the target size on, end the block as soon as a cached block can follow it.
-			if (size >= 1 / sizeTolerance && cache.hasFirst(items[end])) break;
-			if (size >= 1) endMax ??= findNextBlockStart(items, end, cache);
+			if (fractionOfTarget >= 1 / sizeTolerance && cache.hasBlockStartingWith(items[end])) break;
+			if (fractionOfTarget >= 1) endMax ??= findNextBlockStart(items, end, cache);
 			if (end === endMax) break;
 		}
 
 		text += separator + encode(items[end++], pretty);
 	}
 
-	return { items: items.slice(next, end), bytes: Buffer.from(text) };
+	return { items: items.slice(start, end), bytes: Buffer.from(text) };
 }
 
 /** Returns the position of the next item that starts a cached block, or `from` if there is none nearby. */
 function findNextBlockStart(items: readonly unknown[], from: number, cache: BlockCache): number {
 	const end = Math.min(items.length, from + targetSize.items * (sizeTolerance - 1));
-	for (let at = from; at < end; at++) if (cache.hasFirst(items[at])) return at;
+	for (let at = from; at < end; at++) if (cache.hasBlockStartingWith(items[at])) return at;
 	return from;
 }

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { EncodingTurns } from "./encoding-turns.ts";
+import { EncodingScheduler } from "./encoding-turns.ts";
 
 /**
  * Encodes several responses concurrently, each in `slices` slices. Returns their names in the order in which the slices
  * ran.
  */
-async function encode(turns: EncodingTurns, names: readonly string[], slices: number): Promise<string> {
+async function encode(turns: EncodingScheduler, names: readonly string[], slices: number): Promise<string> {
 	let order = "";
 	let turn = 0;
 	const begun = names.map(async (name) => {
@@ -22,15 +22,15 @@ async function encode(turns: EncodingTurns, names: readonly string[], slices: nu
 }
 
 it("encodes one slice each of two responses per turn", async () => {
-	expect(await encode(new EncodingTurns(), ["a", "b", "c"], 2)).toBe("ab ca bc");
+	expect(await encode(new EncodingScheduler(), ["a", "b", "c"], 2)).toBe("ab ca bc");
 });
 
 it("continues only the oldest response while all of them are too large", async () => {
-	expect((await encode(new EncodingTurns(15), ["a", "b", "c"], 3)).replaceAll(" ", "")).toBe("aaabbbccc");
+	expect((await encode(new EncodingScheduler(15), ["a", "b", "c"], 3)).replaceAll(" ", "")).toBe("aaabbbccc");
 });
 
 it("makes the others wait while the oldest response is being compressed and there is no more room", async () => {
-	const turns = new EncodingTurns(15);
+	const turns = new EncodingScheduler(15);
 	const [oldest, other] = [{}, {}];
 	await turns.next(oldest, 20);
 	let continued = false;

@@ -1,4 +1,4 @@
-import { afterOthers } from "./after-others.ts";
+import { afterOtherTasks } from "./after-others.ts";
 
 /**
  * Number of responses that may encode a slice in one turn of the event loop. Each slice takes about two milliseconds.
@@ -14,7 +14,7 @@ const encodedBytesMax = 256 * 1024 * 1024;
  * Decides which of the large responses may encode their next slice, in round-robin order. If each one encoded a slice
  * in every turn of the event loop, many responses would block the loop, and together they could exhaust the memory.
  */
-export class EncodingTurns {
+export class EncodingScheduler {
 	readonly #bytesMax: number;
 	/** The number of bytes that each response has encoded so far, oldest response first. */
 	readonly #sizes = new Map<object, number>();
@@ -49,7 +49,7 @@ export class EncodingTurns {
 	#schedule(): void {
 		if (this.#isScheduled || this.#waiting.size === 0) return;
 		this.#isScheduled = true;
-		afterOthers(this.#run);
+		afterOtherTasks(this.#run);
 	}
 
 	readonly #run = (): void => {
@@ -57,16 +57,16 @@ export class EncodingTurns {
 		const isFull = this.#bytes >= this.#bytesMax;
 		const chosen = isFull ? [...this.#sizes.keys()].slice(0, 1) : [...this.#waiting.keys()].slice(0, slicesPerTurn);
 
-		let count = 0;
+		let resumedCount = 0;
 		for (const response of chosen) {
 			const resolve = this.#waiting.get(response);
 			if (resolve === undefined) continue;
 			this.#waiting.delete(response);
 			resolve();
-			count++;
+			resumedCount++;
 		}
 
 		// If no response was resumed, the oldest one is being compressed. Its call of `end` schedules the next run.
-		if (count > 0) this.#schedule();
+		if (resumedCount > 0) this.#schedule();
 	};
 }

@@ -12,13 +12,13 @@ export function eventStart(event: string, id: string | undefined): string {
 	return `${id === undefined ? "" : `id: ${id}\n`}event: ${event}\ndata: `;
 }
 
-export function frame(event: string, id: string | undefined, data: string): string {
+export function formatEvent(event: string, id: string | undefined, data: string): string {
 	return eventStart(event, id) + data + eventEnd;
 }
 
 /** Returns the final event of a stream that has failed. */
 export function errorEvent(message: string): string {
-	return frame("error", undefined, encodeJson(message));
+	return formatEvent("error", undefined, encodeJson(message));
 }
 
 export function isErrorEvent(piece: Uint8Array | string): boolean {

@@ -7,15 +7,15 @@ import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 import { deltaJson, type Elements, keyedElements, noElements, snapshotJson } from "./delta.ts";
 import { contentPieces, type EncodedResponses, encodePieces } from "./encode-body.ts";
-import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
+import { errorEvent, eventEnd, eventStart, formatEvent } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
-import type { Turns } from "./turns.ts";
+import type { ResponseThrottle } from "./turns.ts";
 
 /**
  * Maximum duration of one blocking query. If nothing has changed by then, an SSE comment is sent, which reveals dead
  * connections.
  */
-const roundMs = 30_000;
+const heartbeatMs = 30_000;
 /** How long a client waits before it reconnects to a lost stream. */
 const retryMs = 1_000;
 
@@ -29,8 +29,8 @@ const tickMs = 250;
 
 interface StreamDependencies {
 	readonly encoded: EncodedResponses;
-	readonly turns: Turns;
-	readonly recent: RecentResponses;
+	readonly throttle: ResponseThrottle;
+	readonly recentResponses: RecentResponses;
 }
 
 /**
@@ -55,18 +55,18 @@ export async function eventStream(
 	if (request.query.has("raw")) throw badRequest("Cannot stream a raw value; remove ?raw");
 
 	// A 404 can be streamed too, because the key may be created later.
-	const first = await poll(request, context, operation, "");
+	const first = await runBlockingQuery(request, context, operation, "");
 	if (first.status !== 200 && first.status !== 404) return first;
 	if (replyIndex(first) === undefined)
 		throw badRequest("This endpoint cannot be streamed, because it does not support blocking queries");
 
 	const lastEventId = request.headers["last-event-id"];
 	const events = generateEvents(first, typeof lastEventId === "string" ? lastEventId : "", {
-		next: (index) => poll(request, context, operation, index),
+		next: (index) => runBlockingQuery(request, context, operation, index),
 		signal: request.signal(),
 		delta: request.query.has("delta"),
-		before: (id) => {
-			const pieces = deps.recent.find(request, id);
+		findEarlierElements: (id) => {
+			const pieces = deps.recentResponses.find(request, id);
 			return pieces && keyedElements(pieces);
 		},
 		isPaced: request.query.has("brief"),
@@ -77,7 +77,7 @@ export async function eventStream(
 	return stream(events, "text/event-stream", { "Cache-Control": "no-store", "X-Accel-Buffering": "no" });
 }
 
-interface Source {
+interface StreamSource {
 	/** Waits for a change after this index, and returns the new response. */
 	readonly next: (index: string) => Promise<Reply>;
 	readonly signal: EndSignal;
@@ -87,7 +87,7 @@ interface Source {
 	 * Returns the elements of the earlier response with this index, if they are still cached. The client has already read
 	 * them, so the stream can start with a delta.
 	 */
-	readonly before: (index: string) => Elements | undefined;
+	readonly findEarlierElements: (index: string) => Elements | undefined;
 	/** Whether to limit the stream to one event per tick even if it has few elements. */
 	readonly isPaced: boolean;
 	readonly context: Context;
@@ -95,7 +95,7 @@ interface Source {
 }
 
 /** Yields the events of a stream: first what the client is missing, then one event for each change. */
-async function* generateEvents(first: Reply, lastEventId: string, source: Source): AsyncGenerator<Uint8Array | string> {
+async function* generateEvents(first: Reply, lastEventId: string, source: StreamSource): AsyncGenerator<Uint8Array | string> {
 	const { signal, deps } = source;
 	yield `retry: ${retryMs}\n\n`;
 
@@ -103,24 +103,24 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 	let index = replyIndex(first) ?? "1";
 
 	// The elements that the client has, which are the base of the next delta. Undefined if no deltas can be sent.
-	let known: Elements | undefined;
+	let clientElements: Elements | undefined;
 	if (index === lastEventId) {
 		// The client is up to date, so there is nothing to send yet.
-		known = source.delta ? replyElements(reply) : undefined;
+		clientElements = source.delta ? replyElements(reply) : undefined;
 	} else {
 		// The client is behind. Send a delta if its last response is still cached, and a snapshot otherwise.
-		const earlier = source.delta ? source.before(lastEventId) : undefined;
-		known = earlier && replyElements(reply);
-		if (earlier !== undefined && known !== undefined) yield deltaEvent(index, earlier, known);
+		const earlier = source.delta ? source.findEarlierElements(lastEventId) : undefined;
+		clientElements = earlier && replyElements(reply);
+		if (earlier !== undefined && clientElements !== undefined) yield deltaEvent(index, earlier, clientElements);
 		else {
 			const snapshot = await snapshotEvent(reply, index, source);
-			known = snapshot.elements;
+			clientElements = snapshot.elements;
 			yield* snapshot.pieces;
 		}
 	}
 
 	while (!signal.aborted) {
-		const isLarge = known !== undefined && known.items.length >= pacedElementsMin;
+		const isLarge = clientElements !== undefined && clientElements.items.length >= pacedElementsMin;
 		if (source.isPaced || isLarge) await waitForTick(source.context);
 
 		const { clock } = source.context;
@@ -131,7 +131,7 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 			if (!signal.aborted) yield errorEvent(errorMessage(error));
 			return;
 		}
-		await deps.turns.next();
+		await deps.throttle.next();
 
 		const newIndex = replyIndex(reply) ?? index;
 		if (newIndex === index) {
@@ -144,21 +144,21 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 
 		index = newIndex;
 		const elements = source.delta ? replyElements(reply) : undefined;
-		if (known === undefined || elements === undefined) {
-			const whole = await snapshotEvent(reply, index, source);
-			known = whole.elements;
-			yield* whole.pieces;
+		if (clientElements === undefined || elements === undefined) {
+			const snapshot = await snapshotEvent(reply, index, source);
+			clientElements = snapshot.elements;
+			yield* snapshot.pieces;
 			continue;
 		}
 
-		yield deltaEvent(index, known, elements);
-		known = elements;
+		yield deltaEvent(index, clientElements, elements);
+		clientElements = elements;
 	}
 }
 
 /** Returns the event for a change. Even if the change does not affect this response, the client needs the new ID. */
 function deltaEvent(index: string, before: Elements, after: Elements): string {
-	return frame("delta", index, deltaJson(before, after) ?? '{"Added":{},"Changed":{},"Removed":[]}');
+	return formatEvent("delta", index, deltaJson(before, after) ?? '{"Added":{},"Changed":{},"Removed":[]}');
 }
 
 function waitForTick({ clock }: Context): Promise<void> {
@@ -168,11 +168,11 @@ function waitForTick({ clock }: Context): Promise<void> {
 async function snapshotEvent(
 	reply: Reply,
 	index: string,
-	{ delta, context, deps }: Source,
+	{ delta, context, deps }: StreamSource,
 ): Promise<{ readonly elements: Elements | undefined; readonly pieces: readonly (Uint8Array | string)[] }> {
 	const elements = delta ? replyElements(reply) : undefined;
-	if (elements !== undefined) return { elements, pieces: [frame("snapshot", index, snapshotJson(elements))] };
-	const data = await wholeBody(reply, context, deps);
+	if (elements !== undefined) return { elements, pieces: [formatEvent("snapshot", index, snapshotJson(elements))] };
+	const data = await encodeFullBody(reply, context, deps);
 	return { elements: undefined, pieces: [eventStart("snapshot", index), ...data, eventEnd] };
 }
 
@@ -180,7 +180,7 @@ async function snapshotEvent(
  * Returns the body as a single line, as event data requires. The encoded bytes are shared with the responses to
  * ordinary blocking queries.
  */
-async function wholeBody(
+async function encodeFullBody(
 	{ body }: Reply,
 	{ clock }: Context,
 	{ encoded }: StreamDependencies,
@@ -216,8 +216,8 @@ function replyIndex({ headers }: Reply): string | undefined {
  * Runs the request as a blocking query that waits for a change after `index`. With an empty `index`, it returns the
  * current state immediately.
  */
-async function poll(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
-	const reply = await operation.handle(new LongPoll(request, { index, wait: `${roundMs}ms` }), context);
+async function runBlockingQuery(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
+	const reply = await operation.handle(new RequestWithOverrides(request, { index, wait: `${heartbeatMs}ms` }), context);
 	if (index !== "" && reply.status !== 200 && reply.status !== 404) {
 		throw new DiscoError("STREAM_ENDED", reply.body.kind === "text" ? reply.body.text : `status ${reply.status}`);
 	}
@@ -225,15 +225,15 @@ async function poll(request: ApiRequest, context: Context, operation: Operation,
 }
 
 /** Wraps a request and overrides some of its query parameters. */
-class LongPoll implements ApiRequest {
+class RequestWithOverrides implements ApiRequest {
 	readonly query: Query;
 	readonly #request: ApiRequest;
 
-	constructor(request: ApiRequest, replaced: Readonly<Record<string, string>>) {
+	constructor(request: ApiRequest, overrides: Readonly<Record<string, string>>) {
 		const { query } = request;
 		this.#request = request;
 		this.query = {
-			first: (name) => (Object.hasOwn(replaced, name) ? replaced[name] : query.first(name)),
+			first: (name) => (Object.hasOwn(overrides, name) ? overrides[name] : query.first(name)),
 			all: (name) => query.all(name),
 			has: (name) => query.has(name),
 			isEmpty: false,
@@ -264,16 +264,16 @@ class LongPoll implements ApiRequest {
 		return this.#request.token;
 	}
 
-	get ownToken() {
-		return this.#request.ownToken;
+	get explicitToken() {
+		return this.#request.explicitToken;
 	}
 
 	get caller() {
 		return this.#request.caller;
 	}
 
-	checkAgain(): Promise<void> {
-		return this.#request.checkAgain();
+	reauthorize(): Promise<void> {
+		return this.#request.reauthorize();
 	}
 
 	get authorizer() {

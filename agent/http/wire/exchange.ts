@@ -40,7 +40,7 @@ export interface Exchange {
 	 * Sends a complete response. `headers` alternates names and values, and includes `Content-Length`. Does nothing if
 	 * the client has disconnected.
 	 */
-	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void;
+	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void;
 	/**
 	 * Streams a response as it is generated. The next piece is requested only after the client has accepted the earlier
 	 * ones.
@@ -103,7 +103,7 @@ export class NodeExchange implements Exchange {
 		if (listener !== undefined) this.#response.once("close", listener);
 	}
 
-	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
+	respond(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const response = this.#response;
 		if (response.destroyed) return;
 

@@ -5,8 +5,8 @@ import { createGzip, type ZlibOptions } from "node:zlib";
  * Size of the input that zlib receives per step, and of its output buffer. Both are large, because each step in the
  * thread pool needs a turn of the event loop, and turns are long on a busy agent.
  */
-const stepBytes = 1024 * 1024;
-const resultBytes = 256 * 1024;
+const inputBytesPerStep = 1024 * 1024;
+const outputBufferBytes = 256 * 1024;
 
 /**
  * Compresses data that consists of several pieces. The number of steps depends on the total size, not on the number of
@@ -15,7 +15,7 @@ const resultBytes = 256 * 1024;
 export async function gzipPieces(pieces: readonly Uint8Array[], options: ZlibOptions): Promise<readonly Uint8Array[]> {
 	const steps = Readable.from(batchPieces(pieces), { highWaterMark: 1 });
 	const compressed: Buffer[] = [];
-	for await (const piece of steps.pipe(createGzip({ ...options, chunkSize: resultBytes })))
+	for await (const piece of steps.pipe(createGzip({ ...options, chunkSize: outputBufferBytes })))
 		compressed.push(piece as Buffer);
 	return compressed;
 }
@@ -27,7 +27,7 @@ function* batchPieces(pieces: readonly Uint8Array[]): Generator<Uint8Array> {
 
 	for (const [at, { length }] of pieces.entries()) {
 		bytes += length;
-		if (bytes < stepBytes && at < pieces.length - 1) continue;
+		if (bytes < inputBytesPerStep && at < pieces.length - 1) continue;
 		yield Buffer.concat(pieces.slice(first, at + 1), bytes);
 		first = at + 1;
 		bytes = 0;

@@ -2,25 +2,25 @@ import { InOrder } from "../../../lib/async/in-order.ts";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { textInSteps } from "../handler/body.ts";
+import { decodeTextInSteps } from "../handler/body.ts";
 import { withReservedBytes } from "./read-body.ts";
 
 /** Handlers parse bodies up to this size without yielding, which takes a few milliseconds. */
 export const smallBodyBytesMax = 64 * 1024;
 
-const parsing = new InOrder();
+const parseQueue = new InOrder();
 
 /**
  * Decodes a body to text and parses it, both in time slices. Only one body is parsed at a time, because parsing needs
  * many times the memory of the text. Fails with the errors of `parse`, with `TEXT_ENCODING`, or with `BODIES_TOO_LARGE`
  * if too many bodies are waiting.
  */
-export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => Steps<Result>): Promise<Result> {
+export function parseLargeBody<Result>(body: Uint8Array, parse: (text: string) => Steps<Result>): Promise<Result> {
 	function* steps(): Steps<Result> {
-		const text = yield* textInSteps(body);
+		const text = yield* decodeTextInSteps(body);
 		yield;
 		return yield* parse(text);
 	}
 
-	return withReservedBytes(body.length, () => parsing.run(() => inSlices(steps(), nodeClock)));
+	return withReservedBytes(body.length, () => parseQueue.run(() => inSlices(steps(), nodeClock)));
 }

@@ -1,6 +1,6 @@
 import type { Writable } from "node:stream";
 import { Fifo } from "../../util/fair-queue/index.ts";
-import { afterOthers } from "./after-others.ts";
+import { afterOtherTasks } from "./after-others.ts";
 import { contentPieces, type EncodedBody } from "./encode-body.ts";
 
 /** Responses up to this size are written in one piece. */
@@ -11,13 +11,13 @@ const bytesPerTurn = 2 * 1024 * 1024;
  * Amount of data that is written to one client at a time. The rest of a pending write is copied to the kernel whenever
  * the client reads, outside of our pacing, so this must be small in case there are many clients.
  */
-const pieceBytes = 512 * 1024;
+const bytesPerWrite = 512 * 1024;
 /** Maximum total size of the large responses that are being sent. A response that several clients share counts once. */
 const sendingBytesMax = 512 * 1024 * 1024;
 
 /** A large response that is being sent. */
 interface Transfer {
-	readonly to: Writable;
+	readonly destination: Writable;
 	/** The socket underneath `destination`, or `destination` itself. */
 	readonly connection: Writable;
 	readonly head: string;
@@ -37,7 +37,7 @@ interface Transfer {
 const clientCounts = new Map<unknown, number>();
 let sendingBytes = 0;
 /** The transfers whose previous write has completed, in the order in which they continue. */
-const ready = new Fifo<Transfer>();
+const readyTransfers = new Fifo<Transfer>();
 let isScheduled = false;
 
 /** Returns whether to send a body with `writePaced`. */
@@ -64,17 +64,17 @@ export function hasRoomFor(body: EncodedBody): boolean {
  * not always call back for data that it can no longer send.
  */
 export function writePaced(
-	to: Writable,
+	destination: Writable,
 	body: EncodedBody,
 	onEnd: () => void,
-	{ head = "", connection = to }: { readonly head?: string; readonly connection?: Writable } = {},
+	{ head = "", connection = destination }: { readonly head?: string; readonly connection?: Writable } = {},
 ): void {
 	const count = clientCounts.get(bodyKey(body)) ?? 0;
 	clientCounts.set(bodyKey(body), count + 1);
 	if (count === 0) sendingBytes += body.byteLength;
 
 	const transfer: Transfer = {
-		to,
+		destination,
 		connection,
 		head,
 		body,
@@ -115,21 +115,21 @@ function bodyKey({ content }: EncodedBody): unknown {
 }
 
 function scheduleWrite(transfer: Transfer): void {
-	ready.push(transfer);
+	readyTransfers.push(transfer);
 	if (isScheduled) return;
 	isScheduled = true;
-	afterOthers(writeSome);
+	afterOtherTasks(writeBatch);
 }
 
-function writeSome(): void {
-	for (let left = bytesPerTurn; left > 0; left -= pieceBytes) {
-		const transfer = ready.shift();
+function writeBatch(): void {
+	for (let remainingBytes = bytesPerTurn; remainingBytes > 0; remainingBytes -= bytesPerWrite) {
+		const transfer = readyTransfers.shift();
 		if (transfer === undefined) break;
 		writeNext(transfer);
 	}
 
-	isScheduled = ready.length > 0;
-	if (isScheduled) afterOthers(writeSome);
+	isScheduled = readyTransfers.length > 0;
+	if (isScheduled) afterOtherTasks(writeBatch);
 }
 
 /**
@@ -137,19 +137,19 @@ function writeSome(): void {
  * finished.
  */
 function writeNext(transfer: Transfer): void {
-	const { to, connection, head, onEnd } = transfer;
-	if (transfer.isReleased || connection.destroyed || to.destroyed || !to.writable) {
+	const { destination, connection, head, onEnd } = transfer;
+	if (transfer.isReleased || connection.destroyed || destination.destroyed || !destination.writable) {
 		release(transfer);
 		return;
 	}
 
 	const isFirst = transfer.part === 0 && transfer.offset === 0;
 	const pieces: Uint8Array[] = [];
-	for (let left = pieceBytes; left > 0; ) {
-		const piece = takePiece(transfer, left);
+	for (let remainingBytes = bytesPerWrite; remainingBytes > 0; ) {
+		const piece = takePiece(transfer, remainingBytes);
 		if (piece === undefined) break;
 		pieces.push(piece);
-		left -= piece.length;
+		remainingBytes -= piece.length;
 	}
 
 	const last = pieces.pop();
@@ -160,14 +160,14 @@ function writeNext(transfer: Transfer): void {
 	}
 
 	// Cork the stream, so that everything is written in one system call.
-	to.cork();
-	if (isFirst && head !== "") to.write(head, "latin1");
-	for (const piece of pieces) to.write(piece);
-	to.write(last, (error) => {
+	destination.cork();
+	if (isFirst && head !== "") destination.write(head, "latin1");
+	for (const piece of pieces) destination.write(piece);
+	destination.write(last, (error) => {
 		if (error === null || error === undefined) scheduleWrite(transfer);
 		else release(transfer);
 	});
-	to.uncork();
+	destination.uncork();
 }
 
 /**

@@ -13,14 +13,14 @@ const responsesMax = 64;
  */
 export interface RecentResponses {
 	// Remembers the reply if it is a list for a `?brief` request.
-	note(request: ApiRequest, reply: Reply): void;
+	record(request: ApiRequest, reply: Reply): void;
 	find(request: ApiRequest, index: string): JsonPieces | undefined;
 }
 
 export function createRecentResponses(): RecentResponses {
 	const responses = new BoundedMap<string, JsonPieces>({ entriesMax: responsesMax });
 	return {
-		note(request, { headers, body }) {
+		record(request, { headers, body }) {
 			if (body.kind !== "json-pieces" || !request.query.has("brief")) return;
 			responses.set(cacheKey(request, headers["X-Consul-Index"] ?? ""), body.pieces);
 		},

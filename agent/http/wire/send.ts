@@ -39,26 +39,26 @@ export function send(exchange: Exchange, reply: Reply, options: SendOptions): Pr
 }
 
 /** Sends a reply that does not come from a route, such as a redirect or the 404 for an unknown path. */
-export function sendBare(exchange: Exchange, reply: Reply): void {
+export function sendWithoutCommonHeaders(exchange: Exchange, reply: Reply): void {
 	const { body } = reply;
 	if (body.kind === "text") write(exchange, reply, encodedText(body.text, textType), []);
 	else write(exchange, reply, body.kind === "bytes" ? encodedBytes(body) : undefined, []);
 }
 
-const noRoomText = "this agent is sending too much data to other clients; try again later";
+const tooMuchDataText = "this agent is sending too much data to other clients; try again later";
 const textType = "text/plain; charset=utf-8";
 
 /**
  * Adds the headers that describe the body, and sends the response. Sends 503 instead if other large responses already
  * use up the memory limit.
  */
-function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, common: readonly string[]): void {
+function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, commonHeaders: readonly string[]): void {
 	if (body !== undefined && !hasRoomFor(body)) {
-		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(noRoomText, textType), common);
+		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(tooMuchDataText, textType), commonHeaders);
 		return;
 	}
 
-	const headers = mergeHeaders(reply, common);
+	const headers = mergeHeaders(reply, commonHeaders);
 	if (body === undefined) headers.push("Content-Length", "0");
 	else {
 		headers.push("Content-Type", body.contentType);
@@ -66,12 +66,12 @@ function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, 
 		headers.push("Content-Length", String(body.byteLength));
 	}
 
-	exchange.answer(reply.status, headers, body);
+	exchange.respond(reply.status, headers, body);
 }
 
 /** Returns all headers of a response. The reply's headers replace common headers with the same name. */
-function mergeHeaders(reply: Reply, common: readonly string[]): string[] {
-	const headers = [...common];
+function mergeHeaders(reply: Reply, commonHeaders: readonly string[]): string[] {
+	const headers = [...commonHeaders];
 	for (const name in reply.headers) {
 		const value = reply.headers[name];
 		if (value === undefined) continue;
@@ -107,11 +107,11 @@ function encodedBytes(body: Reply["body"] & { readonly kind: "bytes" }): Encoded
 }
 
 /** Returns whether an `Accept-Encoding` header allows this encoding (RFC 9110 section 12.5.3; `q=0` excludes it). */
-export function acceptsEncoding(wanted: "gzip" | "br", header: string | undefined): boolean {
+export function acceptsEncoding(encoding: "gzip" | "br", header: string | undefined): boolean {
 	if (header === undefined) return false;
 	return header.split(",").some((part) => {
 		const [coding, ...parameters] = part.split(";").map((piece) => piece.trim().toLowerCase());
-		if (coding !== wanted && coding !== "*") return false;
+		if (coding !== encoding && coding !== "*") return false;
 		return !parameters.some((parameter) => /^q=0(?:\.0*)?$/.test(parameter));
 	});
 }

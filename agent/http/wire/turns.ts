@@ -5,33 +5,33 @@ const responsesPerTurn = 48;
  * Lets blocking queries that were woken by the same change respond a few at a time, so that thousands of them do not
  * block the event loop.
  */
-export interface Turns {
+export interface ResponseThrottle {
 	/** Resolves when the caller may respond. */
 	next(): Promise<void>;
 }
 
-export function createTurns(): Turns {
+export function createResponseThrottle(): ResponseThrottle {
 	let waiting: (() => void)[] = [];
-	let scheduled = false;
+	let isScheduled = false;
 
-	function run(): void {
+	function resumeBatch(): void {
 		const batch = waiting.slice(0, responsesPerTurn);
 		waiting = waiting.slice(responsesPerTurn);
 
 		// This only resolves promises. The callers continue as microtasks, which all run before the next batch.
 		for (const resume of batch) resume();
 
-		scheduled = waiting.length > 0;
-		if (scheduled) setImmediate(run);
+		isScheduled = waiting.length > 0;
+		if (isScheduled) setImmediate(resumeBatch);
 	}
 
 	return {
 		next: () =>
 			new Promise((resolve) => {
 				waiting.push(resolve);
-				if (scheduled) return;
-				scheduled = true;
-				setImmediate(run);
+				if (isScheduled) return;
+				isScheduled = true;
+				setImmediate(resumeBatch);
 			}),
 	};
 }

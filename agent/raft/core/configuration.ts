@@ -28,12 +28,12 @@ export function isVoter(configuration: Configuration, id: string): boolean {
 
 /** Returns the configuration after the change. Fails with `CONFIGURATION_INVALID`. */
 export function applyConfigurationChange(configuration: Configuration, change: ConfigurationChange): Configuration {
-	const next = { servers: changedServers(configuration.servers, change) };
+	const next = { servers: applyChangeToServers(configuration.servers, change) };
 	assertValidConfiguration(next);
 	return next;
 }
 
-function changedServers(servers: readonly Server[], change: ConfigurationChange): Server[] {
+function applyChangeToServers(servers: readonly Server[], change: ConfigurationChange): Server[] {
 	const others = servers.filter(({ id }) => id !== change.id);
 	const existing = servers.find(({ id }) => id === change.id);
 
@@ -50,20 +50,20 @@ function changedServers(servers: readonly Server[], change: ConfigurationChange)
 }
 
 function upsertServer(servers: readonly Server[], server: Server): Server[] {
-	const known = servers.some(({ id }) => id === server.id);
-	return known ? servers.map((each) => (each.id === server.id ? server : each)) : [...servers, server];
+	const isListed = servers.some(({ id }) => id === server.id);
+	return isListed ? servers.map((each) => (each.id === server.id ? server : each)) : [...servers, server];
 }
 
 /** Fails with `CONFIGURATION_INVALID` if an id or address is empty or used twice, or if there is no voter. */
 export function assertValidConfiguration({ servers }: Configuration): void {
 	for (const [at, { id, address }] of servers.entries()) {
-		if (id === "" || address === "") throw invalid(`server ${at + 1} has an empty ${id === "" ? "id" : "address"}`);
-		if (servers.findIndex((each) => each.id === id) !== at) throw invalid(`id ${JSON.stringify(id)} is used twice`);
-		if (servers.findIndex((each) => each.address === address) !== at) throw invalid(`address ${address} is used twice`);
+		if (id === "" || address === "") throw invalidConfiguration(`server ${at + 1} has an empty ${id === "" ? "id" : "address"}`);
+		if (servers.findIndex((each) => each.id === id) !== at) throw invalidConfiguration(`id ${JSON.stringify(id)} is used twice`);
+		if (servers.findIndex((each) => each.address === address) !== at) throw invalidConfiguration(`address ${address} is used twice`);
 	}
-	if (!servers.some(({ voter }) => voter)) throw invalid("no voter would remain");
+	if (!servers.some(({ voter }) => voter)) throw invalidConfiguration("no voter would remain");
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("CONFIGURATION_INVALID", `cannot change the cluster's servers: ${why}`);
+function invalidConfiguration(reason: string): DiscoError {
+	return new DiscoError("CONFIGURATION_INVALID", `cannot change the cluster's servers: ${reason}`);
 }

@@ -20,8 +20,8 @@ export function leadershipTransferring(): DiscoError {
 	);
 }
 
-export function configurationBusy(why: string): DiscoError {
-	return new DiscoError("CONFIGURATION_BUSY", `the cluster's servers cannot be changed yet: ${why}; try again`, {
+export function configurationBusy(reason: string): DiscoError {
+	return new DiscoError("CONFIGURATION_BUSY", `the cluster's servers cannot be changed yet: ${reason}; try again`, {
 		retryable: true,
 	});
 }

@@ -11,7 +11,7 @@ import {
 	otherServers,
 	type RaftState,
 	reply,
-	response,
+	buildResponse,
 	send,
 	startElectionTimer,
 	voterCount,
@@ -104,13 +104,13 @@ export function handleVoteReply(state: RaftState, { call }: CallContext, voteRep
  * that granted it. `targetId` is the server that the request was sent to; it differs if another server now runs at that
  * address. Only votes from voters count, and that also applies to this server's own vote (thesis §4.2.2).
  */
-function countVote(state: RaftState, id: string, isCatchingUp: boolean, askedId = id): void {
+function countVote(state: RaftState, id: string, isCatchingUp: boolean, targetId = id): void {
 	const configuration = activeConfiguration(state);
 	if (isVoter(configuration, id)) {
 		const votes = isCatchingUp ? state.votesCatchingUp : state.votes;
 		votes.add(id);
-	} else if (isVoter(configuration, askedId)) {
-		state.votesInPlace.add(askedId);
+	} else if (isVoter(configuration, targetId)) {
+		state.votesByReplacements.add(targetId);
 	} else {
 		return;
 	}
@@ -130,39 +130,39 @@ function countVote(state: RaftState, id: string, isCatchingUp: boolean, askedId 
  * while the only server that still has those entries is offline.
  */
 function isUnanimous(state: RaftState): boolean {
-	const { votes, votesInPlace, votesCatchingUp } = state;
+	const { votes, votesByReplacements, votesCatchingUp } = state;
 	const count = voterCount(state);
 
 	// With two voters, the other one may have become the leader, removed this server and continued with new servers
 	// before it lost its data. This server would then lead a second cluster, so it must be able to rule that out.
-	if (count <= 2 && (votesInPlace.size > 0 || !hasNoSuccessor(state))) return false;
+	if (count <= 2 && (votesByReplacements.size > 0 || !isOtherLeaderRuledOut(state))) return false;
 
 	// A server that is catching up may have received only an outdated configuration so far, so it needs the vote of at
 	// least one server that still has its data.
 	if (state.isCatchingUp && votes.size === 0) return false;
 
 	// Count distinct IDs, because a voter that has moved to another voter's address can be in two of the sets.
-	return new Set([...votes, ...votesInPlace, ...votesCatchingUp]).size === count;
+	return new Set([...votes, ...votesByReplacements, ...votesCatchingUp]).size === count;
 }
 
 /**
  * For a cluster of two voters, returns true if the other voter cannot have become the leader after this server. It
  * would have needed this server's vote, but this server still has its data and last voted for itself.
  */
-function hasNoSuccessor({ votes, votedFor, term, options: { self } }: RaftState): boolean {
+function isOtherLeaderRuledOut({ votes, votedFor, term, options: { self } }: RaftState): boolean {
 	// A new cluster stays in term 1 until its first election, so in that term there has never been a leader.
 	return votes.has(self.id) && (votedFor === self.id || term === 1);
 }
 
-function voteResponse(state: RaftState, granted: boolean): Response {
-	return { ...response(state, granted), ...(state.isCatchingUp ? { isCatchingUp: true } : {}) };
+function buildVoteResponse(state: RaftState, granted: boolean): Response {
+	return { ...buildResponse(state, granted), ...(state.isCatchingUp ? { isCatchingUp: true } : {}) };
 }
 
 /** Handles RequestVote (Raft figure 2). Checks the reasons for rejecting it in the same order as Consul. */
 export function handleVoteRequest(state: RaftState, request: VoteRequest, token: unknown): void {
 	const granted = tryGrantVote(state, request);
 	if (granted) startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
-	reply(state, token, voteResponse(state, granted));
+	reply(state, token, buildVoteResponse(state, granted));
 }
 
 function tryGrantVote(state: RaftState, { from, term, last, leadershipTransfer }: VoteRequest): boolean {
@@ -194,7 +194,7 @@ export function handlePreVoteRequest(state: RaftState, request: PreVoteRequest, 
 		state.options.rules.upToDate(last, state.entries.last);
 
 	// As in Consul, a granted pre-vote echoes the candidate's term, but this server does not adopt that term.
-	const result = voteResponse(state, granted);
+	const result = buildVoteResponse(state, granted);
 	reply(state, token, { ...result, term: granted ? Math.max(term, state.term) : state.term });
 }
 

@@ -13,7 +13,7 @@ export class Entries {
 	#compacted: { index: number; term: number | undefined };
 	#durableIndex: number;
 	/** Index of the first entry that `takeUnstored` has not returned yet. */
-	#untakenIndex: number;
+	#nextIndexToStore: number;
 	#sizeBytes = 0;
 
 	/** `before` is the position before the first entry. Its term may be unknown. */
@@ -28,7 +28,7 @@ export class Entries {
 		}
 
 		this.#durableIndex = this.lastIndex;
-		this.#untakenIndex = this.lastIndex + 1;
+		this.#nextIndexToStore = this.lastIndex + 1;
 	}
 
 	/** Index of the last entry that is no longer in memory. */
@@ -95,26 +95,26 @@ export class Entries {
 		assert(index > this.#compacted.index, "compacted entries are never truncated");
 		for (const { data } of this.#entries.splice(index - this.#compacted.index - 1)) this.#sizeBytes -= data.length;
 		this.#durableIndex = Math.min(this.#durableIndex, index - 1);
-		this.#untakenIndex = Math.min(this.#untakenIndex, index);
+		this.#nextIndexToStore = Math.min(this.#nextIndexToStore, index);
 	}
 
 	/** Returns the entries that must be written next. Each entry is returned only once. */
 	takeUnstored(): Entry[] {
-		const taken = this.#entries.slice(this.#untakenIndex - this.#compacted.index - 1);
-		this.#untakenIndex = this.lastIndex + 1;
+		const taken = this.#entries.slice(this.#nextIndexToStore - this.#compacted.index - 1);
+		this.#nextIndexToStore = this.lastIndex + 1;
 		return taken;
 	}
 
 	get hasUnstored(): boolean {
-		return this.#untakenIndex <= this.lastIndex;
+		return this.#nextIndexToStore <= this.lastIndex;
 	}
 
 	/**
 	 * Called when the entries from `takeUnstored` are on disk through `index`. Entries that were truncated during the
 	 * write do not count as durable, because other entries may have taken their indexes.
 	 */
-	stored(index: number): void {
-		this.#durableIndex = Math.max(this.#durableIndex, Math.min(index, this.#untakenIndex - 1));
+	markStored(index: number): void {
+		this.#durableIndex = Math.max(this.#durableIndex, Math.min(index, this.#nextIndexToStore - 1));
 	}
 
 	/** Removes the entries through `index` from memory, because a snapshot covers them. */
@@ -132,6 +132,6 @@ export class Entries {
 		this.#sizeBytes = 0;
 		this.#compacted = { index, term };
 		this.#durableIndex = index;
-		this.#untakenIndex = index + 1;
+		this.#nextIndexToStore = index + 1;
 	}
 }

@@ -8,7 +8,7 @@ import {
 	isOnlyVoter,
 	type RaftState,
 	reply,
-	response,
+	buildResponse,
 	startElectionTimer,
 	truncateFrom,
 } from "./state.ts";
@@ -17,30 +17,30 @@ import type { AppendRequest, Peer, SnapshotMeta, SnapshotRequest } from "./types
 /** Handles AppendEntries (Raft figure 2). `token` identifies the request, and is passed back with the reply. */
 export function handleAppendRequest(state: RaftState, request: AppendRequest, token: unknown): void {
 	if (!acceptLeader(state, request.term, request.from)) {
-		reply(state, token, response(state, false));
+		reply(state, token, buildResponse(state, false));
 		return;
 	}
 
 	// A heartbeat does not depend on the log, so it gets a reply even while the disk is busy.
 	if (isHeartbeat(request)) {
-		reply(state, token, response(state, true));
+		reply(state, token, buildResponse(state, true));
 		return;
 	}
 
 	if (!previousEntryMatches(state, request)) {
 		// The logs merely differ, so the leader may immediately retry with earlier entries.
 		const noRetryBackoff = true;
-		reply(state, token, response(state, false, noRetryBackoff));
+		reply(state, token, buildResponse(state, false, noRetryBackoff));
 		return;
 	}
 
 	const lastNewIndex = request.previous.index + request.entries.length;
-	storeEntries(state, request);
+	appendNewEntries(state, request);
 	checkCaughtUp(state, request);
 
 	const { rules } = state.options;
 	commitThrough(state, rules.followerCommitIndex(request.commitIndex, lastNewIndex, state.entries.lastIndex));
-	reply(state, token, response(state, true), lastNewIndex);
+	reply(state, token, buildResponse(state, true), lastNewIndex);
 }
 
 /**
@@ -48,8 +48,8 @@ export function handleAppendRequest(state: RaftState, request: AppendRequest, to
  * the snapshot is not needed.
  */
 export function handleSnapshotRequest(state: RaftState, request: SnapshotRequest, token: unknown): void {
-	if (!acceptLeader(state, request.term, request.from) || isForeign(state, request.snapshot))
-		reply(state, token, response(state, false));
+	if (!acceptLeader(state, request.term, request.from) || isFromAnotherCluster(state, request.snapshot))
+		reply(state, token, buildResponse(state, false));
 	else if (needsSnapshot(state, request.snapshot)) state.outputs.push({ kind: "install", token, request });
 	else skipSnapshot(state, request.snapshot, token);
 }
@@ -58,7 +58,7 @@ export function handleSnapshotRequest(state: RaftState, request: SnapshotRequest
  * Returns whether the snapshot's last entry conflicts with a committed entry, which means that it comes from another
  * cluster.
  */
-function isForeign(state: RaftState, { index, term }: SnapshotMeta): boolean {
+function isFromAnotherCluster(state: RaftState, { index, term }: SnapshotMeta): boolean {
 	return index <= state.commitIndex && (state.entries.termAt(index) ?? term) !== term;
 }
 
@@ -73,7 +73,7 @@ export function needsSnapshot(state: RaftState, { index, term }: SnapshotMeta): 
 /** Confirms a snapshot without installing it, because the log already has its entries. */
 export function skipSnapshot(state: RaftState, { index }: SnapshotMeta, token: unknown): void {
 	commitThrough(state, index);
-	reply(state, token, response(state, true), Math.min(index, state.entries.lastIndex));
+	reply(state, token, buildResponse(state, true), Math.min(index, state.entries.lastIndex));
 }
 
 /** Called when the snapshot is durable and the state machine has restored it. */
@@ -132,7 +132,7 @@ function previousEntryMatches(state: RaftState, { previous }: AppendRequest): bo
  * Appends the request's entries to the log. Existing entries are removed only if they conflict with the leader's,
  * because a delayed call must not shorten the log (§5.3; figure 2: "if an existing entry conflicts").
  */
-function storeEntries(state: RaftState, { entries }: AppendRequest): void {
+function appendNewEntries(state: RaftState, { entries }: AppendRequest): void {
 	for (const entry of entries) {
 		if (entry.index <= state.commitIndex) continue;
 		const existingTerm = state.entries.termAt(entry.index);

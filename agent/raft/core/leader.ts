@@ -20,7 +20,7 @@ import { transferStep } from "./transfer.ts";
 import type { AppendRequest, Entry, EntryType, Response } from "./types.ts";
 import { verificationStep } from "./verify.ts";
 
-const empty = new Uint8Array();
+const noData = new Uint8Array();
 
 /**
  * Makes this server the leader. It sends heartbeats immediately and appends an entry of its own term (Raft §5.2 and
@@ -43,8 +43,8 @@ export function becomeLeader(state: RaftState): void {
 		snapshotWanted: false,
 	};
 
-	syncFollowers(state, state.entries.lastIndex + 1);
-	appendAsLeader(state, { type: "no-op", data: empty });
+	syncProgressRecords(state, state.entries.lastIndex + 1);
+	appendAsLeader(state, { type: "no-op", data: noData });
 }
 
 /** Appends an entry to the leader's log and returns its index. */
@@ -56,13 +56,13 @@ export function appendAsLeader(
 	const { type, data, configuration } = content;
 	const entry = { index, term: state.term, type, data };
 	appendEntry(state, configuration === undefined ? entry : { ...entry, configuration });
-	if (configuration !== undefined) syncFollowers(state, index);
+	if (configuration !== undefined) syncProgressRecords(state, index);
 	return index;
 }
 
 /** Adds and removes `Progress` records so that there is exactly one for every other server in the configuration. */
-function syncFollowers(state: RaftState, nextIndex: number): void {
-	const progress = progressOf(state);
+function syncProgressRecords(state: RaftState, nextIndex: number): void {
+	const progress = requireProgress(state);
 	const others = otherServers(state);
 	for (const { id } of others) if (!progress.has(id)) progress.set(id, newProgress(nextIndex, state.nowMs));
 	for (const id of progress.keys()) if (!others.some((server) => server.id === id)) progress.delete(id);
@@ -73,7 +73,7 @@ export function leaderStep(state: RaftState): void {
 	verificationStep(state);
 	transferStep(state);
 	for (const server of otherServers(state)) {
-		const progress = progressOf(state).get(server.id);
+		const progress = requireProgress(state).get(server.id);
 		assert(progress !== undefined, "every server in the configuration has a progress record");
 		replicateTo(state, server, progress);
 		sendHeartbeatIfDue(state, server, progress);
@@ -84,8 +84,8 @@ export function leaderStep(state: RaftState): void {
  * Returns the latest time at which a quorum is known to have accepted this leader, based on when the acknowledged calls
  * were sent.
  */
-function quorumContactMs(state: RaftState): number {
-	const progress = progressOf(state);
+function lastQuorumContactAtMs(state: RaftState): number {
+	const progress = requireProgress(state);
 	if (progress.size === 0) return state.nowMs;
 
 	const { id: self } = state.options.self;
@@ -100,8 +100,8 @@ function quorumContactMs(state: RaftState): number {
  * Returns when the lease ends. The lease is the time after the last contact with a quorum during which this server
  * assumes that it is still the leader.
  */
-function leaseEndMs(state: RaftState): number {
-	return quorumContactMs(state) + state.options.timings.leaderLeaseTimeoutMs;
+function leaseEndsAtMs(state: RaftState): number {
+	return lastQuorumContactAtMs(state) + state.options.timings.leaderLeaseTimeoutMs;
 }
 
 /**
@@ -109,27 +109,27 @@ function leaseEndMs(state: RaftState): number {
  * whose own process was stalled could neither call its followers nor read their replies, and an election would only add
  * to the load. It therefore gets two more lease periods after the stall, but at most six after `endMs`.
  */
-function stepDownMs(state: RaftState, endMs: number): number {
+function stepDownAtMs(state: RaftState, endMs: number): number {
 	const { leaderLeaseTimeoutMs: leaseMs } = state.options.timings;
 	return Math.max(endMs, Math.min(state.stalledAtMs + 2 * leaseMs, endMs + 6 * leaseMs));
 }
 
 /** Returns when `checkLease` has to be called next. */
 export function leaseDueMs(state: RaftState): number {
-	const endMs = leaseEndMs(state);
-	return (state.nowMs > endMs ? stepDownMs(state, endMs) : endMs) + 1;
+	const endMs = leaseEndsAtMs(state);
+	return (state.nowMs > endMs ? stepDownAtMs(state, endMs) : endMs) + 1;
 }
 
 /** Makes a leader step down if it cannot reach a quorum, so that clients look for another leader (thesis §6.2). */
 export function checkLease(state: RaftState): void {
-	const endMs = leaseEndMs(state);
+	const endMs = leaseEndsAtMs(state);
 	if (state.leading !== undefined) state.leading.isLeaseOver = state.nowMs > endMs;
-	if (state.nowMs > stepDownMs(state, endMs)) becomeFollower(state, state.term);
+	if (state.nowMs > stepDownAtMs(state, endMs)) becomeFollower(state, state.term);
 }
 
 /** Commits the entries that a quorum has stored (Raft §5.3 and §5.4.2). */
 export function advanceCommit(state: RaftState): void {
-	const progress = progressOf(state);
+	const progress = requireProgress(state);
 	const { self, rules, timings } = state.options;
 
 	// The highest index that a quorum has stored.
@@ -142,7 +142,7 @@ export function advanceCommit(state: RaftState): void {
 	if (index <= state.commitIndex || term === undefined || !rules.commitsByCounting(term, state.term)) return;
 
 	commitThrough(state, index);
-	for (const each of progress.values()) each.sendCommitAtMs ??= state.nowMs + timings.commitTimeoutMs;
+	for (const follower of progress.values()) follower.sendCommitAtMs ??= state.nowMs + timings.commitTimeoutMs;
 
 	// A leader that is not in the new configuration steps down when that configuration is committed (§6).
 	const configurationCommitted = state.configurations.length === 1;
@@ -165,7 +165,7 @@ export function handleReplicationReply(state: RaftState, context: CallContext, r
 		return;
 	}
 
-	const progress = progressOf(state).get(to.id);
+	const progress = requireProgress(state).get(to.id);
 	if (progress === undefined) return;
 	if (state.leading?.isLeaseOver === true && request.kind === "append" && response.lastIndex < progress.matchIndex) {
 		// The follower has fewer entries than it once confirmed, so it has lost its data. It may have forgotten that it
@@ -199,9 +199,9 @@ function handleAppendReply(
 		return;
 	}
 
-	const matched = request.previous.index + request.entries.length;
-	progress.matchIndex = Math.max(progress.matchIndex, matched);
-	progress.nextIndex = Math.max(progress.nextIndex, matched + 1);
+	const lastMatchingIndex = request.previous.index + request.entries.length;
+	progress.matchIndex = Math.max(progress.matchIndex, lastMatchingIndex);
+	progress.nextIndex = Math.max(progress.nextIndex, lastMatchingIndex + 1);
 	progress.failureCount = 0;
 	progress.stepBack = 1;
 	if (progress.mode === "probe") progress.mode = "pipeline";
@@ -229,12 +229,12 @@ function handleRejection(state: RaftState, progress: Progress, request: AppendRe
 	// A follower that has fewer entries than it once confirmed has lost its data.
 	if (response.lastIndex < progress.matchIndex) progress.matchIndex = 0;
 
-	const tried = request.previous.index + 1;
-	const next = Math.min(tried - progress.stepBack, response.lastIndex + 1);
-	progress.nextIndex = Math.max(next, progress.matchIndex + 1);
+	const rejectedIndex = request.previous.index + 1;
+	const earlierIndex = Math.min(rejectedIndex - progress.stepBack, response.lastIndex + 1);
+	progress.nextIndex = Math.max(earlierIndex, progress.matchIndex + 1);
 	progress.stepBack *= 2;
 	// Wait before retrying, unless the follower allows an immediate retry and the next call starts at a different index.
-	if (!response.noRetryBackoff || progress.nextIndex === tried) backOff(state, progress);
+	if (!response.noRetryBackoff || progress.nextIndex === rejectedIndex) backOff(state, progress);
 }
 
 /** Handles a call that got no reply. The follower may still have received it. */
@@ -265,7 +265,7 @@ function backOff(state: RaftState, progress: Progress): void {
 	progress.failureCount = Math.min(progress.failureCount + 1, 10);
 }
 
-function progressOf(state: RaftState): Map<string, Progress> {
+function requireProgress(state: RaftState): Map<string, Progress> {
 	assert(state.leading !== undefined, "only a leader tracks the progress of followers");
 	return state.leading.progress;
 }

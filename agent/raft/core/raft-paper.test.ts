@@ -131,11 +131,11 @@ describe("§5.2 leader election", () => {
 		const cluster = new Cluster();
 		cluster.bootstrap(voterConfiguration("a", "b", "c"));
 		cluster.timeout("a");
-		cluster.node("a").diskHeld = true;
+		cluster.node("a").isDiskPaused = true;
 		cluster.deliver();
 		expect(cluster.node("a").raft.role).toBe("candidate");
 		expect(cluster.transcript.filter((line) => line.includes(" vote?"))).toEqual([]);
-		cluster.node("a").diskHeld = false;
+		cluster.node("a").isDiskPaused = false;
 		cluster.settle(cluster.node("a"));
 		expect(cluster.node("a").stored.hardState).toEqual({ term: 2, votedFor: "a" });
 		cluster.deliver();
@@ -415,7 +415,7 @@ describe("§8 client interaction", () => {
 		cluster.deliver(8);
 		const { raft } = cluster.node("a");
 		expect(raft.entryAt(2)).toMatchObject({ type: "no-op", term: 2 });
-		raft.askLeadership("read");
+		raft.verifyLeadership("read");
 		cluster.settle(cluster.node("a"));
 		cluster.deliver();
 		expect(cluster.transcript).toContain("a may read read at 2");
@@ -431,7 +431,7 @@ describe("§8 client interaction", () => {
 		cluster.tick("a", 150);
 		// The heartbeats have arrived, and their replies are still in flight when the request is made.
 		cluster.deliver(undefined, (message) => message.kind === "request");
-		a.raft.askLeadership("read");
+		a.raft.verifyLeadership("read");
 		cluster.settle(a);
 		cluster.deliver(undefined, (message) => message.kind === "response");
 

@@ -38,7 +38,7 @@ import {
 	type RaftState,
 	type Restored,
 	reply,
-	response,
+	buildResponse,
 	startFirstElectionTimer,
 } from "./state.ts";
 import { startTransfer } from "./transfer.ts";
@@ -55,7 +55,7 @@ import type {
 	SnapshotMeta,
 	SnapshotRequest,
 } from "./types.ts";
-import { askLeadership } from "./verify.ts";
+import { startVerification } from "./verify.ts";
 
 /**
  * A leader without followers removes applied entries from memory once this many have accumulated. Removing fewer at a
@@ -265,14 +265,14 @@ export class Raft {
 				// voters do not reject them (thesis §3.10).
 				const isLeadershipTransfer = true;
 				if (state.role === "follower") startElection(state, isLeadershipTransfer);
-				reply(state, token, response(state, true));
+				reply(state, token, buildResponse(state, true));
 				return;
 			}
 		}
 	}
 
 	/** Reports the reply to a call. */
-	answered(callId: number, callReply: Response): void {
+	callReplied(callId: number, callReply: Response): void {
 		const context = this.#state.calls.get(callId);
 		if (context === undefined) return;
 		this.#state.calls.delete(callId);
@@ -328,8 +328,8 @@ export class Raft {
 	/**
 	 * Starts verifying that this server is still the leader. A `verified` or `not-leader` output with this token follows.
 	 */
-	askLeadership(token: unknown): void {
-		askLeadership(this.#state, token);
+	verifyLeadership(token: unknown): void {
+		startVerification(this.#state, token);
 	}
 
 	/**
@@ -354,7 +354,7 @@ export class Raft {
 	/** Reports that the snapshot of an `install` output is durable and that the state machine has restored it. */
 	installed(token: unknown, { snapshot }: SnapshotRequest): void {
 		snapshotInstalled(this.#state, snapshot);
-		reply(this.#state, token, response(this.#state, true));
+		reply(this.#state, token, buildResponse(this.#state, true));
 	}
 
 	/**
@@ -369,7 +369,7 @@ export class Raft {
 
 	/** Reports that a snapshot did not arrive completely or cannot be read. */
 	installFailed(token: unknown): void {
-		reply(this.#state, token, response(this.#state, false));
+		reply(this.#state, token, buildResponse(this.#state, false));
 	}
 
 	/**
@@ -406,7 +406,7 @@ export class Raft {
 	takeBatch(): Batch | undefined {
 		const state = this.#state;
 		if (this.#pendingBatch !== undefined) return undefined;
-		const hardStateDue = !state.hardStateDurable && !state.hardStateTaken;
+		const hardStateDue = !state.hardStateDurable && !state.isHardStateBeingStored;
 		if (!hardStateDue && !state.entries.hasUnstored && state.outputsAfterStore.length === 0) return undefined;
 
 		const batch: Batch = {
@@ -417,7 +417,7 @@ export class Raft {
 		};
 
 		state.hasJustCaughtUp = false;
-		if (hardStateDue) state.hardStateTaken = true;
+		if (hardStateDue) state.isHardStateBeingStored = true;
 		state.outputsAfterStore = [];
 		this.#pendingBatch = batch;
 		return batch;
@@ -429,10 +429,10 @@ export class Raft {
 		this.#pendingBatch = undefined;
 
 		const last = batch.entries.at(-1);
-		if (last !== undefined) state.entries.stored(last.index);
+		if (last !== undefined) state.entries.markStored(last.index);
 		// If the term or vote changed again during the write, `isHardStateBeingStored` was reset, and the stored values are
 		// already outdated.
-		if (batch.hardState !== undefined && state.hardStateTaken) {
+		if (batch.hardState !== undefined && state.isHardStateBeingStored) {
 			state.hardStateDurable = true;
 			hardStateStored(state);
 		}

@@ -28,9 +28,9 @@ function isCommitUpdateDue(state: RaftState, { sentCommitIndex, sendCommitAtMs }
 /** Sends the next entries. Returns false if the follower needs entries that have been compacted. */
 function sendAppend(state: RaftState, to: Peer, progress: Progress): boolean {
 	const { limits, timings, self } = state.options;
-	const index = progress.nextIndex - 1;
-	const term = state.entries.termAt(index);
-	if (term === undefined || index < state.entries.compactedIndex) return false;
+	const previousIndex = progress.nextIndex - 1;
+	const previousTerm = state.entries.termAt(previousIndex);
+	if (previousTerm === undefined || previousIndex < state.entries.compactedIndex) return false;
 
 	const entries = state.entries.slice(progress.nextIndex, limits.appendEntriesMax, limits.appendBytesMax);
 	const { commitIndex } = state;
@@ -38,7 +38,7 @@ function sendAppend(state: RaftState, to: Peer, progress: Progress): boolean {
 		kind: "append",
 		term: state.term,
 		from: self,
-		previous: { index, term },
+		previous: { index: previousIndex, term: previousTerm },
 		entries,
 		commitIndex,
 	};

@@ -39,7 +39,7 @@ const commands: Readonly<Record<string, Command>> = {
 		cluster.tick(id, 60);
 		cluster.deliver();
 		cluster.transcript.splice(before);
-		cluster.say(`${id} leads: ${cluster.leaders.includes(id)}`);
+		cluster.record(`${id} leads: ${cluster.leaders.includes(id)}`);
 	},
 	propose: (cluster, [id = "", ...values]) => {
 		for (const value of values) cluster.propose(id, value);
@@ -52,14 +52,14 @@ const commands: Readonly<Record<string, Command>> = {
 	restart: (cluster, [id = ""]) => void cluster.restart(id),
 	wipe: (cluster, [id = ""]) => cluster.wipe(id),
 	"hold-disk": (cluster, [id = ""]) => {
-		cluster.node(id).diskHeld = true;
+		cluster.node(id).isDiskPaused = true;
 	},
 	"release-disk": (cluster, [id = ""]) => {
-		cluster.node(id).diskHeld = false;
+		cluster.node(id).isDiskPaused = false;
 		cluster.settle(cluster.node(id));
 	},
 	snapshot: (cluster, [id = "", keep = "0"]) => cluster.snapshot(id, Number(keep)),
-	read: (cluster, [id = "", name = ""]) => on(cluster, id, ({ raft }) => raft.askLeadership(name)),
+	read: (cluster, [id = "", name = ""]) => on(cluster, id, ({ raft }) => raft.verifyLeadership(name)),
 	transfer: (cluster, [id = "", target]) => on(cluster, id, ({ raft }) => raft.transferLeadership(target, "transfer")),
 	"add-voter": (cluster, [id = "", added = ""]) =>
 		on(
@@ -82,7 +82,7 @@ const commands: Readonly<Record<string, Command>> = {
 			const { servers } = raft.configuration;
 			const members = servers.map((server) => server.id + (server.voter ? "" : "?")).join(" ");
 			const state = running ? raft.role : "down";
-			cluster.say(`${id} ${state} t${raft.term} last ${raft.lastIndex} commit ${raft.commitIndex} of (${members})`);
+			cluster.record(`${id} ${state} t${raft.term} last ${raft.lastIndex} commit ${raft.commitIndex} of (${members})`);
 		}
 	},
 	log: (cluster, ids) => {
@@ -92,7 +92,7 @@ const commands: Readonly<Record<string, Command>> = {
 				{ length: raft.lastIndex - raft.compactedIndex },
 				(_, at) => raft.compactedIndex + 1 + at,
 			);
-			cluster.say(`${id} log ${held.map((index) => `${index}/${raft.termAt(index)}`).join(" ")}`);
+			cluster.record(`${id} log ${held.map((index) => `${index}/${raft.termAt(index)}`).join(" ")}`);
 		}
 	},
 };
@@ -121,7 +121,7 @@ function play(script: string): string {
 		try {
 			command(cluster, args);
 		} catch (error) {
-			cluster.say(`refused: ${errorMessage(error)}`);
+			cluster.record(`refused: ${errorMessage(error)}`);
 		}
 		out.push(...cluster.transcript.splice(0));
 	}

@@ -84,7 +84,7 @@ export interface RaftState {
 	/** Whether the disk has the current term and vote. */
 	hardStateDurable: boolean;
 	/** Whether the current term and vote are in a batch that has been handed to the disk. */
-	hardStateTaken: boolean;
+	isHardStateBeingStored: boolean;
 	leader: Peer | undefined;
 	/** When this server last heard from the leader of this term. */
 	lastContactMs: number | undefined;
@@ -110,7 +110,7 @@ export interface RaftState {
 	 * IDs of the voters whose vote or pre-vote in the current election was granted by a replacement: a server that runs
 	 * at the voter's address with a different ID, usually because it has lost its data.
 	 */
-	votesInPlace: Set<string>;
+	votesByReplacements: Set<string>;
 	/** IDs of the voters that granted a vote or pre-vote in the current election while they were catching up. */
 	votesCatchingUp: Set<string>;
 	/** Set only while this server is the leader. */
@@ -135,12 +135,12 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 	const { hardState, snapshot, entries } = restored;
 	const first = entries[0];
 	const snapshotIndex = snapshot?.index ?? 0;
-	const before = first === undefined ? snapshotIndex : first.index - 1;
-	assert(before <= snapshotIndex, "no gap between snapshot and log");
+	const indexBeforeEntries = first === undefined ? snapshotIndex : first.index - 1;
+	assert(indexBeforeEntries <= snapshotIndex, "no gap between snapshot and log");
 
 	// The term of the entry before the first one is known only if the snapshot ends there, or if it is index 0.
-	const termInSnapshot = before === snapshot?.index ? snapshot.term : undefined;
-	const term = before === 0 ? 0 : termInSnapshot;
+	const termInSnapshot = indexBeforeEntries === snapshot?.index ? snapshot.term : undefined;
+	const term = indexBeforeEntries === 0 ? 0 : termInSnapshot;
 
 	const state: RaftState = {
 		options,
@@ -151,10 +151,10 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		catchUpGoal: undefined,
 		hasJustCaughtUp: false,
 		hardStateDurable: true,
-		hardStateTaken: false,
+		isHardStateBeingStored: false,
 		leader: undefined,
 		lastContactMs: undefined,
-		entries: new Entries({ index: before, term }, entries),
+		entries: new Entries({ index: indexBeforeEntries, term }, entries),
 		snapshot,
 		commitIndex: snapshot?.index ?? 0,
 		configurations: [{ index: snapshot?.configurationIndex ?? 0, configuration: snapshot?.configuration ?? noServers }],
@@ -162,7 +162,7 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		isElectionPostponed: false,
 		stalledAtMs: Number.NEGATIVE_INFINITY,
 		votes: new Set(),
-		votesInPlace: new Set(),
+		votesByReplacements: new Set(),
 		votesCatchingUp: new Set(),
 		leading: undefined,
 		calls: new Map(),
@@ -251,7 +251,7 @@ export function becomeFollower(state: RaftState, term: number): void {
 export function leaveRole(state: RaftState): void {
 	state.calls.clear();
 	state.votes = new Set();
-	state.votesInPlace = new Set();
+	state.votesByReplacements = new Set();
 	state.votesCatchingUp = new Set();
 
 	if (state.leading !== undefined) {
@@ -267,7 +267,7 @@ export function leaveRole(state: RaftState): void {
 /** Marks the term and the vote as changed, so that the next batch stores them. */
 export function hardStateChanged(state: RaftState): void {
 	state.hardStateDurable = false;
-	state.hardStateTaken = false;
+	state.isHardStateBeingStored = false;
 }
 
 /**
@@ -321,6 +321,6 @@ export function reply(state: RaftState, token: unknown, result: Response, confir
 	queue.push({ kind: "answer", token, response: result });
 }
 
-export function response(state: RaftState, success: boolean, noRetryBackoff = false): Response {
+export function buildResponse(state: RaftState, success: boolean, noRetryBackoff = false): Response {
 	return { term: state.term, success, lastIndex: state.entries.lastIndex, noRetryBackoff };
 }

@@ -14,7 +14,7 @@ export function startTransfer(state: RaftState, target: string | undefined, toke
 	if (leading.transfer !== undefined) throw transferRefused("another transfer is in progress");
 
 	const others = voters(activeConfiguration(state)).filter(({ id }) => id !== state.options.self.id);
-	const chosen = target ?? mostUpToDate(state, others);
+	const chosen = target ?? findMostUpToDate(state, others);
 	if (chosen === undefined) throw transferRefused("there is no other voter");
 	if (!others.some(({ id }) => id === chosen))
 		throw transferRefused(`${JSON.stringify(chosen)} is not one of the other voters`);
@@ -23,9 +23,9 @@ export function startTransfer(state: RaftState, target: string | undefined, toke
 	leading.transfer = { token, target: chosen, dueMs, timeoutNowSent: false };
 }
 
-function mostUpToDate(state: RaftState, others: readonly { readonly id: string }[]): string | undefined {
-	const matched = (id: string) => state.leading?.progress.get(id)?.matchIndex ?? 0;
-	return [...others].sort((a, b) => matched(b.id) - matched(a.id))[0]?.id;
+function findMostUpToDate(state: RaftState, others: readonly { readonly id: string }[]): string | undefined {
+	const matchIndexOf = (id: string) => state.leading?.progress.get(id)?.matchIndex ?? 0;
+	return [...others].sort((a, b) => matchIndexOf(b.id) - matchIndexOf(a.id))[0]?.id;
 }
 
 /** Advances the transfer: fails it after the timeout, or sends `timeout-now` once the target has all entries. */
@@ -49,6 +49,6 @@ export function transferStep(state: RaftState): void {
 	send(state, server, { kind: "timeout-now", from: self }, { timeoutMs: timings.electionTimeoutMs });
 }
 
-function transferRefused(why: string): DiscoError {
-	return new DiscoError("TRANSFER_REFUSED", `leadership cannot be transferred: ${why}`);
+function transferRefused(reason: string): DiscoError {
+	return new DiscoError("TRANSFER_REFUSED", `leadership cannot be transferred: ${reason}`);
 }

@@ -7,7 +7,7 @@ import { activeConfiguration, type RaftState } from "./state.ts";
  * current once a quorum has acknowledged this leader after the request, and everything that was committed at the time
  * of the request is applied, including this leader's first entry.
  */
-export function askLeadership(state: RaftState, token: unknown): void {
+export function startVerification(state: RaftState, token: unknown): void {
 	const { leading } = state;
 	if (leading === undefined) {
 		state.outputs.push({ kind: "not-leader", token });

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { snapshotPath } from "../log-directory.ts";
 import { assertEntrySize, logBusy, logClosed, logFailed, logNotStarted } from "../log-errors.ts";
 import { paced } from "../paced.ts";
-import { recover } from "../recover.ts";
+import { recoverLocalLog } from "../recover.ts";
 import {
 	type Committed,
 	type ForeignSnapshot,
@@ -67,7 +67,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	#failure: DiscoError | undefined;
 	#writer: SegmentWriter | undefined;
 	/** Set while proposals are being stored and applied, or a snapshot is being restored. */
-	#pumping: Promise<void> | undefined;
+	#processing: Promise<void> | undefined;
 	#snapshotting: Promise<void> | undefined;
 	#closing: Promise<void> | undefined;
 	#term = 0;
@@ -83,7 +83,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 
 	async start(): Promise<void> {
 		try {
-			const recovered = await recover(this.#options);
+			const recovered = await recoverLocalLog(this.#options);
 			this.#writer = recovered.writer;
 			this.#term = recovered.lastTerm + 1;
 			this.#snapshotIndex = recovered.snapshotIndex;
@@ -118,12 +118,12 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	async restore(snapshot: ForeignSnapshot): Promise<number> {
-		while (this.#pumping !== undefined) await this.#pumping;
+		while (this.#processing !== undefined) await this.#processing;
 		this.#assertRunning();
 
 		const restoring = this.#restore(snapshot);
 		// Mark the log as busy, so that new proposals are queued during the restore. `#resume` processes them afterwards.
-		this.#pumping = restoring.then(
+		this.#processing = restoring.then(
 			() => this.#resume(),
 			() => this.#resume(),
 		);
@@ -150,7 +150,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 
 	async #close(): Promise<void> {
 		if (this.#role === "leader") this.#role = "stopped";
-		await this.#pumping;
+		await this.#processing;
 		await this.#snapshotting;
 		await this.#writer?.closeSegment();
 	}
@@ -166,12 +166,12 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		return new Promise((resolve, reject) => {
 			this.#pending.push({ command, resolve, reject });
 			this.#pendingBytes += sizeBytes;
-			this.#pumping ??= this.#pump();
+			this.#processing ??= this.#processPending();
 		});
 	}
 
 	/** Stores and applies batches until no proposals are left. Never throws. */
-	async #pump(): Promise<void> {
+	async #processPending(): Promise<void> {
 		// Wait for one microtask, so that the first batch includes everything that is proposed synchronously after this
 		// call.
 		await undefined;
@@ -187,22 +187,22 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			}
 		}
 
-		this.#pumping = undefined;
+		this.#processing = undefined;
 	}
 
 	async #resume(): Promise<void> {
-		this.#pumping = undefined;
-		if (this.#pending.length > 0) this.#pumping = this.#pump();
+		this.#processing = undefined;
+		if (this.#pending.length > 0) this.#processing = this.#processPending();
 	}
 
 	/**
 	 * Restores the state and writes it as a snapshot. If a crash leaves older segments behind, the next start ignores
 	 * them, because the snapshot has a higher index.
 	 */
-	async #restore({ pieces, newestIndex, giveWay }: ForeignSnapshot): Promise<number> {
+	async #restore({ pieces, newestIndex, yieldToEventLoop }: ForeignSnapshot): Promise<number> {
 		const { disk, dir, machine } = this.#options;
 		await this.#snapshotting;
-		await machine.restore(paced(pieces, giveWay));
+		await machine.restore(paced(pieces, yieldToEventLoop));
 
 		const head = { index: Math.max(this.#lastIndex, newestIndex) + 1, term: this.#term };
 		const previous = this.#snapshotIndex;

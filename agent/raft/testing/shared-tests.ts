@@ -22,9 +22,9 @@ class Recorder implements StateMachine<string> {
 	}
 
 	async restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-		let whole = "";
-		for await (const piece of pieces) whole += decodeText(piece);
-		this.applied = new Map(JSON.parse(whole));
+		let json = "";
+		for await (const piece of pieces) json += decodeText(piece);
+		this.applied = new Map(JSON.parse(json));
 	}
 }
 
@@ -51,10 +51,10 @@ export class List implements StateMachine<number> {
 	}
 
 	async restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-		let whole = "";
-		for await (const piece of pieces) whole += decodeText(piece);
+		let json = "";
+		for await (const piece of pieces) json += decodeText(piece);
 		try {
-			this.items = JSON.parse(whole);
+			this.items = JSON.parse(json);
 		} catch (error) {
 			throw new DiscoError("SNAPSHOT_INVALID", "the list is not JSON", { cause: error });
 		}
@@ -64,7 +64,7 @@ export class List implements StateMachine<number> {
 export const foreignSnapshot = (content: string, newestIndex: number): ForeignSnapshot => ({
 	pieces: [...content].map(bytes),
 	newestIndex,
-	giveWay: settle,
+	yieldToEventLoop: settle,
 });
 
 /** An implementation of the log that must pass the same tests as the others. */
@@ -75,11 +75,11 @@ export interface TestedEngine {
 	/** Resolves when a started log accepts proposals. */
 	readonly ready?: (log: ReplicatedLog<unknown>) => Promise<void>;
 	/** Whether a restore uses up log indexes even if the state machine rejects the snapshot. */
-	readonly refusedUsesIndex: boolean;
+	readonly rejectedRestoreAdvancesIndex: boolean;
 }
 
 /** Defines the tests that every implementation of `ReplicatedLog` must pass. */
-export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine): void {
+export function testEngine({ name, make, ready, rejectedRestoreAdvancesIndex }: TestedEngine): void {
 	async function startLog<Result>(machine: StateMachine<Result>): Promise<ReplicatedLog<Result>> {
 		const log = make(machine);
 		await log.start();
@@ -129,15 +129,15 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 		it.each([
 			{ newestIndex: 2, expected: 5 },
 			{ newestIndex: 900, expected: 901 },
-		])("replaces the state with a foreign snapshot of index $newestIndex and continues at $expected", async (given) => {
+		])("replaces the state with a foreign snapshot of index $newestIndex and continues at $expected", async (testCase) => {
 			const machine = new List();
 			const log = await startLog(machine);
 			for (const command of ["a", "b", "c"]) await log.propose(bytes(command));
 
-			expect(await log.restore(foreignSnapshot('["x"]', given.newestIndex))).toBe(given.expected);
+			expect(await log.restore(foreignSnapshot('["x"]', testCase.newestIndex))).toBe(testCase.expected);
 			expect(machine.items).toEqual(["x"]);
 
-			expect(await log.propose(bytes("d"))).toEqual({ index: given.expected + 1, result: 2 });
+			expect(await log.propose(bytes("d"))).toEqual({ index: testCase.expected + 1, result: 2 });
 			await log.close();
 		});
 
@@ -148,7 +148,7 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 
 			await expect(log.restore(foreignSnapshot("[", 900))).rejects.toMatchObject({ code: "SNAPSHOT_INVALID" });
 			expect(machine.items).toEqual(["a"]);
-			expect((await log.propose(bytes("b"))).index).toBe(refusedUsesIndex ? 902 : 3);
+			expect((await log.propose(bytes("b"))).index).toBe(rejectedRestoreAdvancesIndex ? 902 : 3);
 			await log.close();
 		});
 	});

@@ -157,8 +157,8 @@ export function decodeRequest(type: number, reader: Reader): ReceivedRequest {
 function decodeSnapshotRequest(reader: Reader): ReceivedRequest {
 	const wire = wireSnapshotRequest.read(reader);
 	if (wire.SnapshotVersion !== snapshotVersion)
-		throw invalid(`unsupported snapshot version ${wire.SnapshotVersion}; expected ${snapshotVersion}`);
-	if (wire.Size < 0) throw invalid(`negative snapshot size ${wire.Size}`);
+		throw malformedMessage(`unsupported snapshot version ${wire.SnapshotVersion}; expected ${snapshotVersion}`);
+	if (wire.Size < 0) throw malformedMessage(`negative snapshot size ${wire.Size}`);
 
 	const request: SnapshotRequest = {
 		kind: "snapshot",
@@ -270,7 +270,7 @@ export function encodeConfiguration({ servers }: Configuration): Uint8Array {
 
 /** Decodes a configuration. Treats servers in the obsolete "staging" state (2) as non-voters. */
 export function decodeConfiguration(encoded: Uint8Array | null): Configuration {
-	if (encoded === null) throw invalid("a configuration is missing");
+	if (encoded === null) throw malformedMessage("a configuration is missing");
 	const { Servers } = wireConfiguration.read(new Reader(encoded));
 	return {
 		servers: (Servers ?? []).map(({ Suffrage, ID, Address }) => ({ id: ID, address: Address, voter: Suffrage === 0 })),
@@ -292,9 +292,9 @@ function toWireLog({ index, term, type, data, configuration }: Entry): WireLog {
 /** Decodes an entry. Copies its data, because the entry outlives the buffer that it came in. */
 function fromWireLog({ Index: index, Term: term, Type, Data, Extensions }: WireLog): Entry {
 	const type = entryTypes.get(Type);
-	if (type === undefined) throw invalid(`entry ${index} has unknown type ${Type}`);
+	if (type === undefined) throw malformedMessage(`entry ${index} has unknown type ${Type}`);
 	if (Extensions !== null && Extensions.length > 0)
-		throw invalid(`entry ${index} is a chunk of a larger entry (it has extensions), which disco never writes`);
+		throw malformedMessage(`entry ${index} is a chunk of a larger entry (it has extensions), which disco never writes`);
 	if (type === "configuration") return { index, term, type, data: empty, configuration: decodeConfiguration(Data) };
 	return { index, term, type, data: Data?.slice() ?? empty };
 }
@@ -304,10 +304,10 @@ function buildHeader({ id, address }: Peer) {
 }
 
 function decodePeer({ ID, Addr }: { readonly ID: Uint8Array | null; readonly Addr: Uint8Array | null }): Peer {
-	if (ID === null || Addr === null) throw invalid("the sender's ID or address is missing");
+	if (ID === null || Addr === null) throw malformedMessage("the sender's ID or address is missing");
 	return { id: decoder.decode(ID), address: decoder.decode(Addr) };
 }
 
-function invalid(what: string): DiscoError {
-	return new DiscoError("MSGPACK_INVALID", `malformed Raft message: ${what}`);
+function malformedMessage(reason: string): DiscoError {
+	return new DiscoError("MSGPACK_INVALID", `malformed Raft message: ${reason}`);
 }

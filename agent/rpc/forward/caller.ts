@@ -17,7 +17,7 @@ const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 const nanosecondsPerMs = 1e6;
 /** A reply up to this size is assumed to hold a short list, which servers send without applying the caller's filter. */
-const shortBytesMax = 64 * 1024;
+const shortListBytesMax = 64 * 1024;
 
 /** Describes how a call is routed and retried. */
 export interface CallKind {
@@ -113,14 +113,14 @@ async function sendReadOnce<Argument extends ReadArgument, Reply extends QueryMe
 	const baseKey = JSON.stringify([method.name, cacheKey, fields, options.token]);
 	// Servers filter long lists, so each filter needs its own cache entry. Short lists arrive unfiltered, so all filters
 	// can share one entry.
-	const keyFor = ({ length }: Uint8Array) => (length > shortBytesMax ? baseKey + (options.filter ?? "") : baseKey);
+	const keyForReply = ({ length }: Uint8Array) => (length > shortListBytesMax ? baseKey + (options.filter ?? "") : baseKey);
 
 	function* decode(encoded: Uint8Array): Steps<Result<Value>> {
 		return yield* toResult(request, yield* readReply(method.reply, encoded));
 	}
 
 	// Replace the method's reply codec with a reader that consults the cache before it decodes.
-	const reply = { readEncoded: (encoded: Uint8Array) => cache.getOrDecode(keyFor(encoded), encoded, decode) };
+	const reply = { readEncoded: (encoded: Uint8Array) => cache.getOrDecode(keyForReply(encoded), encoded, decode) };
 	return sendRawRead(caller, { name: method.name, argument: method.argument, reply }, fields, options);
 }
 
@@ -227,7 +227,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		name: method.name,
 		isRead: true,
 		argument: method.argument,
-		async answer(argument, call) {
+		async handle(argument, call) {
 			const result = await read(argument, toReadOptions(argument, call));
 			const { value } = result;
 
@@ -235,15 +235,15 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			// to need encoding in parts.
 			if (!Array.isArray(value) && !(value instanceof Map)) {
 				const reply = buildReply(result);
-				if (method.reply.long?.is(reply) === true) return encodeReply(reply);
+				if (method.reply.long?.isLong(reply) === true) return encodeReply(reply);
 				return (writer) => method.reply.write(writer, reply);
 			}
 
 			const parts = await encodeList(result, value);
 
-			const [only] = parts;
+			const [firstPart] = parts;
 			// A reply with a single part is appended to the header, so that both are sent in one write.
-			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
+			return firstPart !== undefined && parts.length === 1 ? (writer) => writer.append(firstPart) : parts;
 		},
 	};
 }
@@ -268,7 +268,7 @@ function* collectParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readon
 	}
 }
 
-const noMeta = Object.fromEntries(Object.entries(queryMeta).map(([name, codec]) => [name, codec.zero])) as QueryMeta;
+const emptyQueryMeta = Object.fromEntries(Object.entries(queryMeta).map(([name, codec]) => [name, codec.zero])) as QueryMeta;
 
 export function toQueryMeta({
 	index,
@@ -277,7 +277,7 @@ export function toQueryMeta({
 	filteredByAcls,
 }: Omit<Result<unknown>, "value">): QueryMeta {
 	return {
-		...noMeta,
+		...emptyQueryMeta,
 		Index: index,
 		KnownLeader: knownLeader,
 		LastContact: Math.round(lastContactMs * nanosecondsPerMs),

@@ -19,7 +19,7 @@ const waitGraceMs = 7_000;
  * A client switches to another server every two to three minutes. In large datacenters it does so less often, so that
  * each server gets about 64 switching agents per second.
  */
-const rebalanceMsMin = 120_000;
+const rebalanceIntervalMsMin = 120_000;
 const rebalancesPerSecond = 64;
 const pingTimeoutMs = 5_000;
 const warnIntervalMs = 10_000;
@@ -62,9 +62,9 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 	const hold = createHold(deps);
 	const leader = createLeaderTracker({ ...deps, servers: orderedServers });
 	/** When the last warning about a server was logged, by address. */
-	const warnedMs = new Map<string, number>();
+	const lastWarningAtMs = new Map<string, number>();
 	let order: readonly string[] = [];
-	let orderedMs = Number.NEGATIVE_INFINITY;
+	let orderedAtMs = Number.NEGATIVE_INFINITY;
 	let timer = clock.after(nextRebalanceMs(), rebalance);
 
 	/**
@@ -73,18 +73,18 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 	 */
 	function orderedServers(): readonly string[] {
 		const nowMs = clock.monotonicMs();
-		if (nowMs - orderedMs < serversAgeMsMax && order.length > 0) return order;
-		orderedMs = nowMs;
+		if (nowMs - orderedAtMs < serversAgeMsMax && order.length > 0) return order;
+		orderedAtMs = nowMs;
 
-		const known = deps.servers();
-		if (known.length === order.length && order.every((each) => known.includes(each))) return order;
+		const aliveServers = deps.servers();
+		if (aliveServers.length === order.length && order.every((each) => aliveServers.includes(each))) return order;
 
-		const retained = order.filter((each) => known.includes(each));
-		const added = known.filter((each) => !retained.includes(each));
+		const retained = order.filter((each) => aliveServers.includes(each));
+		const added = aliveServers.filter((each) => !retained.includes(each));
 		order = [...retained, ...shuffle(added, random)];
 
 		connections.keepOnly(order);
-		for (const each of warnedMs.keys()) if (!order.includes(each)) warnedMs.delete(each);
+		for (const each of lastWarningAtMs.keys()) if (!order.includes(each)) lastWarningAtMs.delete(each);
 		return order;
 	}
 
@@ -93,8 +93,8 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 	 */
 	function logUnreachable(address: string, method: string, error: unknown): void {
 		const nowMs = clock.monotonicMs();
-		const warnedRecently = nowMs - (warnedMs.get(address) ?? Number.NEGATIVE_INFINITY) < warnIntervalMs;
-		if (!warnedRecently) warnedMs.set(address, nowMs);
+		const warnedRecently = nowMs - (lastWarningAtMs.get(address) ?? Number.NEGATIVE_INFINITY) < warnIntervalMs;
+		if (!warnedRecently) lastWarningAtMs.set(address, nowMs);
 
 		const fields = { server: address, method, error: errorMessage(error) };
 		logger[warnedRecently ? "debug" : "warn"]("a server is not responding; trying the next one", fields);
@@ -107,7 +107,7 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 	function nextRebalanceMs(): number {
 		const servers = Math.max(1, deps.servers().length);
 		const spreadMs = ((deps.memberCount?.() ?? 0) / servers / rebalancesPerSecond) * 1000;
-		return Math.max(rebalanceMsMin * (1 + random.next() / 2), spreadMs);
+		return Math.max(rebalanceIntervalMsMin * (1 + random.next() / 2), spreadMs);
 	}
 
 	function rebalance(): void {
@@ -141,10 +141,10 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 		cache: createReplyCache(),
 		address: preferredServer,
 		call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply> {
-			const beganMs = clock.monotonicMs();
+			const startedAtMs = clock.monotonicMs();
 
 			async function callServer(address: string): Promise<Reply> {
-				const waitMs = remainingWaitMs(kind.waitMs, clock.monotonicMs() - beganMs);
+				const waitMs = remainingWaitMs(kind.waitMs, clock.monotonicMs() - startedAtMs);
 				const options = { timeoutMs: computeCallTimeoutMs(waitMs), signal: kind.signal };
 				try {
 					return await connections.call(address, method, withWait(argument, waitMs), options);
@@ -161,7 +161,7 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 				try {
 					return await callServer(address);
 				} catch (error) {
-					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") leader.failed();
+					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") leader.markFailed();
 					if (!isSafeToRetry(error, kind.isRead)) throw error;
 				}
 				return callServer(preferredServer());

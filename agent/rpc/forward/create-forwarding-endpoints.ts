@@ -25,7 +25,7 @@ export interface ForwardingOptions {
 	 * A server's own endpoints, which fail with `NO_LEADER` for calls that only the leader may handle. Undefined on a
 	 * client agent.
 	 */
-	readonly own: GuardedEndpoints | undefined;
+	readonly ownEndpoints: GuardedEndpoints | undefined;
 	/** Returns whether this server is the leader and its state is up to date. If so, `ownEndpoints` handle every call. */
 	readonly leads: () => boolean;
 	/**
@@ -49,7 +49,7 @@ export interface ForwardingOptions {
 
 export interface ForwardingEndpoints extends GuardedEndpoints {
 	/** Asks a server to broadcast a user event in the given datacenter. Only client agents have this. */
-	readonly spreadEvent?: (datacenter: string, event: EncodedEvent) => Promise<void>;
+	readonly broadcastEvent?: (datacenter: string, event: EncodedEvent) => Promise<void>;
 	/** Closes the connections. Calls in progress fail with `CONNECTION_LOST`. */
 	close(): Promise<void>;
 }
@@ -60,19 +60,19 @@ export interface ForwardingEndpoints extends GuardedEndpoints {
  * (see `endpoints.ts`).
  */
 export function createForwardingEndpoints(options: ForwardingOptions): ForwardingEndpoints {
-	const { own, event } = options;
+	const { ownEndpoints, event } = options;
 	const holdTimeoutMs = options.holdTimeoutMs ?? holdTimeoutMsDefault;
 	const connections = createServerConnections(options);
 
 	// A client agent has no state, so it sends its calls to a server.
-	if (own === undefined) {
+	if (ownEndpoints === undefined) {
 		const caller = createClientCaller({ ...options, holdTimeoutMs, connections });
 		return {
 			...checkedByServers<Endpoints>(remoteEndpoints(caller, options), (...args) =>
 				requestAclExplanation(caller, ...args),
 			),
 			...(event === undefined ? {} : { event }),
-			spreadEvent: (datacenter, event) => broadcastEventViaServer(caller, datacenter, event),
+			broadcastEvent: (datacenter, event) => broadcastEventViaServer(caller, datacenter, event),
 			async close() {
 				caller.close();
 				await connections.close();
@@ -84,11 +84,11 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 	const remote = remoteEndpoints(createLeaderCaller({ ...options, connections }), options);
 	const { untilAclStored } = options;
 	const acl = untilAclStored === undefined ? remote.acl : waitForLocalAclWrites(remote.acl, untilAclStored);
-	const leader = { ...remote, acl };
+	const leaderEndpoints = { ...remote, acl };
 	const hold = createHold({ ...options, holdTimeoutMs });
 
 	return {
-		...routeToLeader({ own, leader, leads: options.leads, hold, clock: options.clock }),
+		...routeToLeader({ ownEndpoints, leader: leaderEndpoints, leads: options.leads, hold, clock: options.clock }),
 		...(event === undefined ? {} : { event }),
 		close: () => connections.close(),
 	};

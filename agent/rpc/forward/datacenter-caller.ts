@@ -56,18 +56,18 @@ export function createDatacenterCaller(deps: {
 			return address;
 		},
 		async call(method, argument, { isRead, waitMs, signal }) {
-			const beganMs = clock.monotonicMs();
-			const untilMs = beganMs + failoverMsMax;
+			const startedAtMs = clock.monotonicMs();
+			const failoverDeadlineMs = startedAtMs + failoverMsMax;
 
 			const callServer = (address: string) => {
-				const remainingMs = remainingWaitMs(waitMs, clock.monotonicMs() - beganMs);
+				const remainingMs = remainingWaitMs(waitMs, clock.monotonicMs() - startedAtMs);
 				return connections.call(address, method, withWait(argument, remainingMs), {
 					timeoutMs: computeCallTimeoutMs(remainingMs),
 					signal,
 				});
 			};
 
-			let failure: unknown;
+			let lastError: unknown;
 			for (const address of router.route(datacenter)) {
 				try {
 					const reply = await (isRead ? retryIfReplaced(() => callServer(address)) : callServer(address));
@@ -76,26 +76,26 @@ export function createDatacenterCaller(deps: {
 				} catch (error) {
 					// The server replied with an error, or the caller cancelled: do not try another server.
 					if (!isUnreachable(error)) throw error;
-					router.failed(datacenter, address);
+					router.markFailed(datacenter, address);
 
-					const text = errorMessage(error);
-					const level = lastFailures.get(address) === text ? "debug" : "warn";
-					lastFailures.set(address, text);
+					const message = errorMessage(error);
+					const level = lastFailures.get(address) === message ? "debug" : "warn";
+					lastFailures.set(address, message);
 					logger[level]("a server in another datacenter is not responding", {
 						datacenter,
 						server: address,
 						method: method.name,
-						error: text,
+						error: message,
 					});
 
-					failure = error;
-					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= untilMs) break;
+					lastError = error;
+					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= failoverDeadlineMs) break;
 				}
 			}
 
 			// Replace the connection error's code. Otherwise the agent that called us would conclude that this server is
 			// unreachable, rather than the other datacenter.
-			throw datacenterUnreachable(datacenter, errorMessage(failure), failure);
+			throw datacenterUnreachable(datacenter, errorMessage(lastError), lastError);
 		},
 	};
 }

@@ -17,7 +17,7 @@ export interface DatacenterEndpoints extends Datacenters {
 	/** Returns the endpoints that send calls to a datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	endpointsOf(datacenter: string): RemoteEndpoints;
 	/** Sends a user event to the agents of a datacenter. */
-	spreadEvent(datacenter: string, event: EncodedEvent): Promise<void>;
+	broadcastEvent(datacenter: string, event: EncodedEvent): Promise<void>;
 	/**
 	 * Called when the servers have changed. Closes the connections to servers that are no longer alive, so that pending
 	 * calls to them fail instead of waiting for a timeout.
@@ -43,7 +43,7 @@ export function createDatacenterEndpoints(deps: {
 	/** Returns the network for connections to that datacenter's servers. */
 	readonly networkTo: (datacenter: string) => Network;
 	/** Maps a request's token to the token that is sent to other datacenters. */
-	readonly tokenElsewhere?: (token: string) => string;
+	readonly mapOutgoingToken?: (token: string) => string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
@@ -57,31 +57,31 @@ export function createDatacenterEndpoints(deps: {
 		// growing `remotes`.
 		if (!remotes.has(datacenter)) router.route(datacenter);
 
-		let found = remotes.get(datacenter);
-		if (found === undefined) {
+		let remote = remotes.get(datacenter);
+		if (remote === undefined) {
 			const { clock } = deps;
 			const network = deps.networkTo(datacenter);
 			const connections = createServerConnections({ network, clock, connectTimeoutMs });
 			const caller = withMappedTokens(
 				createDatacenterCaller({ ...deps, datacenter, router, connections }),
-				deps.tokenElsewhere,
+				deps.mapOutgoingToken,
 			);
-			found = { connections, caller, endpoints: remoteEndpoints(caller, { network, clock }) };
-			remotes.set(datacenter, found);
+			remote = { connections, caller, endpoints: remoteEndpoints(caller, { network, clock }) };
+			remotes.set(datacenter, remote);
 		}
 
-		return found;
+		return remote;
 	}
 
 	return {
 		names: () => router.names(),
 		coordinates: () => router.coordinates(),
 		async instances(datacenter: string, query: QueryService, { limit, token }) {
-			const read: ReadOptions = { datacenter, token, consistency: "default", minIndex: 0, maxWaitMs: 0 };
-			return (await getOrCreateRemote(datacenter).endpoints.query.instances(query, limit, read)).value;
+			const readOptions: ReadOptions = { datacenter, token, consistency: "default", minIndex: 0, maxWaitMs: 0 };
+			return (await getOrCreateRemote(datacenter).endpoints.query.instances(query, limit, readOptions)).value;
 		},
 		endpointsOf: (datacenter) => getOrCreateRemote(datacenter).endpoints,
-		spreadEvent: (datacenter, event) =>
+		broadcastEvent: (datacenter, event) =>
 			broadcastEventViaServer(getOrCreateRemote(datacenter).caller, datacenter, event),
 		serversChanged() {
 			const known = servers();
@@ -98,13 +98,13 @@ export function createDatacenterEndpoints(deps: {
 }
 
 /** Wraps a caller so that it replaces the token in each request with the result of `mapOutgoingToken`. */
-function withMappedTokens(caller: Caller, tokenElsewhere: ((token: string) => string) | undefined): Caller {
-	if (tokenElsewhere === undefined) return caller;
+function withMappedTokens(caller: Caller, mapOutgoingToken: ((token: string) => string) | undefined): Caller {
+	if (mapOutgoingToken === undefined) return caller;
 	return {
 		...caller,
 		call(method, argument, kind) {
 			const { Token: token } = argument as { readonly Token?: unknown };
-			const mapped = typeof token === "string" ? { ...argument, Token: tokenElsewhere(token) } : argument;
+			const mapped = typeof token === "string" ? { ...argument, Token: mapOutgoingToken(token) } : argument;
 			return caller.call(method, mapped, kind);
 		},
 	};

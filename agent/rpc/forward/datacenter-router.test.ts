@@ -70,7 +70,7 @@ describe("a datacenter's servers", () => {
 		expect(order.toSorted()).toEqual(["a", "b", "c"]);
 		expect(router.route("dc2")).toEqual(order);
 		const [first = "", ...others] = order;
-		router.failed("dc2", first);
+		router.markFailed("dc2", first);
 		expect(router.route("dc2")).toEqual([...others, first]);
 		// A server that gossip reports as failed is skipped. When it recovers, it is tried last.
 		pool.servers = three.map((each) => ({ ...each, isAlive: each.address !== others[0] }));

@@ -35,7 +35,7 @@ export interface DatacenterRouter {
 	 */
 	route(datacenter: string): readonly string[];
 	/** Called when a server did not respond. From now on it is tried last. */
-	failed(datacenter: string, address: string): void;
+	markFailed(datacenter: string, address: string): void;
 }
 
 export function createDatacenterRouter(deps: {
@@ -48,29 +48,29 @@ export function createDatacenterRouter(deps: {
 	readonly clock: Clock;
 	readonly random: Random;
 }): DatacenterRouter {
-	const { datacenter: own, servers, clock, random } = deps;
+	const { datacenter: localDatacenter, servers, clock, random } = deps;
 	// For each datacenter, the order in which its servers are tried, and when that order expires.
 	const orders = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
 
 	function groupByDatacenter(): Map<string, WanServer[]> {
-		const found = new Map<string, WanServer[]>();
+		const groups = new Map<string, WanServer[]>();
 		for (const server of servers()) {
-			const known = found.get(server.datacenter);
-			if (known === undefined) found.set(server.datacenter, [server]);
+			const known = groups.get(server.datacenter);
+			if (known === undefined) groups.set(server.datacenter, [server]);
 			else known.push(server);
 		}
-		return found;
+		return groups;
 	}
 
 	function names(): readonly string[] {
 		const from = deps.coordinate();
 		const all = groupByDatacenter();
-		if (!all.has(own)) all.set(own, []);
+		if (!all.has(localDatacenter)) all.set(localDatacenter, []);
 
 		// The distance -1 sorts this datacenter first.
 		const distances = [...all].map(([name, list]) => ({
 			name,
-			seconds: name === own ? -1 : medianSeconds(from, list),
+			seconds: name === localDatacenter ? -1 : medianDistanceSeconds(from, list),
 		}));
 		distances.sort((a, b) => {
 			if (a.seconds !== b.seconds) return a.seconds - b.seconds;
@@ -125,7 +125,7 @@ export function createDatacenterRouter(deps: {
 			orders.delete(datacenter);
 			throw datacenterUnreachable(datacenter, "all its servers have failed");
 		},
-		failed(datacenter, address) {
+		markFailed(datacenter, address) {
 			const order = orders.get(datacenter);
 			if (order === undefined || !order.addresses.includes(address)) return;
 			const addresses = [...order.addresses.filter((each) => each !== address), address];
@@ -138,8 +138,8 @@ export function createDatacenterRouter(deps: {
  * Returns the error for a datacenter that cannot be reached. Its message begins like Consul's, because callers match on
  * that text.
  */
-export function datacenterUnreachable(datacenter: string, why: string, cause?: unknown): DiscoError {
-	const text = `Remote DC has no server currently reachable: ${datacenter}: ${why}`;
+export function datacenterUnreachable(datacenter: string, reason: string, cause?: unknown): DiscoError {
+	const text = `Remote DC has no server currently reachable: ${datacenter}: ${reason}`;
 	return new DiscoError("DATACENTER_UNREACHABLE", text, { retryable: true, cause });
 }
 
@@ -147,7 +147,7 @@ export function datacenterUnreachable(datacenter: string, why: string, cause?: u
  * Returns the median network distance (estimated round-trip time) to the servers, or the upper middle value if their
  * count is even. A server without a coordinate counts as infinitely far away.
  */
-function medianSeconds(from: Coordinate | undefined, servers: readonly WanServer[]): number {
+function medianDistanceSeconds(from: Coordinate | undefined, servers: readonly WanServer[]): number {
 	const distances = servers
 		.map(({ coordinate }) =>
 			from === undefined || coordinate === undefined ? Number.POSITIVE_INFINITY : distanceSeconds(from, coordinate),

@@ -14,7 +14,7 @@ import type { Endpoints, UserEvent, WriteOptions } from "../../endpoints/endpoin
 import { createDatacenterEndpoints } from "./datacenter-endpoints.ts";
 import type { WanServer } from "./datacenter-router.ts";
 import { routeToDatacenters } from "./route-datacenters.ts";
-import { createClientEndpoints, during, serve } from "./testing/server-pair.ts";
+import { createClientEndpoints, advanceUntilSettled, serve } from "./testing/server-pair.ts";
 
 const there = { ...read, datacenter: "dc2" };
 const writeThere = { ...write, datacenter: "dc2" };
@@ -40,15 +40,15 @@ async function startDatacenters() {
 			random: fakeRandom(3),
 			logger: silentLogger,
 		});
-		const { endpoints: own } = await startServer({
+		const { endpoints: ownEndpoints } = await startServer({
 			fakeClock: clock,
 			datacenter,
 			datacenters,
 			sendEventElsewhere: (event: UserEvent, options: WriteOptions) =>
-				datacenters.spreadEvent(options.datacenter, { ...event, token: options.token }),
+				datacenters.broadcastEvent(options.datacenter, { ...event, token: options.token }),
 		});
 		const endpoints = routeToDatacenters({
-			own,
+			ownEndpoints,
 			datacenter,
 			endpointsOf: (name) => datacenters.endpointsOf(name),
 		}) as Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
@@ -62,18 +62,18 @@ async function startDatacenters() {
 			fireEvent: async (wanted, event) => {
 				const { name, payload } = event;
 				if (wanted === datacenter) events.push(`${datacenter} ${name} ${new TextDecoder().decode(payload)}`);
-				else await datacenters.spreadEvent(wanted, event);
+				else await datacenters.broadcastEvent(wanted, event);
 			},
 		});
 
 		pool.servers.push({ node: host, datacenter, address: `${host}:8300`, isAlive: true, coordinate: undefined });
-		return { endpoints, own, datacenters };
+		return { endpoints, ownEndpoints, datacenters };
 	}
 
 	const first = await server("dc1", "10.1.0.1");
 	const second = await server("dc2", "10.2.0.1");
 	const client = createClientEndpoints({ network: network.host("10.1.0.4"), clock, servers: ["10.1.0.1:8300"] });
-	const settle = <Value>(promise: Promise<Value>) => during(clock, promise, { limitMs: 60_000, stepMs: 5 });
+	const settle = <Value>(promise: Promise<Value>) => advanceUntilSettled(clock, promise, { limitMs: 60_000, stepMs: 5 });
 	const replaceConnections = () => Promise.all(listeners.map((each) => each()));
 	return { replaceConnections, clock, network, pool, events, first, second, client, settle };
 }
@@ -114,7 +114,7 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		);
 
 		expect((await settle(session.list(there))).value.map((each) => each.id)).toEqual([id]);
-		expect((await settle(second.own.session.list(read))).value.map((each) => each.id)).toEqual([id]);
+		expect((await settle(second.ownEndpoints.session.list(read))).value.map((each) => each.id)).toEqual([id]);
 		const get = { kind: "kv", verb: "get", key: "none", value: bytes(""), flags: 0n, index: 0, session: "" } as const;
 		expect((await settle(txn.run([get], there))).errors).toHaveLength(1);
 		expect((await settle(query.list(there))).value).toEqual([]);

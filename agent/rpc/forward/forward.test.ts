@@ -6,7 +6,7 @@ import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import { createClientEndpoints, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
+import { createClientEndpoints, advanceUntilSettled, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
 const noLeader = { code: "NO_LEADER" };
@@ -79,7 +79,7 @@ describe("blocking queries over RPC", () => {
 		expect(clock.pendingCount).toBeLessThan(100);
 		for (const end of ends) end.abort();
 
-		const outcomes = await during(clock, Promise.all(asked));
+		const outcomes = await advanceUntilSettled(clock, Promise.all(asked));
 		expect(new Set(outcomes.map((each) => (each as { code?: string }).code))).toEqual(new Set(["WAIT_ABORTED"]));
 		await clock.advanceAsync(5);
 		expect(waits).toHaveLength(0);
@@ -115,12 +115,12 @@ describe("a client", () => {
 			clock,
 			servers: ["10.0.0.3:8300", "10.0.0.4:8300"],
 		});
-		const first = await during(clock, client.status.leader());
+		const first = await advanceUntilSettled(clock, client.status.leader());
 		network.crash(first);
 
-		const second = await during(clock, client.status.leader(), { limitMs: 10_000 });
+		const second = await advanceUntilSettled(clock, client.status.leader(), { limitMs: 10_000 });
 		expect(second).not.toBe(first);
-		await during(clock, client.status.leader());
+		await advanceUntilSettled(clock, client.status.leader());
 		expect(asked).toEqual([first, second, second]);
 	});
 
@@ -144,9 +144,9 @@ describe("a client", () => {
 			clock,
 			servers: hosts.map((host) => `${host}:8300`),
 		});
-		cutOff = await during(clock, client.status.leader());
-		expect(await during(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({ knownLeader: true });
-		expect(hosts.filter((host) => host !== cutOff)).toContain(await during(clock, client.status.leader()));
+		cutOff = await advanceUntilSettled(clock, client.status.leader());
+		expect(await advanceUntilSettled(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({ knownLeader: true });
+		expect(hosts.filter((host) => host !== cutOff)).toContain(await advanceUntilSettled(clock, client.status.leader()));
 	});
 
 	it("periodically rebalances across the servers that reply", async () => {
@@ -162,7 +162,7 @@ describe("a client", () => {
 
 		const seen = new Set<string>();
 		for (let round = 0; round < 20; round++) {
-			seen.add(await during(clock, client.status.leader()));
+			seen.add(await advanceUntilSettled(clock, client.status.leader()));
 			await clock.advanceAsync(181_000);
 		}
 		expect(seen).toEqual(new Set(["10.0.0.3", "10.0.0.4", "10.0.0.5"]));
@@ -220,13 +220,13 @@ describe("a client", () => {
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 		const servers = ["10.0.0.3:8300", serverAddress];
 		const other = createClientEndpoints({ network: network.host("10.0.0.9"), clock, servers });
-		await during(clock, other.kv.get("a", read), { limitMs: 10_000 });
-		await during(clock, client.status.leader());
+		await advanceUntilSettled(clock, other.kv.get("a", read), { limitMs: 10_000 });
+		await advanceUntilSettled(clock, client.status.leader());
 		calls = 0;
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 
 		const writer = createClientEndpoints({ network: network.host("10.0.0.8"), clock, servers: ["10.0.0.3:8300"] });
-		await expect(during(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 })).rejects.toMatchObject({
+		await expect(advanceUntilSettled(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 })).rejects.toMatchObject({
 			code: "CONNECTION_LOST",
 		});
 		expect(calls).toBe(1);
@@ -238,29 +238,29 @@ async function startLeaderAndFollower() {
 	const leader = await startPair();
 	const { clock, network } = leader;
 	const view = { leads: false };
-	const own = await startServer({ clock, leadership: { leads: () => view.leads, observe: () => undefined } });
+	const ownEndpoints = await startServer({ clock, leadership: { leads: () => view.leads, observe: () => undefined } });
 	const routed = createClientEndpoints(
 		{ network: network.host("10.0.0.6"), clock, servers: [serverAddress] },
-		{ own: own.endpoints, leads: () => view.leads, leaderAddress: () => serverAddress },
+		{ ownEndpoints: ownEndpoints.endpoints, leads: () => view.leads, leaderAddress: () => serverAddress },
 	);
-	return { leader, clock, own, routed, view };
+	return { leader, clock, ownEndpoints, routed, view };
 }
 
 describe("a follower", () => {
 	it("serves stale reads itself and forwards everything else to the leader", async () => {
-		const { leader, clock, own, routed } = await startLeaderAndFollower();
-		await during(clock, routed.kv.write(set("a", "leader's"), write));
-		expect(own.store.kvGet("a").value).toBeUndefined();
+		const { leader, clock, ownEndpoints, routed } = await startLeaderAndFollower();
+		await advanceUntilSettled(clock, routed.kv.write(set("a", "leader's"), write));
+		expect(ownEndpoints.store.kvGet("a").value).toBeUndefined();
 		expect(leader.store.kvGet("a").value).toBeDefined();
 
 		const heldBy = async (consistency: "default" | "consistent" | "stale") =>
-			(await during(clock, routed.kv.get("a", { ...read, consistency }))).value?.value;
+			(await advanceUntilSettled(clock, routed.kv.get("a", { ...read, consistency }))).value?.value;
 		expect(await heldBy("default")).toEqual(bytes("leader's"));
 		expect(await heldBy("consistent")).toEqual(bytes("leader's"));
 		expect(await heldBy("stale")).toBeUndefined();
 
-		await during(clock, routed.catalog.register(registration("n1"), write));
-		const id = await during(
+		await advanceUntilSettled(clock, routed.catalog.register(registration("n1"), write));
+		const id = await advanceUntilSettled(
 			clock,
 			routed.session.create(
 				{ name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "10s", nodeChecks: [], serviceChecks: [] },
@@ -268,8 +268,8 @@ describe("a follower", () => {
 			),
 		);
 
-		expect(await during(clock, routed.session.renew(id, write))).toMatchObject({ id });
-		const outcome = await during(
+		expect(await advanceUntilSettled(clock, routed.session.renew(id, write))).toMatchObject({ id });
+		const outcome = await advanceUntilSettled(
 			clock,
 			routed.txn.run([{ kind: "kv", verb: "set", key: "t", value: bytes("x"), flags: 0n, index: 0, session: "" }], {
 				...read,
@@ -282,28 +282,28 @@ describe("a follower", () => {
 	});
 
 	it("that was elected in the meantime handles the call itself", async () => {
-		const { clock, own, routed, view } = await startLeaderAndFollower();
+		const { clock, ownEndpoints, routed, view } = await startLeaderAndFollower();
 		view.leads = true;
-		await during(clock, routed.kv.write(set("a"), write));
-		expect(own.store.kvGet("a").value).toBeDefined();
+		await advanceUntilSettled(clock, routed.kv.write(set("a"), write));
+		expect(ownEndpoints.store.kvGet("a").value).toBeDefined();
 	});
 
 	it("forwards to the leader when it lags more than the request allows", async () => {
-		const { leader, clock, own } = await startLeaderAndFollower();
-		await during(clock, leader.endpoints.kv.write(set("a", "new"), write));
+		const { leader, clock, ownEndpoints } = await startLeaderAndFollower();
+		await advanceUntilSettled(clock, leader.endpoints.kv.write(set("a", "new"), write));
 		const behind = {
-			...own.endpoints,
+			...ownEndpoints.endpoints,
 			kv: {
-				...own.endpoints.kv,
+				...ownEndpoints.endpoints.kv,
 				get: async () => ({ value: undefined, index: 1, knownLeader: true, lastContactMs: 900 }),
 			},
 		};
 		const routed = createClientEndpoints(
 			{ network: leader.network.host("10.0.0.7"), clock, servers: [] },
-			{ own: behind, leaderAddress: () => serverAddress },
+			{ ownEndpoints: behind, leaderAddress: () => serverAddress },
 		);
 		const ask = async (maxStaleMs: number) =>
-			(await during(clock, routed.kv.get("a", { ...read, consistency: "stale", maxStaleMs }))).value;
+			(await advanceUntilSettled(clock, routed.kv.get("a", { ...read, consistency: "stale", maxStaleMs }))).value;
 
 		expect(await ask(1_000)).toBeUndefined();
 		expect(await ask(500)).toBeDefined();
@@ -362,7 +362,7 @@ it("a client asks the leader for what is staler than it may be", async () => {
 
 	await serve(behind, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 	const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300"] });
-	const ask = (maxStaleMs: number) => during(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
+	const ask = (maxStaleMs: number) => advanceUntilSettled(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
 	expect(await ask(1_000)).toMatchObject({ lastContactMs: 900 });
 	expect(await ask(500)).toMatchObject({ lastContactMs: 0 });
 	expect(asked).toEqual(["stale", "stale", "default"]);

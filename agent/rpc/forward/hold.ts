@@ -3,7 +3,7 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 
 /** A pause between attempts lasts at most the hold timeout divided by this, as in Consul. */
-const jitterFraction = 16;
+const pauseDivisor = 16;
 
 /** These errors mean that nothing was sent, so the call was not executed. */
 const unsentCodes: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
@@ -63,19 +63,19 @@ export function createHold(deps: {
 				signal?.removeEventListener("abort", done);
 				resolve();
 			};
-			const timer = clock.after((random.next() * holdTimeoutMs) / jitterFraction, done);
+			const timer = clock.after((random.next() * holdTimeoutMs) / pauseDivisor, done);
 			signal?.addEventListener("abort", done, { once: true });
 		});
 	}
 
 	return {
 		async run(attempt, { isRead, waitMs, signal }) {
-			const untilMs = clock.monotonicMs() + holdTimeoutMs + waitMs;
+			const deadlineMs = clock.monotonicMs() + holdTimeoutMs + waitMs;
 			for (;;) {
 				try {
 					return await attempt();
 				} catch (error) {
-					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= untilMs) throw error;
+					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= deadlineMs) throw error;
 				}
 
 				await pause(signal);

@@ -6,7 +6,7 @@ import { encode } from "../../../lib/msgpack/index.ts";
 import { bytes, read, registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { requestHeader, responseHeader } from "../wire/rpc.ts";
 import { encodeFrame, flags } from "../wire/yamux-frame.ts";
-import { createClientEndpoints, during, serve } from "./testing/server-pair.ts";
+import { createClientEndpoints, advanceUntilSettled, serve } from "./testing/server-pair.ts";
 
 // A peer may send anything. These tests send recorded requests and replies with changed, removed, duplicated and
 // replaced bytes, in chunks of any size. Nothing may throw, every connection must close, and nothing may leak.
@@ -138,7 +138,7 @@ describe("malformed bytes", () => {
 			const { connection, closed, writtenBytes } = connectionWith(Buffer.concat([Buffer.of(kind), body]), random);
 			accept(connection);
 			// Without yamux, a blocking query does not end when the peer disconnects, but only when it times out.
-			if (kind === 0) await during(clock, closed, { limitMs: 700_000, stepMs: 1_000 });
+			if (kind === 0) await advanceUntilSettled(clock, closed, { limitMs: 700_000, stepMs: 1_000 });
 			else await closed;
 			answeredBytes += writtenBytes();
 			if (count % 100 === 0) await clock.advanceAsync(1_100);

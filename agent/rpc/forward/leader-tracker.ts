@@ -19,7 +19,7 @@ export interface LeaderTracker {
 	 */
 	current(): string | undefined;
 	/** Called when the tracked server did not respond or is no longer the leader. */
-	failed(): void;
+	markFailed(): void;
 }
 
 /** Creates a tracker. Its result may be out of date, which is harmless because a previous leader forwards the calls. */
@@ -64,7 +64,7 @@ export function createLeaderTracker(deps: {
 			if (!isLookingUp && first !== undefined && clock.monotonicMs() >= nextLookupAtMs) void lookUpLeader(first);
 			return leader;
 		},
-		failed() {
+		markFailed() {
 			leader = undefined;
 		},
 	};

@@ -6,7 +6,7 @@ import { createReplyCache } from "./reply-cache.ts";
 import type { ServerConnections } from "./servers.ts";
 
 /** How often to check for a new leader while blocking queries are waiting. */
-const leaderCheckMs = 1_000;
+const leaderCheckIntervalMs = 1_000;
 
 /**
  * Creates the caller that a server uses to reach the leader. It makes each call only once. Retries are left to
@@ -25,15 +25,15 @@ export function createLeaderCaller(deps: {
 	readonly leads: () => boolean;
 }): Caller {
 	const { connections, clock } = deps;
-	let waitCount = 0;
+	let blockingQueryCount = 0;
 	/** Runs while blocking queries are waiting. */
 	let timer: Timer | undefined;
 
-	function endWaitsAtPreviousLeaders(): void {
+	function abortQueriesAtPreviousLeaders(): void {
 		const address = deps.leaderAddress();
 		// If no leader is known, keep waiting, because this server may only have missed some heartbeats.
-		if (address !== "") connections.endWaitsExcept(address);
-		timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
+		if (address !== "") connections.abortBlockingQueriesExcept(address);
+		timer = afterAbout(leaderCheckIntervalMs, clock, abortQueriesAtPreviousLeaders);
 	}
 
 	// Returns the leader's address. Fails with `NO_LEADER` if it is unknown or this server is now the leader; the caller
@@ -49,16 +49,16 @@ export function createLeaderCaller(deps: {
 		cache: createReplyCache(),
 		address: requireLeader,
 		async call(method, argument, { waitMs, signal }) {
-			const options = { timeoutMs: computeCallTimeoutMs(waitMs), signal, isWait: waitMs > 0 };
+			const options = { timeoutMs: computeCallTimeoutMs(waitMs), signal, isBlockingQuery: waitMs > 0 };
 			const reply = connections.call(requireLeader(), method, argument, options);
-			if (!options.isWait) return reply;
+			if (!options.isBlockingQuery) return reply;
 
 			// Poll for leader changes for as long as at least one blocking query is waiting.
-			if (waitCount++ === 0) timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
+			if (blockingQueryCount++ === 0) timer = afterAbout(leaderCheckIntervalMs, clock, abortQueriesAtPreviousLeaders);
 			try {
 				return await reply;
 			} finally {
-				if (--waitCount === 0) timer?.cancel();
+				if (--blockingQueryCount === 0) timer?.cancel();
 			}
 		},
 	};

@@ -10,7 +10,7 @@ import type { KeyringPool } from "./families/keyring.ts";
 import { createKeyringEndpoint } from "./families/keyring.ts";
 import { createServedMethods } from "./served-methods.ts";
 import { callServer } from "./servers.ts";
-import { during } from "./testing/server-pair.ts";
+import { advanceUntilSettled } from "./testing/server-pair.ts";
 
 // These tests cover the requests that only Consul's clients send. disco's clients do that work themselves.
 
@@ -70,7 +70,7 @@ async function start(keyringPool?: () => KeyringPool | undefined) {
 	await listenOnServerPort({ network, clock, host: "10.0.0.1", port: 8300, ...served });
 	function call<Argument, Reply>(method: Method<Argument, Reply>, argument: Partial<Argument>): Promise<Reply> {
 		const question = { method, argument: { ...method.argument.zero, ...argument }, timeoutMs: 1_000 };
-		return during(clock, callServer({ network, clock }, "10.0.0.1:8300", question));
+		return advanceUntilSettled(clock, callServer({ network, clock }, "10.0.0.1:8300", question));
 	}
 
 	return { endpoints, call };

@@ -5,21 +5,21 @@ import { type Endpoints, type WriteOptions, wrapMethods } from "../../endpoints/
  * is forwarded there with the same parameters. `ownEndpoints` handle all other calls.
  */
 export function routeToDatacenters<Own extends Endpoints>(deps: {
-	readonly own: Own;
+	readonly ownEndpoints: Own;
 	/** This server's datacenter. */
 	readonly datacenter: string;
 	/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	readonly endpointsOf: (datacenter: string) => Endpoints;
 }): Own {
-	const { own, datacenter, endpointsOf } = deps;
+	const { ownEndpoints, datacenter, endpointsOf } = deps;
 	const isRemote = (name: string) => name !== "" && name !== datacenter;
-	const { status } = own;
+	const { status } = ownEndpoints;
 
 	return {
-		...wrapMethods(own, (method, _, find) => {
+		...wrapMethods(ownEndpoints, (method, _, findSameMethod) => {
 			// This function is async so that an unknown datacenter rejects the promise like any other error, instead of
 			// throwing.
-			const callRemote = async (target: string, parameters: unknown[]) => find(endpointsOf(target))?.(...parameters);
+			const callRemote = async (target: string, parameters: unknown[]) => findSameMethod(endpointsOf(target))?.(...parameters);
 			return (...parameters) => {
 				// The last parameter of every routed method is its options object.
 				const target = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";

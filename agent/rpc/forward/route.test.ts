@@ -9,9 +9,9 @@ import { routeToLeader } from "./route.ts";
 import { createClientEndpoints } from "./testing/server-pair.ts";
 
 it.each([true, false])("a server sorts by distance itself, without delay (leader: %s)", async (isLeader) => {
-	const { endpoints: own, clock } = await startServer();
+	const { endpoints: ownEndpoints, clock } = await startServer();
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
-	const { coordinate } = createClientEndpoints({ network, clock, servers: [] }, { own, leads: () => isLeader });
+	const { coordinate } = createClientEndpoints({ network, clock, servers: [] }, { ownEndpoints, leads: () => isLeader });
 	const list = ["n2", "n1"];
 	expect(coordinate.sortNear("unknown", list, (node) => node, "")).toBe(list);
 });
@@ -32,7 +32,7 @@ it.each([
 	} as unknown as Endpoints;
 	const clock = new FakeClock();
 	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { txn } = routeToLeader({ own: leader, leader, leads: () => false, hold, clock });
+	const { txn } = routeToLeader({ ownEndpoints: leader, leader, leads: () => false, hold, clock });
 	const operation = { kind: "kv", verb, key: "a", value: new Uint8Array() } as TxnOperation;
 	const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const outcome = txn?.run([operation], options).catch((error: DiscoError) => error.code);
@@ -49,11 +49,11 @@ it.each([
 	["PERMISSION_DENIED", "PERMISSION_DENIED"],
 ])("a stale read that a follower refuses with %s ends with: %s", async (code, expected) => {
 	const answering = (get: () => Promise<string>) => ({ kv: { get } }) as unknown as Endpoints;
-	const own = answering(() => Promise.reject(new DiscoError(code, "refused")));
+	const ownEndpoints = answering(() => Promise.reject(new DiscoError(code, "refused")));
 	const leader = answering(async () => "from the leader");
 	const clock = new FakeClock();
 	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { kv } = routeToLeader({ own, leader, leads: () => false, hold, clock });
+	const { kv } = routeToLeader({ ownEndpoints, leader, leads: () => false, hold, clock });
 	const options = { datacenter: "", token: "new", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 	expect(await kv.get("a", options).catch((error: DiscoError) => error.code)).toBe(expected);
 });

@@ -14,7 +14,7 @@ import { type Hold, isSafeToRetry, remainingWaitMs } from "./hold.ts";
 
 export interface RouteDependencies<Own extends Endpoints> {
 	/** This server's endpoints. On a follower, methods that only the leader may handle fail with `NO_LEADER`. */
-	readonly own: Own;
+	readonly ownEndpoints: Own;
 	/** The endpoints that send calls to the leader. */
 	readonly leader: Endpoints;
 	/** Returns whether this server is the leader and its state is up to date. */
@@ -30,8 +30,8 @@ export interface RouteDependencies<Own extends Endpoints> {
  * is retried for a while.
  */
 export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own>): Own {
-	return wrapMethods(deps.own, (method, kind, find) => {
-		const remote = find(deps.leader);
+	return wrapMethods(deps.ownEndpoints, (method, kind, findSameMethod) => {
+		const remote = findSameMethod(deps.leader);
 		return remote === undefined ? method : routeMethod(method, remote, kind, deps);
 	});
 }
@@ -77,12 +77,12 @@ function routeMethod(
 	 * Makes the call with retries. `startedAtMs` is when the call arrived. It is used only to shorten the wait of a
 	 * blocking query that is retried.
 	 */
-	function callWithRetries(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
-		const remainingMs = () => remainingWaitMs(blockingWaitMs(options), clock.monotonicMs() - beganMs);
+	function callWithRetries(parameters: unknown[], options: Partial<ReadOptions>, startedAtMs: number): Promise<unknown> {
+		const remainingMs = () => remainingWaitMs(blockingWaitMs(options), clock.monotonicMs() - startedAtMs);
 		const attemptWithRemainingWait = () => {
 			if (blockingWaitMs(options) === 0) return attempt(parameters, options);
-			const shorter = { ...options, maxWaitMs: remainingMs() };
-			return attempt(parameters.with(-1, shorter), shorter);
+			const shortenedOptions = { ...options, maxWaitMs: remainingMs() };
+			return attempt(parameters.with(-1, shortenedOptions), shortenedOptions);
 		};
 
 		return hold.run(attemptWithRemainingWait, {
@@ -97,14 +97,14 @@ function routeMethod(
 		// Such a write cannot be retried, because its argument is a stream that can be read only once.
 		if (kind === "write once") return attempt(parameters, options);
 
-		const beganMs = blockingWaitMs(options) === 0 ? 0 : clock.monotonicMs();
-		if (!leads()) return callWithRetries(parameters, options, beganMs);
+		const startedAtMs = blockingWaitMs(options) === 0 ? 0 : clock.monotonicMs();
+		if (!leads()) return callWithRetries(parameters, options, startedAtMs);
 
 		// Fast path for most calls: the leader calls its own method directly, and sets up retries only after a failure,
 		// because doing so costs as much CPU time as a small read.
 		return (own(...parameters) as Promise<unknown>).catch((error: unknown) => {
 			if (!isSafeToRetry(error, isReadOnly(parameters))) throw error;
-			return callWithRetries(parameters, options, beganMs);
+			return callWithRetries(parameters, options, startedAtMs);
 		});
 	};
 }

@@ -18,7 +18,7 @@ export interface ServerConnections {
 	 * Aborts blocking queries with `NO_LEADER` on all servers except the leader. Writes are left running, because an
 	 * aborted write could not be retried safely.
 	 */
-	endWaitsExcept(leader: string): void;
+	abortBlockingQueriesExcept(leader: string): void;
 	/** Closes the connections to all servers that are not listed. */
 	keepOnly(addresses: readonly string[]): void;
 	close(): Promise<void>;
@@ -46,8 +46,8 @@ export function createServerConnections(deps: {
 
 	return {
 		call: async (address, method, argument, options) => getOrCreateClient(address).call(method, argument, options),
-		endWaitsExcept(leader) {
-			for (const [address, client] of clients) if (address !== leader) client.endWaits();
+		abortBlockingQueriesExcept(leader) {
+			for (const [address, client] of clients) if (address !== leader) client.abortBlockingQueries();
 		},
 		keepOnly(addresses) {
 			for (const [address, client] of clients) {

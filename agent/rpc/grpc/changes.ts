@@ -32,7 +32,7 @@ class EncodedSnapshot {
 	part(partNumber: number): Uint8Array | undefined {
 		while (this.#parts.length <= partNumber && this.#nextInstance < this.#list.length) {
 			const batch = new Batch(this.index);
-			while (this.#nextInstance < this.#list.length && batch.bytes < partBytesMax) {
+			while (this.#nextInstance < this.#list.length && batch.sizeBytes < partBytesMax) {
 				const instance = this.#list[this.#nextInstance++];
 				if (instance !== undefined) batch.add(registerUpdate(instance));
 			}
@@ -46,7 +46,7 @@ class EncodedSnapshot {
 class Batch {
 	readonly #index: number;
 	readonly #events: Uint8Array[] = [];
-	bytes = 0;
+	sizeBytes = 0;
 
 	constructor(index: number) {
 		this.#index = index;
@@ -55,7 +55,7 @@ class Batch {
 	add(ServiceHealth: Readonly<Record<string, unknown>>): void {
 		const event = encodeEvent({ Index: this.#index, ServiceHealth });
 		this.#events.push(event);
-		this.bytes += event.length;
+		this.sizeBytes += event.length;
 	}
 
 	finish(): Uint8Array {
@@ -104,25 +104,25 @@ export class HealthEvents {
 }
 
 function encodeChange(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
-	const before = new Map(from.map((instance) => [instanceKey(instance), instance]));
+	const unmatched = new Map(from.map((instance) => [instanceKey(instance), instance]));
 	const batch = new Batch(index);
 
 	for (const instance of to) {
 		const key = instanceKey(instance);
-		const old = before.get(key);
-		before.delete(key);
+		const old = unmatched.get(key);
+		unmatched.delete(key);
 		if (old !== undefined && isSameInstance(old, instance)) continue;
-		if (batch.bytes >= changeBytesMax) return "large";
+		if (batch.sizeBytes >= changeBytesMax) return "large";
 		batch.add(registerUpdate(instance));
 	}
 
 	// The instances that are still unmatched are not in the new list.
-	for (const removed of before.values()) {
-		if (batch.bytes >= changeBytesMax) return "large";
+	for (const removed of unmatched.values()) {
+		if (batch.sizeBytes >= changeBytesMax) return "large";
 		batch.add(deregisterUpdate(removed));
 	}
 
-	return batch.bytes === 0 ? undefined : batch.finish();
+	return batch.sizeBytes === 0 ? undefined : batch.finish();
 }
 
 /** Identifies an instance by its node and service ID. The length prefix keeps `ab` + `c` distinct from `a` + `bc`. */
@@ -134,15 +134,15 @@ function instanceKey({ node, service }: InstanceRecord): string {
  * Compares two instances. Unchanged records from the local state are the same objects, but records from another
  * datacenter must be compared by value.
  */
-function isSameInstance(one: InstanceRecord, other: InstanceRecord): boolean {
+function isSameInstance(a: InstanceRecord, b: InstanceRecord): boolean {
 	return (
-		isSameRecord(one.node, other.node) &&
-		isSameRecord(one.service, other.service) &&
-		one.checks.length === other.checks.length &&
-		one.checks.every((check, i) => isSameRecord(check, other.checks[i]))
+		isSameRecord(a.node, b.node) &&
+		isSameRecord(a.service, b.service) &&
+		a.checks.length === b.checks.length &&
+		a.checks.every((check, i) => isSameRecord(check, b.checks[i]))
 	);
 }
 
-function isSameRecord(one: object, other: object | undefined): boolean {
-	return one === other || isDeepStrictEqual(one, other);
+function isSameRecord(a: object, b: object | undefined): boolean {
+	return a === b || isDeepStrictEqual(a, b);
 }

@@ -41,8 +41,8 @@ const statuses: Readonly<Record<string, number>> = {
  * The protobuf replies to requests about peered clusters, which disco does not support. The first is an empty list, in
  * which only the index (field 2) is set, to 1. The second is an empty message, which means "no such peer".
  */
-const noPeers = Uint8Array.of(0x10, 1);
-const noPeer = new Uint8Array();
+const emptyPeeringList = Uint8Array.of(0x10, 1);
+const peeringNotFound = new Uint8Array();
 
 type Call = ServerWritableStream<SubscribeRequest, Uint8Array>;
 
@@ -88,8 +88,8 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	server.addService(
 		{ PeeringList: peeringMethod("PeeringList"), PeeringRead: peeringMethod("PeeringRead") },
 		{
-			PeeringList: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeers),
-			PeeringRead: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeer),
+			PeeringList: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, emptyPeeringList),
+			PeeringRead: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, peeringNotFound),
 		},
 	);
 
@@ -98,16 +98,16 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 
 	/** Streams the events of one subscription to the client. Never throws. */
 	async function subscribe(call: Call): Promise<void> {
-		const end = new CallEnd();
-		openCalls.set(call, end);
-		const onGone = () => end.abort();
-		call.once("cancelled", onGone);
-		call.once("close", onGone);
+		const signal = new CallEnd();
+		openCalls.set(call, signal);
+		const onDisconnect = () => signal.abort();
+		call.once("cancelled", onDisconnect);
+		call.once("close", onDisconnect);
 
 		try {
-			for await (const event of subscriptions.open(call.request, end)) {
-				await writeEvent(call, event, end);
-				if (end.aborted) break;
+			for await (const event of subscriptions.open(call.request, signal)) {
+				await writeEvent(call, event, signal);
+				if (signal.aborted) break;
 			}
 			if (openCalls.has(call)) call.end();
 		} catch (error) {
@@ -127,9 +127,9 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	 * interrupting the blocking queries that they are serving.
 	 */
 	function abortAll(details: string): void {
-		for (const [call, end] of [...openCalls]) {
+		for (const [call, signal] of [...openCalls]) {
 			fail(call, status.ABORTED, details);
-			end.abort();
+			signal.abort();
 		}
 	}
 
@@ -189,13 +189,13 @@ function toBuffer(bytes: Uint8Array): Buffer {
 }
 
 /** Writes an event, and resolves when HTTP/2 has accepted it or the call has ended. */
-function writeEvent(call: Call, event: Uint8Array, end: CallEnd): Promise<void> {
+function writeEvent(call: Call, event: Uint8Array, signal: CallEnd): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
-			end.removeEventListener("abort", done);
+			signal.removeEventListener("abort", done);
 			resolve();
 		};
-		end.addEventListener("abort", done);
+		signal.addEventListener("abort", done);
 		call.write(event, done);
 	});
 }

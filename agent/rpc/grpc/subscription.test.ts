@@ -34,7 +34,7 @@ async function takeAll(subscriber: PulledSubscriber, { idle }: Server): Promise<
 	for (;;) {
 		subscriber.pull();
 		await idle();
-		if (subscriber.isTaking) return;
+		if (subscriber.isPulling) return;
 	}
 }
 
@@ -250,9 +250,9 @@ describe("any changes", () => {
 				await takeAll(eager, server);
 				await takeAll(slow, server);
 
-				for (const { told, view } of [eager, slow]) {
-					for (const { index, view: then } of told) expect(then).toEqual(replies.get(index));
-					expect(told.map(({ index }) => index)).toEqual(told.map(({ index }) => index).sort((a, b) => a - b));
+				for (const { history, view } of [eager, slow]) {
+					for (const { index, view: then } of history) expect(then).toEqual(replies.get(index));
+					expect(history.map(({ index }) => index)).toEqual(history.map(({ index }) => index).sort((a, b) => a - b));
 					expect(view).toEqual(viewOf(withoutPause(store.serviceInstances("web")).value));
 				}
 			}),

@@ -28,7 +28,7 @@ export interface Subscriptions {
 export function createSubscriptions({ health }: { readonly health: Pick<HealthEndpoints, "service"> }): Subscriptions {
 	const events = new HealthEvents();
 
-	async function* snapshot({ value, index }: Result<readonly InstanceRecord[]>): AsyncGenerator<Uint8Array> {
+	async function* streamSnapshot({ value, index }: Result<readonly InstanceRecord[]>): AsyncGenerator<Uint8Array> {
 		for (let partNumber = 0; ; partNumber++) {
 			const part = events.snapshotPart(value, index, partNumber);
 			if (part === undefined) break;
@@ -38,14 +38,14 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 		yield encodeEvent({ Index: index, EndOfSnapshot: true });
 	}
 
-	async function* follow(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array> {
+	async function* streamEvents(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array> {
 		// Disco has no config entries, so send an empty snapshot to new subscribers and then stay idle.
 		if (configEntryTopics.includes(request.topic)) {
 			if (request.index === 0) yield encodeEvent({ Index: 1, EndOfSnapshot: true });
 			return waitForAbort(signal);
 		}
 
-		const key = requireKey(request);
+		const key = requireServiceName(request);
 		const options = { datacenter: request.datacenter, token: request.token, consistency: "stale", signal } as const;
 
 		// Disco supports neither the service mesh nor cluster peering, so subscriptions to those always see an empty list.
@@ -60,7 +60,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 		let last = await read({ minIndex: 0, maxWaitMs: waitMs });
 		if (request.index !== last.index) {
 			if (request.index > 0) yield encodeEvent({ Index: last.index, NewSnapshotToFollow: true });
-			yield* snapshot(last);
+			yield* streamSnapshot(last);
 		}
 
 		while (!signal.aborted) {
@@ -80,7 +80,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 			last = next;
 			if (event === "large") {
 				yield encodeEvent({ Index: next.index, NewSnapshotToFollow: true });
-				yield* snapshot(next);
+				yield* streamSnapshot(next);
 			} else if (event !== undefined) yield event;
 		}
 	}
@@ -88,7 +88,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 	return {
 		async *open(request, signal) {
 			try {
-				yield* follow(request, signal);
+				yield* streamEvents(request, signal);
 			} catch (error) {
 				if (errorCode(error) !== "WAIT_ABORTED") throw error;
 			}
@@ -105,7 +105,7 @@ function waitForAbort(signal: EndSignal): Promise<void> {
 }
 
 /** Returns the name of the service that the client subscribes to. Fails with `SUBSCRIPTION_INVALID`. */
-function requireKey({ topic, key }: SubscribeRequest): string {
+function requireServiceName({ topic, key }: SubscribeRequest): string {
 	const isKnownTopic = Object.values<number>(topics).includes(topic);
 	if (isKnownTopic && key !== undefined && key !== "") return key;
 

@@ -10,28 +10,28 @@ export class ConnectionStream implements ServedStream {
 	readonly #connection: Connection;
 	readonly #chunks: AsyncIterator<Uint8Array>;
 	#chunk: Uint8Array | undefined;
-	#ending: DiscoError | undefined;
-	#notify: () => void = () => undefined;
+	#endReason: DiscoError | undefined;
+	#readableListener: () => void = () => undefined;
 
 	constructor(connection: Connection) {
 		this.#connection = connection;
 		this.#chunks = connection.incoming[Symbol.asyncIterator]();
-		void this.#fetch();
+		void this.#readNextChunk();
 	}
 
-	get ending(): DiscoError | undefined {
-		return this.#ending;
+	get endReason(): DiscoError | undefined {
+		return this.#endReason;
 	}
 
 	take(): Uint8Array | undefined {
-		const taken = this.#chunk;
+		const chunk = this.#chunk;
 		this.#chunk = undefined;
-		if (taken !== undefined) void this.#fetch();
-		return taken;
+		if (chunk !== undefined) void this.#readNextChunk();
+		return chunk;
 	}
 
 	onReadable(listener: () => void): void {
-		this.#notify = listener;
+		this.#readableListener = listener;
 	}
 
 	write(bytes: Uint8Array): Promise<void> {
@@ -42,15 +42,15 @@ export class ConnectionStream implements ServedStream {
 		return this.#connection.close();
 	}
 
-	async #fetch(): Promise<void> {
+	async #readNextChunk(): Promise<void> {
 		try {
 			const next = await this.#chunks.next();
-			if (next.done === true) this.#ending = connectionLost("the peer closed the connection");
+			if (next.done === true) this.#endReason = connectionLost("the peer closed the connection");
 			else this.#chunk = next.value;
 		} catch (error) {
-			this.#ending = error instanceof DiscoError ? error : connectionLost(errorMessage(error));
+			this.#endReason = error instanceof DiscoError ? error : connectionLost(errorMessage(error));
 		}
-		this.#notify();
+		this.#readableListener();
 	}
 }
 

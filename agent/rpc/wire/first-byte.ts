@@ -154,13 +154,13 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 		timer?.cancel();
 
 		// The protocol's handler sees the connection without the first byte.
-		const rest: Connection = {
+		const protocolConnection: Connection = {
 			remote: connection.remote,
 			incoming: incoming.rest(),
 			write: (bytes) => connection.write(bytes),
 			close: () => connection.close(),
 		};
-		await dispatch({ ...options, sessions }, admitted, firstByte, rest);
+		await dispatch({ ...options, sessions }, admitted, firstByte, protocolConnection);
 	} catch (error) {
 		// Only TLS failures are reported. Any other error means that the peer disconnected before it selected a protocol.
 		if (error instanceof DiscoError && refusalCodes.has(error.code)) options.onRefused?.(accepted.remote, error);
@@ -195,15 +195,15 @@ async function dispatch(
 	{ sessions, methods, queue, onRaft, onSnapshot, onGrpc }: ServerPortOptions & { readonly sessions: ServedSessions },
 	{ raftRefusal }: AdmittedConnection,
 	firstByte: number | undefined,
-	rest: Connection,
+	protocolConnection: Connection,
 ): Promise<void> {
 	if (firstByte === firstBytes.raft) {
 		if (raftRefusal !== undefined) throw new DiscoError("TLS_REFUSED", raftRefusal);
-		await onRaft(rest);
-	} else if (firstByte === firstBytes.snapshot) await onSnapshot?.(rest);
-	else if (firstByte === firstBytes.grpc) await onGrpc?.(rest);
-	else if (firstByte === firstBytes.rpc) await serveRpcStream(new ConnectionStream(rest), methods, { queue });
-	else if (firstByte === firstBytes.yamux) await sessions.serve(rest);
+		await onRaft(protocolConnection);
+	} else if (firstByte === firstBytes.snapshot) await onSnapshot?.(protocolConnection);
+	else if (firstByte === firstBytes.grpc) await onGrpc?.(protocolConnection);
+	else if (firstByte === firstBytes.rpc) await serveRpcStream(new ConnectionStream(protocolConnection), methods, { queue });
+	else if (firstByte === firstBytes.yamux) await sessions.serve(protocolConnection);
 	else if (firstByte === firstBytes.tls)
 		throw new DiscoError("TLS_REFUSED", "TLS is not enabled on this server, or the peer tried to start TLS within TLS");
 }

@@ -19,8 +19,8 @@ export interface FrameHandler {
 export class FrameReader {
 	readonly #handler: FrameHandler;
 	/** Buffers a header that has only partly arrived. */
-	readonly #partial = new Uint8Array(frameHeaderBytes);
-	#partialBytes = 0;
+	readonly #partialHeader = new Uint8Array(frameHeaderBytes);
+	#partialHeaderBytes = 0;
 	/** The frame whose body is arriving, and the number of bytes that are still missing. */
 	#header: FrameHeader | undefined;
 	#remainingBytes = 0;
@@ -36,37 +36,37 @@ export class FrameReader {
 	push(chunk: Uint8Array): void {
 		let offset = 0;
 		while (offset < chunk.length) {
-			if (this.#header === undefined) offset = this.#takeHeader(chunk, offset);
-			else offset = this.#takeBody(this.#header, chunk, offset);
+			if (this.#header === undefined) offset = this.#readHeader(chunk, offset);
+			else offset = this.#readBody(this.#header, chunk, offset);
 		}
 	}
 
 	/** Reads header bytes from the chunk, and returns the offset after them. */
-	#takeHeader(chunk: Uint8Array, offset: number): number {
-		if (this.#partialBytes === 0 && chunk.length - offset >= frameHeaderBytes) {
-			this.#begin(decodeFrame(chunk, offset));
+	#readHeader(chunk: Uint8Array, offset: number): number {
+		if (this.#partialHeaderBytes === 0 && chunk.length - offset >= frameHeaderBytes) {
+			this.#beginFrame(decodeFrame(chunk, offset));
 			return offset + frameHeaderBytes;
 		}
 
-		const part = chunk.subarray(offset, offset + frameHeaderBytes - this.#partialBytes);
-		this.#partial.set(part, this.#partialBytes);
-		this.#partialBytes += part.length;
-		if (this.#partialBytes === frameHeaderBytes) {
-			this.#partialBytes = 0;
-			this.#begin(decodeFrame(this.#partial));
+		const part = chunk.subarray(offset, offset + frameHeaderBytes - this.#partialHeaderBytes);
+		this.#partialHeader.set(part, this.#partialHeaderBytes);
+		this.#partialHeaderBytes += part.length;
+		if (this.#partialHeaderBytes === frameHeaderBytes) {
+			this.#partialHeaderBytes = 0;
+			this.#beginFrame(decodeFrame(this.#partialHeader));
 		}
 
 		return offset + part.length;
 	}
 
-	#begin(header: FrameHeader): void {
+	#beginFrame(header: FrameHeader): void {
 		this.#remainingBytes = this.#handler.onHeader(header);
 		if (this.#remainingBytes === 0) this.#handler.onEnd(header);
 		else this.#header = header;
 	}
 
 	/** Passes the chunk's body bytes to the handler, and returns the offset after them. */
-	#takeBody(header: FrameHeader, chunk: Uint8Array, offset: number): number {
+	#readBody(header: FrameHeader, chunk: Uint8Array, offset: number): number {
 		const part = chunk.subarray(offset, offset + this.#remainingBytes);
 		this.#remainingBytes -= part.length;
 		this.#handler.onBody(header, part);

@@ -29,11 +29,11 @@ const smallBytesMax = 32 * 1024;
  * meant for small values such as headers, because it never yields to the event loop. Fails with `MESSAGE_TOO_LARGE`.
  */
 export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
-	const end = new ValueEndFinder();
+	const endFinder = new ValueEndFinder();
 	return (buffer, offset) => {
 		// The buffer may have moved since the last call, but the value still begins at the offset.
-		const endOffset = offset + end.find(buffer.subarray(offset));
-		if (end.count > smallValuesMax) throw tooLarge(`${smallValuesMax} values`);
+		const endOffset = offset + endFinder.find(buffer.subarray(offset));
+		if (endFinder.count > smallValuesMax) throw tooLarge(`${smallValuesMax} values`);
 		return { value: codec.read(new Reader(buffer, offset)), endOffset };
 	};
 }
@@ -52,26 +52,26 @@ export type ParsedArgument<Value> =
 
 /** Works like `messageParser` for the argument of a call. */
 export function argumentParser<Value>(codec: Readable<Value>): Parse<ParsedArgument<Value>> {
-	const end = new ValueEndFinder();
+	const endFinder = new ValueEndFinder();
 	return (buffer, offset) => {
-		const endOffset = offset + end.find(buffer.subarray(offset));
-		const excess = findExceededLimit(end);
-		if (excess !== undefined) return { value: { refusal: tooLarge(excess) }, endOffset };
+		const endOffset = offset + endFinder.find(buffer.subarray(offset));
+		const exceededLimit = findExceededLimit(endFinder);
+		if (exceededLimit !== undefined) return { value: { refusal: tooLarge(exceededLimit) }, endOffset };
 
 		const reader = new Reader(buffer, offset);
-		const value = end.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
+		const value = endFinder.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
 		return { value, endOffset };
 	};
 }
 
-function findExceededLimit(end: ValueEndFinder): string | undefined {
-	if (end.count > valuesMax) return `${valuesMax} values`;
-	if (end.mapCount > mapsMax) return `${mapsMax} maps`;
-	return end.membersMax > membersMax ? `${membersMax} members in one map` : undefined;
+function findExceededLimit(endFinder: ValueEndFinder): string | undefined {
+	if (endFinder.count > valuesMax) return `${valuesMax} values`;
+	if (endFinder.mapCount > mapsMax) return `${mapsMax} maps`;
+	return endFinder.membersMax > membersMax ? `${membersMax} members in one map` : undefined;
 }
 
-function tooLarge(excess: string): DiscoError {
-	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${excess}; send less data in each request`);
+function tooLarge(exceededLimit: string): DiscoError {
+	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${exceededLimit}; send less data in each request`);
 }
 
 /**
@@ -79,9 +79,9 @@ function tooLarge(excess: string): DiscoError {
  * parser returns a promise in place of its value.
  */
 export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Promise<Value>> {
-	const end = new ValueEndFinder();
+	const endFinder = new ValueEndFinder();
 	return (buffer, offset) => {
-		const endOffset = offset + end.find(buffer.subarray(offset));
+		const endOffset = offset + endFinder.find(buffer.subarray(offset));
 		const encoded = buffer.subarray(offset, endOffset);
 		return {
 			value: inSlices("read" in reply ? readReply(reply, encoded) : reply.readEncoded(encoded), nodeClock),

@@ -12,7 +12,7 @@ export interface MessageSource {
 	 * The reason why nothing more will arrive; undefined while the source is open. Chunks that have already arrived can
 	 * still be taken.
 	 */
-	readonly ending: DiscoError | undefined;
+	readonly endReason: DiscoError | undefined;
 	/** Calls the listener whenever a chunk has arrived or the source has ended. */
 	onReadable(listener: () => void): void;
 }
@@ -44,11 +44,11 @@ export class MessageReader {
 			this.#received.push(chunk);
 		}
 
-		const { ending } = this.#source;
-		if (ending === undefined) return undefined;
-		if (this.#received.sizeBytes === 0) throw ending;
+		const { endReason } = this.#source;
+		if (endReason === undefined) return undefined;
+		if (this.#received.sizeBytes === 0) throw endReason;
 		throw new DiscoError("STREAM_ENDED", "the peer closed the stream in the middle of a message", {
-			cause: ending,
+			cause: endReason,
 			retryable: true,
 		});
 	}

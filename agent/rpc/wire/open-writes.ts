@@ -16,7 +16,7 @@ export class OpenWrites {
 	}
 
 	/** Resolves when no write is in progress. */
-	none(): Promise<void> {
+	whenIdle(): Promise<void> {
 		return this.#count === 0 ? Promise.resolve() : new Promise((resolve) => void this.#idleWaiters.push(resolve));
 	}
 }

@@ -27,7 +27,7 @@ export class RpcClient {
 	readonly #clock: Clock;
 	readonly #connectTimeoutMs: number;
 	readonly #deadlines: Deadlines;
-	readonly #to: Address;
+	readonly #serverAddress: Address;
 	#session: YamuxSession | undefined;
 	#opening: Promise<YamuxSession> | undefined;
 	#idleStreams: RpcStream[] = [];
@@ -47,7 +47,7 @@ export class RpcClient {
 		this.#network = options.network;
 		this.#clock = options.clock;
 		this.#deadlines = options.deadlines ?? createDeadlines(options.clock);
-		this.#to = options.to;
+		this.#serverAddress = options.to;
 	}
 
 	/** Calls a method, connecting first if necessary. Fails with the errors of `RpcStream.call` and `Network.connect`. */
@@ -58,7 +58,7 @@ export class RpcClient {
 	): Promise<Reply> {
 		const session = this.#session?.isOpen === true ? this.#session : await this.#openSession();
 		const stream = this.#acquireStream(session);
-		if (options.isWait === true) this.#blockingStreams.add(stream);
+		if (options.isBlockingQuery === true) this.#blockingStreams.add(stream);
 
 		try {
 			return await stream.call(method, argument, options);
@@ -74,7 +74,7 @@ export class RpcClient {
 	/**
 	 * Fails the blocking queries in progress with `NO_LEADER`. Called when this client's server is no longer the leader.
 	 */
-	endWaits(): void {
+	abortBlockingQueries(): void {
 		if (this.#blockingStreams.size === 0) return;
 		const error = new DiscoError("NO_LEADER", "another server has become the leader; try again", { retryable: true });
 		for (const stream of this.#blockingStreams) stream.fail(error);
@@ -88,17 +88,17 @@ export class RpcClient {
 		// Wait for a connection that is still being opened, because it may use the old settings and must then be replaced
 		// too.
 		await this.#opening?.catch(() => undefined);
-		const old = this.#session;
-		if (old === undefined) return;
+		const oldSession = this.#session;
+		if (oldSession === undefined) return;
 
 		this.#session = undefined;
 		for (const stream of this.#idleStreams.splice(0)) void stream.close();
 
-		const untilMs = this.#clock.monotonicMs() + replaceGraceMs;
-		while (old.streamCount > 0 && old.isOpen && this.#clock.monotonicMs() < untilMs) await pause(pollMs, this.#clock);
+		const deadlineMs = this.#clock.monotonicMs() + replaceGraceMs;
+		while (oldSession.streamCount > 0 && oldSession.isOpen && this.#clock.monotonicMs() < deadlineMs) await pause(pollMs, this.#clock);
 
 		const reason = "the connection was replaced because this agent's certificate has changed";
-		await old.close(new DiscoError("CONNECTION_REPLACED", reason, { retryable: true }));
+		await oldSession.close(new DiscoError("CONNECTION_REPLACED", reason, { retryable: true }));
 	}
 
 	async close(): Promise<void> {
@@ -124,7 +124,7 @@ export class RpcClient {
 	}
 
 	async #connect(): Promise<YamuxSession> {
-		const connection: Connection = await this.#network.connect(this.#to, { timeoutMs: this.#connectTimeoutMs });
+		const connection: Connection = await this.#network.connect(this.#serverAddress, { timeoutMs: this.#connectTimeoutMs });
 		await connection.write(Uint8Array.of(firstBytes.yamux));
 
 		const session = new YamuxSession({ connection, clock: this.#clock, side: "client" });

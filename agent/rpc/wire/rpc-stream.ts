@@ -2,7 +2,7 @@ import type { Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
-import type { Deadlines, Waiting } from "../../util/deadlines.ts";
+import type { Deadlines, DeadlineWaiter } from "../../util/deadlines.ts";
 import type { Parse } from "../../util/stream/index.ts";
 import { encodeMessage } from "./message.ts";
 import { messageParser, replyParser } from "./message-parser.ts";
@@ -17,7 +17,7 @@ export interface CallOptions {
 	/** Aborting this signal cancels the call and notifies the server. */
 	readonly signal?: EndSignal | undefined;
 	/** Marks a blocking query, which `RpcClient.abortBlockingQueries` may interrupt. */
-	readonly isWait?: boolean;
+	readonly isBlockingQuery?: boolean;
 }
 
 /** A stream on which calls are made, such as `YamuxStream`. */
@@ -47,7 +47,7 @@ interface Call {
  * Makes RPC calls on one stream, one after the other. The reply is parsed in the stream's callback as it arrives, so
  * that each call creates only one promise.
  */
-export class RpcStream implements Waiting {
+export class RpcStream implements DeadlineWaiter {
 	readonly #stream: CallStream;
 	readonly #deadlines: Deadlines;
 	readonly #reader: MessageReader;
@@ -122,7 +122,7 @@ export class RpcStream implements Waiting {
 		try {
 			if (call !== undefined) {
 				this.#readReply(call);
-			} else if (this.isUsable && this.#stream.ending !== undefined) {
+			} else if (this.isUsable && this.#stream.endReason !== undefined) {
 				// The stream has ended while no call was in progress, so it cannot be used again.
 				void this.close();
 			}
@@ -143,14 +143,14 @@ export class RpcStream implements Waiting {
 		}
 
 		const { parse, error } = call.body;
-		const read = this.#reader.read(parse);
-		if (read === undefined) return;
+		const body = this.#reader.read(parse);
+		if (body === undefined) return;
 
 		this.#finish(call);
 		// A server closes the stream after a call to an unknown method.
 		if (error.startsWith("rpc: can't find")) this.isUsable = false;
-		if (error === "") call.resolve(read.value as never);
-		else call.reject(decodeRpcError(error, read.value as Infer<typeof errorBody>));
+		if (error === "") call.resolve(body.value as never);
+		else call.reject(decodeRpcError(error, body.value as Infer<typeof errorBody>));
 	}
 
 	/** Fails the call in progress with this error, and closes the stream. */

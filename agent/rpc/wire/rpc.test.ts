@@ -197,8 +197,8 @@ describe("the server port", () => {
 
 	it("rejects calls that the queue rejects, so that disco and Consul client agents return 429", async () => {
 		const queue = new FairQueue(new FakeClock());
-		queue.isFree = () => false;
-		queue.enter = (queued) => (queued.isVital ? queued.run() : queued.refuse());
+		queue.canRunNow = () => false;
+		queue.enqueue = (queued) => (queued.isVital ? queued.run() : queued.reject());
 		const { client, during } = await setUp(queue);
 		const keys = client.call(methods.kvListKeys, methods.kvListKeys.argument.zero, { timeoutMs: 1_000 });
 		await expect(during(keys)).rejects.toMatchObject({ code: "SERVER_OVERLOADED", retryable: true });

@@ -51,7 +51,7 @@ export interface ServedMethod<Argument = unknown> {
 	 */
 	readonly isRead?: true;
 	readonly argument: Readable<Argument>;
-	answer(argument: Argument, call: ServedCall): Promise<EncodedReply>;
+	handle(argument: Argument, call: ServedCall): Promise<EncodedReply>;
 }
 
 /** Pairs a method with the handler that implements it. */
@@ -62,7 +62,7 @@ export function served<Argument, Reply>(
 	return {
 		name: method.name,
 		argument: method.argument,
-		async answer(argument, call) {
+		async handle(argument, call) {
 			const reply = await handler(argument, call);
 			return (writer) => method.reply.write(writer, reply);
 		},

@@ -70,8 +70,8 @@ export function serveRpcStream(
 ): Promise<void> {
 	return new Promise((resolve) => {
 		const server = new StreamServer(stream, { methods, writes: new OpenWrites(), ...options }, resolve);
-		stream.onReadable(() => server.proceed());
-		server.proceed();
+		stream.onReadable(() => server.readNextCall());
+		server.readNextCall();
 	});
 }
 
@@ -97,7 +97,7 @@ class StreamServer implements QueuedRequest {
 	readonly client: string;
 	readonly sizeBytes = assumedCallBytes;
 	isVital = false;
-	ranMs = Number.NEGATIVE_INFINITY;
+	lastRunAtMs = Number.NEGATIVE_INFINITY;
 
 	/** True while a call is being handled, and after the stream has ended. Nothing is read during that time. */
 	#isBusy = false;
@@ -122,20 +122,20 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Reads the data that has arrived, and handles the call as soon as it is complete. */
-	proceed(): void {
+	readNextCall(): void {
 		if (this.#isBusy) return;
 		try {
 			this.#incoming ??= this.#readHeader();
 			if (this.#incoming === undefined) return;
 
 			const incoming = this.#incoming;
-			const read = this.#reader.read(incoming.parse)?.value;
-			if (read === undefined) return;
+			const parsed = this.#reader.read(incoming.parse)?.value;
+			if (parsed === undefined) return;
 
 			this.#incoming = undefined;
 			this.#isBusy = true;
-			if ("steps" in read) void this.#admitLong(incoming, read.steps);
-			else this.#admit(incoming, read);
+			if ("steps" in parsed) void this.#decodeAndAdmit(incoming, parsed.steps);
+			else this.#admit(incoming, parsed);
 		} catch {
 			// No error is sent; the peer only sees the stream close.
 			this.#end();
@@ -143,7 +143,7 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Decodes a large argument in time slices, and then admits the call. */
-	async #admitLong(incoming: IncomingCall, steps: Steps<unknown>): Promise<void> {
+	async #decodeAndAdmit(incoming: IncomingCall, steps: Steps<unknown>): Promise<void> {
 		try {
 			this.#admit(incoming, { argument: await inSlices(steps, nodeClock) });
 		} catch {
@@ -153,17 +153,17 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Runs a complete call immediately, or queues it if the server is busy. */
-	#admit({ header, method }: IncomingCall, read: Exclude<ParsedArgument<unknown>, { readonly steps: unknown }>): void {
+	#admit({ header, method }: IncomingCall, parsed: Exclude<ParsedArgument<unknown>, { readonly steps: unknown }>): void {
 		const handler: Handler =
-			method && ((call) => ("refusal" in read ? Promise.reject(read.refusal) : method.answer(read.argument, call)));
+			method && ((call) => ("refusal" in parsed ? Promise.reject(parsed.refusal) : method.handle(parsed.argument, call)));
 		this.#waiting = { header, handler };
 
 		// `#respond` ends the write when its reply has been sent.
 		if (this.#isWrite(header)) this.#writes.begin();
-		if (this.#queue === undefined || this.#queue.isFree()) this.run();
+		if (this.#queue === undefined || this.#queue.canRunNow()) this.run();
 		else {
-			this.isVital = isVitalCall(header.ServiceMethod, "argument" in read ? read.argument : undefined);
-			this.#queue.enter(this);
+			this.isVital = isVitalCall(header.ServiceMethod, "argument" in parsed ? parsed.argument : undefined);
+			this.#queue.enqueue(this);
 		}
 	}
 
@@ -175,17 +175,17 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Rejects the waiting call, because the server is overloaded. */
-	refuse(): void {
+	reject(): void {
 		const call = this.#waiting;
 		this.#waiting = undefined;
 		if (call !== undefined) void this.#respond(call.header, rejectOverloaded);
 	}
 
 	#readHeader(): IncomingCall | undefined {
-		const read = this.#reader.read(this.#parseHeader);
-		if (read === undefined) return undefined;
+		const parsed = this.#reader.read(this.#parseHeader);
+		if (parsed === undefined) return undefined;
 		this.#parseHeader = messageParser(requestHeader);
-		const header = read.value;
+		const header = parsed.value;
 		const method = this.#methods.get(header.ServiceMethod);
 		return { header, method, parse: argumentParser(method?.argument ?? ignoredArgument) };
 	}
@@ -206,7 +206,7 @@ class StreamServer implements QueuedRequest {
 		// An unknown method closes the stream, as in Consul.
 		if (handler === undefined) return this.#end();
 		this.#isBusy = false;
-		this.proceed();
+		this.readNextCall();
 	}
 
 	#isWrite({ ServiceMethod }: Header): boolean {

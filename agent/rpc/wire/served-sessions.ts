@@ -60,7 +60,7 @@ export class ServedSessions {
 		const timer = this.#clock.after(finishMsMax, stopWaiting);
 
 		const retired = Promise.all([...this.#open].map((session) => session.retire()));
-		await Promise.race([retired.then(() => this.#writes.none()), timedOut]);
+		await Promise.race([retired.then(() => this.#writes.whenIdle()), timedOut]);
 		timer.cancel();
 	}
 }

@@ -2,7 +2,7 @@
  * Matches the cheap methods whose failure would do harm: sessions would expire, health changes would be lost, or a
  * client agent could not authorize its requests.
  */
-const vitalMethods =
+const vitalMethodPattern =
 	/^(?:Session\.Renew|Catalog\.(?:Register|Deregister)|Status\.\w+|ACL\.(?:TokenRead|PolicyResolve|RoleResolve))$/;
 
 /**
@@ -11,7 +11,7 @@ const vitalMethods =
  * RPC calls from a client agent; `agent/http/quick/overload.ts` applies the same rule to HTTP requests.
  */
 export function isVitalCall(method: string, argument: unknown): boolean {
-	if (vitalMethods.test(method)) return true;
+	if (vitalMethodPattern.test(method)) return true;
 	if (typeof argument !== "object" || argument === null) return false;
 
 	if (method === "KVS.Apply") return "Op" in argument && argument.Op === "unlock";

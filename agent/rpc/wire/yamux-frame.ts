@@ -61,11 +61,11 @@ export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
 }
 
 function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
-	for (let at = 0; at < 4; at++) bytes[offset + at] = value >>> (24 - 8 * at);
+	for (let index = 0; index < 4; index++) bytes[offset + index] = value >>> (24 - 8 * index);
 }
 
 function readUint32(bytes: Uint8Array, offset: number): number {
 	let value = 0;
-	for (let at = 0; at < 4; at++) value = value * 256 + (bytes[offset + at] as number);
+	for (let index = 0; index < 4; index++) value = value * 256 + (bytes[offset + index] as number);
 	return value;
 }

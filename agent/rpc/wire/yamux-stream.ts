@@ -25,7 +25,7 @@ export class YamuxStream implements Connection {
 	readonly remote: Address;
 	readonly #session: StreamSession;
 	readonly #chunks: Uint8Array[] = [];
-	#wake: () => void = () => undefined;
+	#wakeReader: () => void = () => undefined;
 	#sendWindow = windowBytes;
 	#blockedWriters: (() => void)[] = [];
 	/** The number of bytes that the peer may still send. */
@@ -60,7 +60,7 @@ export class YamuxStream implements Connection {
 	 * The reason why nothing more will arrive: the peer has stopped sending, or the stream has failed or was closed.
 	 * Chunks that have already arrived can still be taken.
 	 */
-	get ending(): DiscoError | undefined {
+	get endReason(): DiscoError | undefined {
 		if (this.#error !== undefined) return this.#error;
 		return this.#receivedFin || this.#dropsIncoming ? peerClosedError() : undefined;
 	}
@@ -70,22 +70,22 @@ export class YamuxStream implements Connection {
 	 * combine this with `incoming`.
 	 */
 	onReadable(listener: () => void): void {
-		this.#wake = listener;
+		this.#wakeReader = listener;
 	}
 
 	/** Sends the bytes as the peer's window allows, and resolves when all of them have been handed to the session. */
 	async write(bytes: Uint8Array): Promise<void> {
-		for (let at = 0; at < bytes.length; ) {
+		for (let offset = 0; offset < bytes.length; ) {
 			this.#assertOpen();
-			const size = Math.min(bytes.length - at, this.#sendWindow);
+			const size = Math.min(bytes.length - offset, this.#sendWindow);
 			if (size === 0) {
 				await new Promise<void>((resolve) => this.#blockedWriters.push(resolve));
 				continue;
 			}
 
 			this.#sendWindow -= size;
-			this.#session.data(this.id, bytes.subarray(at, at + size));
-			at += size;
+			this.#session.data(this.id, bytes.subarray(offset, offset + size));
+			offset += size;
 		}
 
 		this.#assertOpen();
@@ -105,7 +105,7 @@ export class YamuxStream implements Connection {
 		this.closeWrite();
 		this.#dropsIncoming = true;
 		for (const { length } of this.#chunks.splice(0)) this.#countConsumed(length);
-		this.#wake();
+		this.#wakeReader();
 	}
 
 	/** Stops sending. The stream can still be read. */
@@ -119,25 +119,25 @@ export class YamuxStream implements Connection {
 	/**
 	 * Called by the session when data arrives. Fails with `YAMUX_INVALID` if the peer sends more than its window allows.
 	 */
-	received(bytes: Uint8Array): void {
+	onData(bytes: Uint8Array): void {
 		this.#receiveWindow -= bytes.length;
 		if (this.#receiveWindow < 0)
 			throw new DiscoError("YAMUX_INVALID", `stream ${this.id} sent more data than its window allows`);
 		if (this.#dropsIncoming) this.#countConsumed(bytes.length);
 		else this.#chunks.push(bytes);
-		this.#wake();
+		this.#wakeReader();
 	}
 
 	/** Called by the session when the peer increases the send window. */
-	granted(bytes: number): void {
+	onWindowUpdate(bytes: number): void {
 		this.#sendWindow += bytes;
 		for (const resume of this.#blockedWriters.splice(0)) resume();
 	}
 
 	/** Called by the session when the peer has stopped sending (FIN). */
-	finished(): void {
+	onFin(): void {
 		this.#receivedFin = true;
-		this.#wake();
+		this.#wakeReader();
 		this.#notifyPeerEnd();
 		if (this.#sentFin) this.#session.forget(this.id);
 	}
@@ -145,7 +145,7 @@ export class YamuxStream implements Connection {
 	/** Called by the session when the stream is reset or the session ends. */
 	fail(error: DiscoError): void {
 		this.#error ??= error;
-		this.#wake();
+		this.#wakeReader();
 		this.#notifyPeerEnd();
 		for (const resume of this.#blockedWriters.splice(0)) resume();
 	}
@@ -167,7 +167,7 @@ export class YamuxStream implements Connection {
 			if (this.#error !== undefined) throw this.#error;
 			if (this.#receivedFin || this.#dropsIncoming) return;
 			await new Promise<void>((resolve) => {
-				this.#wake = resolve;
+				this.#wakeReader = resolve;
 			});
 		}
 	}

@@ -171,7 +171,7 @@ export class YamuxSession {
 			onHeader: (header) => this.#handleHeader(header),
 			onBody: (_, part) => void body.push(part),
 			onEnd: (header) => {
-				if (body.length > 0) this.#streams.get(header.stream)?.received(concatBytes(body.splice(0)));
+				if (body.length > 0) this.#streams.get(header.stream)?.onData(concatBytes(body.splice(0)));
 				this.#handleFrame(header);
 			},
 		});
@@ -221,8 +221,8 @@ export class YamuxSession {
 		const stream = this.#streams.get(id);
 		// Frames of a stream that has ended may still arrive.
 		if (stream === undefined) return;
-		if (type === "window" && length > 0) stream.granted(length);
-		if ((flagBits & flags.fin) !== 0) stream.finished();
+		if (type === "window" && length > 0) stream.onWindowUpdate(length);
+		if ((flagBits & flags.fin) !== 0) stream.onFin();
 
 		if ((flagBits & flags.rst) === 0) return;
 		this.#streams.delete(id);
@@ -324,12 +324,12 @@ function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 	const [first] = parts;
 	if (first !== undefined && parts.length === 1) return first;
 
-	const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+	const combined = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
 	let offset = 0;
 	for (const part of parts) {
-		whole.set(part, offset);
+		combined.set(part, offset);
 		offset += part.length;
 	}
 
-	return whole;
+	return combined;
 }

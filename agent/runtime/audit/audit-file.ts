@@ -8,7 +8,7 @@ import type { AuditFileConfig } from "../../config/index.ts";
 /**
  * The maximum total size of the queued lines. Additional lines are dropped, and their number is recorded in the log.
  */
-const waitingBytesMax = 8 * 1024 * 1024;
+const queuedBytesMax = 8 * 1024 * 1024;
 const retryMs = 1_000;
 
 export interface AuditFile {
@@ -31,8 +31,8 @@ export function openAuditFile(
 	const extension = extname(path) || ".json";
 	const stem = basename(path, extname(path));
 
-	let waiting: string[] = [];
-	let waitingBytes = 0;
+	let queue: string[] = [];
+	let queuedBytes = 0;
 	let lostCount = 0;
 	let hasFailed = false;
 	let isClosing = false;
@@ -65,23 +65,23 @@ export function openAuditFile(
 		for (const each of old.slice(0, surplus)) await unlink(join(dir, each));
 	}
 
-	async function writeWaiting(): Promise<void> {
-		while (waiting.length + lostCount > 0) {
-			const lines = waiting;
-			const bytes = waitingBytes;
+	async function flushQueue(): Promise<void> {
+		while (queue.length + lostCount > 0) {
+			const lines = queue;
+			const bytes = queuedBytes;
 			const lost = lostCount;
-			waiting = [];
+			queue = [];
 
 			try {
 				// The previous attempt may have failed because the directory was deleted.
 				if (hasFailed) await mkdir(dir, { recursive: true, mode: 0o700 });
 				await rotate();
 				await appendFile(path, lines.join("") + (lost === 0 ? "" : formatLostLine(clock, lost)), { mode });
-				waitingBytes -= bytes;
+				queuedBytes -= bytes;
 				lostCount -= lost;
 				hasFailed = false;
 			} catch (error) {
-				waiting = [...lines, ...waiting];
+				queue = [...lines, ...queue];
 				if (!hasFailed)
 					logger.error(
 						`failed to write the audit log ${path}: ${errorMessage(error)}; queuing lines until writing succeeds`,
@@ -95,14 +95,14 @@ export function openAuditFile(
 
 	return {
 		write(line) {
-			if (waitingBytes + line.length > waitingBytesMax) {
+			if (queuedBytes + line.length > queuedBytesMax) {
 				lostCount++;
 				return;
 			}
 
-			waiting.push(line);
-			waitingBytes += line.length;
-			writing ??= writeWaiting().finally(() => {
+			queue.push(line);
+			queuedBytes += line.length;
+			writing ??= flushQueue().finally(() => {
 				writing = undefined;
 			});
 		},

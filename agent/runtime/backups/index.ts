@@ -4,7 +4,7 @@ import type { BackupConfig } from "../../config/index.ts";
 import { createStateMachine } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
-import { backupDir } from "../../snapshot/index.ts";
+import { openBackupDirectory } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { StateEngine } from "../state-engine.ts";
 import { scheduleBackups } from "./schedule.ts";
@@ -23,12 +23,12 @@ export function startBackups(
 	},
 ): void {
 	const { store, log, leadership } = parts.engine;
-	const openBackupDir = ({ dir }: BackupConfig) => backupDir(dir, `${config.datacenter}-${config.nodeName}`);
+	const openBackupDir = ({ dir }: BackupConfig) => openBackupDirectory(dir, `${config.datacenter}-${config.nodeName}`);
 	const startMs = clock.nowMs();
 	let ownState: BackupState | undefined;
 
 	// Returns the time of the newest backup on each of the other live servers, as announced in their gossip tags.
-	const elsewhereMs = () =>
+	const otherServersBackupTimes = () =>
 		withoutOtherIncarnations(parts.members())
 			.slice(1)
 			.flatMap(({ status, tags }) => (status === "alive" ? (backupStateOf(tags)?.newestMs ?? []) : []));
@@ -37,7 +37,7 @@ export function startBackups(
 		scheduleBackups({
 			config: () => active.current().config.backup,
 			leads: () => leadership?.leads() !== false,
-			elsewhereMs,
+			otherServersBackupTimes,
 			list: (settings) => openBackupDir(settings).list(),
 			async save(settings) {
 				await store.settled();
@@ -63,7 +63,7 @@ export function startBackups(
 		if (ownState === undefined) return Number.NaN;
 
 		const nowMs = clock.nowMs();
-		const backupTimes = [ownState.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs));
+		const backupTimes = [ownState.newestMs, ...otherServersBackupTimes()].filter((each) => !isFromFuture(each, nowMs));
 		const newestMs = Math.max(0, ...backupTimes);
 		// If there is no backup yet, count from the start of this server.
 		return Math.max(0, Math.round((nowMs - (newestMs || startMs)) / 1000));

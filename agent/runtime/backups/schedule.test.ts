@@ -13,7 +13,7 @@ function start() {
 	const world = {
 		isOn: true,
 		leads: true,
-		elsewhereMs: [] as number[],
+		otherServersBackupTimes: [] as number[],
 		broken: "",
 		files: [] as Backup[],
 		sent: [] as Backup[],
@@ -23,7 +23,7 @@ function start() {
 	scheduleBackups({
 		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
 		leads: () => world.leads,
-		elsewhereMs: () => world.elsewhereMs,
+		otherServersBackupTimes: () => world.otherServersBackupTimes,
 		list: async () => world.files,
 		async save() {
 			if (world.broken === "disk") throw new Error("no space");
@@ -59,7 +59,7 @@ it("saves and sends a backup in each interval, only while it leads and backups a
 
 it("continues the previous leader's schedule, unless its time is in the future", async () => {
 	const { world, clock, pass } = start();
-	world.elsewhereMs = [clock.nowMs() - 4 * minuteMs, clock.nowMs() + 1_000 * minuteMs];
+	world.otherServersBackupTimes = [clock.nowMs() - 4 * minuteMs, clock.nowMs() + 1_000 * minuteMs];
 	await pass(5);
 	expect(world.files).toHaveLength(0);
 	await pass(2);

@@ -15,7 +15,7 @@ export interface ScheduleDependencies {
 	readonly config: () => BackupConfig | undefined;
 	readonly leads: () => boolean;
 	/** Returns the time of the newest backup on each of the other live servers. */
-	readonly elsewhereMs: () => readonly number[];
+	readonly otherServersBackupTimes: () => readonly number[];
 	readonly list: (config: BackupConfig) => Promise<readonly Backup[]>;
 	readonly save: (config: BackupConfig) => Promise<Backup>;
 	/** Runs `backup.command`, which typically copies the backup to another machine. */
@@ -33,10 +33,10 @@ export interface ScheduleDependencies {
 export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	const { leads, clock, logger } = deps;
 	let newestMs = 0;
-	let failed: BackupState["failed"] = "";
+	let failedStep: BackupState["failed"] = "";
 	/** The latest backup, until `backup.command` has succeeded for it. */
 	let unsent: Backup | undefined;
-	let notBeforeMs = 0;
+	let retryAtMs = 0;
 	let isStopped = false;
 
 	async function backUpIfDue(config: BackupConfig): Promise<void> {
@@ -49,14 +49,14 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 
 		if (!leads()) {
 			// Only the leader makes backups, so discard any pending retry.
-			failed = "";
+			failedStep = "";
 			unsent = undefined;
-			notBeforeMs = 0;
+			retryAtMs = 0;
 			return;
 		}
 
-		const isDue = nowMs - latestTime([newestMs, ...deps.elsewhereMs()]) >= config.intervalMs;
-		if (clock.monotonicMs() < notBeforeMs) return;
+		const isDue = nowMs - latestTime([newestMs, ...deps.otherServersBackupTimes()]) >= config.intervalMs;
+		if (clock.monotonicMs() < retryAtMs) return;
 
 		let step: BackupState["failed"] = "save";
 		try {
@@ -69,11 +69,11 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 
 			step = "command";
 			if (unsent !== undefined && config.command !== "") await deps.send(unsent, config.command);
-			failed = "";
+			failedStep = "";
 			unsent = undefined;
 		} catch (error) {
-			failed = step;
-			notBeforeMs = clock.monotonicMs() + Math.min(retryMs, config.intervalMs);
+			failedStep = step;
+			retryAtMs = clock.monotonicMs() + Math.min(retryMs, config.intervalMs);
 			const text = step === "save" ? "failed to save a backup" : "backup.command failed";
 			if (!isStopped) logger.error(`${text}; trying again`, { error: errorMessage(error) });
 		}
@@ -81,7 +81,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 
 	function publish(): void {
 		const config = deps.config();
-		if (!isStopped) deps.onState(config && { intervalMs: config.intervalMs, newestMs, failed });
+		if (!isStopped) deps.onState(config && { intervalMs: config.intervalMs, newestMs, failed: failedStep });
 	}
 
 	async function run(): Promise<void> {

@@ -11,9 +11,9 @@ import type { StateStore } from "../../state/index.ts";
 /**
  * Once live objects fill this fraction of the heap, V8 terminates the process if garbage collections free too little.
  */
-const liveShareMax = 0.8;
+const liveFractionMax = 0.8;
 /** Once this fraction of the memory is in use, a garbage collection is forced to find out how much of it is live. */
-const usedShareMax = 0.86;
+const usedFractionMax = 0.86;
 /** The memory used by Node itself and by the young generation. */
 const nodeBytes = 80 * 1024 ** 2;
 
@@ -25,10 +25,10 @@ const nodeBytes = 80 * 1024 ** 2;
 export function guardMemory(store: StateStore, memory: Memory, logger: Logger): void {
 	store.observe({
 		grew() {
-			if (describeShortage(memory, usedShareMax) === undefined) return;
+			if (describeShortage(memory, usedFractionMax) === undefined) return;
 
 			collectGarbage();
-			const advice = describeShortage(memory, liveShareMax);
+			const advice = describeShortage(memory, liveFractionMax);
 			if (advice === undefined) return;
 
 			logger.error(`stopping, because ${advice}. The stored data is intact`, { code: "MEMORY_FULL" });
@@ -52,7 +52,7 @@ export function requireRoomForSnapshots(dir: string, memory: Memory): void {
 }
 
 /** Describes which memory limit is too low and how to raise it. Returns undefined if there is enough room. */
-function describeShortage(memory: Memory, shareMax: number): string | undefined {
+function describeShortage(memory: Memory, fractionMax: number): string | undefined {
 	const { heapBytes, totalBytes } = memory;
 	const oldBytes = getHeapSpaceStatistics()
 		.filter(({ space_name: name }) => !name.startsWith("new_"))
@@ -60,17 +60,17 @@ function describeShortage(memory: Memory, shareMax: number): string | undefined 
 	const { used_heap_size: allBytes, external_memory: externalBytes } = getHeapStatistics();
 
 	// Young objects count too, because a single collection can promote all of them to the old generation.
-	if (allBytes > heapBytes * shareMax) {
-		const larger = Math.ceil((4 * heapBytes) / 1024 ** 2);
-		return `the state does not fit into the heap of ${formatMebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${larger}`;
+	if (allBytes > heapBytes * fractionMax) {
+		const suggestedMebibytes = Math.ceil((4 * heapBytes) / 1024 ** 2);
+		return `the state does not fit into the heap of ${formatMebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${suggestedMebibytes}`;
 	}
 
 	const usedBytes = oldBytes + externalBytes;
-	return usedBytes > (totalBytes - nodeBytes) * shareMax ? describeTotalShortage(memory, 4 * totalBytes) : undefined;
+	return usedBytes > (totalBytes - nodeBytes) * fractionMax ? describeTotalShortage(memory, 4 * totalBytes) : undefined;
 }
 
-function describeTotalShortage({ totalBytes }: Memory, largerBytes: number): string {
-	return `the state does not fit into ${formatMebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${formatMebibytes(largerBytes)}`;
+function describeTotalShortage({ totalBytes }: Memory, suggestedBytes: number): string {
+	return `the state does not fit into ${formatMebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${formatMebibytes(suggestedBytes)}`;
 }
 
 function collectGarbage(): void {

@@ -1,10 +1,10 @@
 import { statfs } from "node:fs/promises";
 import { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "../../../lib/api/index.ts";
-import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import { ownMemory } from "../../../lib/start/heap.ts";
+import { readMemoryLimits } from "../../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import { type CommandResult, encodeCommand, formatMebibytes, StateQuota } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
@@ -26,7 +26,7 @@ export interface Capacity {
 	/** Returns the gossip tags that announce this server's quota and any storage failure. */
 	tags(): Tags;
 	/** Sets the one listener that is called whenever these tags have changed. */
-	onTags(changed: () => void): void;
+	onTagsChanged(changed: () => void): void;
 	close(): void;
 }
 
@@ -53,8 +53,8 @@ interface CapacityDependencies {
 export function watchCapacity(deps: CapacityDependencies): Capacity {
 	const { config, engine, members, metrics, clock, logger } = deps;
 	const { store, log } = engine;
-	const ownBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(ownMemory());
-	let quotaBytes = ownBytes;
+	const ownQuotaBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(readMemoryLimits());
+	let quotaBytes = ownQuotaBytes;
 	let freeBytes = Number.NaN;
 
 	const quota = new StateQuota({
@@ -74,40 +74,40 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	});
 	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
 
-	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
+	const usedPercent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
 
 	function currentTags(): Tags {
 		const failure = detectStorageFailure(engine, freeBytes);
 		return {
 			// A dev agent does not announce its quota: no other server needs it, and its tags must match Consul's.
-			...(config.dev ? {} : { [conditionTags.quota]: String(ownBytes) }),
-			...(percent() < stateWarningPercent ? {} : { [conditionTags.state]: String(percent()) }),
+			...(config.dev ? {} : { [conditionTags.quota]: String(ownQuotaBytes) }),
+			...(usedPercent() < stateWarningPercent ? {} : { [conditionTags.state]: String(usedPercent()) }),
 			...(failure === undefined ? {} : { [conditionTags.fault]: failure }),
 		};
 	}
 
 	let tags = currentTags();
-	let onTags = () => {};
+	let onTagsChanged = () => {};
 	let loggedPercent = 0;
 	let timer: Timer | undefined;
 	let isClosed = false;
 
 	function refresh(): void {
-		quotaBytes = smallestQuota(members(), ownBytes);
+		quotaBytes = smallestQuota(members(), ownQuotaBytes);
 
-		if (percent() >= stateWarningPercent && percent() > loggedPercent) {
+		if (usedPercent() >= stateWarningPercent && usedPercent() > loggedPercent) {
 			const sizes = { size: formatMebibytes(store.sizeBytes), quota: formatMebibytes(quotaBytes) };
-			logger.warn(`the state uses ${percent()}% of its quota; delete data, or give the servers more memory`, sizes);
+			logger.warn(`the state uses ${usedPercent()}% of its quota; delete data, or give the servers more memory`, sizes);
 		}
-		loggedPercent = percent();
+		loggedPercent = usedPercent();
 
 		const next = currentTags();
 		if (JSON.stringify(next) !== JSON.stringify(tags)) {
 			tags = next;
-			onTags();
+			onTagsChanged();
 		}
 
-		timer = clock.after(untilBeatMs(intervalMs, clock), () => void measure());
+		timer = clock.after(untilNextTickMs(intervalMs, clock), () => void measure());
 	}
 
 	async function measure(): Promise<void> {
@@ -119,8 +119,8 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	return {
 		quota,
 		tags: () => tags,
-		onTags(changed) {
-			onTags = changed;
+		onTagsChanged(changed) {
+			onTagsChanged = changed;
 		},
 		close() {
 			isClosed = true;
@@ -135,20 +135,20 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
  */
 export function smallestQuota(
 	members: readonly Pick<AgentMemberRecord, "tags" | "status">[],
-	ownBytes: number,
+	ownQuotaBytes: number,
 ): number {
 	return members
 		.filter(({ status, tags }) => status === "alive" && tags["role"] === "consul")
 		.reduce((least, { tags }) => {
 			const announced = Number(tags[conditionTags.quota]);
 			return announced > 0 ? Math.min(least, announced) : least;
-		}, ownBytes);
+		}, ownQuotaBytes);
 }
 
 function detectStorageFailure({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | undefined {
 	if (log.state().role === "failed") return "log-failed";
 	if (raft?.log.isDiskFull === true) return "disk-full";
-	const figures = etcd?.log.figures();
+	const figures = etcd?.log.stats();
 	if (figures?.hasNoSpace === true) return "etcd-full";
 	if (figures?.isReachable === false) return "etcd-unreachable";
 	return freeBytes < freeBytesMin ? "disk-low" : undefined;

@@ -34,7 +34,7 @@ function setUp(
 	const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
 
 	const parts = {
-		own: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
+		clusterServers: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
 		fetchPeerIds: async (address: string) => ids[address],
 		fetchAppliedIndex: async () => appliedIndex,
 		lastIndex: () => 100,
@@ -53,24 +53,24 @@ function setUp(
 
 describe("whom a cluster takes in", () => {
 	it("one without a log, and one that was of this cluster before", async () => {
-		const { ask, mayJoin, lines } = setUp({
+		const { checkCandidates, mayJoin, lines } = setUp({
 			"10.0.0.4:8300": [],
 			"10.0.0.5:8300": ["10.0.0.5:8300", "10.0.0.2:8300", "10.0.0.9:8300"],
 		});
 		expect(mayJoin(member("4"))).toBe(false);
-		await ask([member("4"), member("5")]);
+		await checkCandidates([member("4"), member("5")]);
 		expect([member("4"), member("5")].map(mayJoin)).toEqual([true, true]);
 		expect(mayJoin(member("4", { address: "10.0.0.44:8300" }))).toBe(false);
 		expect(lines).toEqual([]);
 	});
 
 	it("not one that has begun a cluster itself, or is of another: it is named once", async () => {
-		const { ask, mayJoin, lines, clock } = setUp({
+		const { checkCandidates, mayJoin, lines, clock } = setUp({
 			"10.0.0.4:8300": ["10.0.0.4:8300"],
 			"10.0.0.5:8300": ["10.0.0.5:8300", "10.0.0.6:8300"],
 		});
 		for (let look = 0; look < 5; look++) {
-			await ask([member("4"), member("5")]);
+			await checkCandidates([member("4"), member("5")]);
 			clock.advance(20_000);
 		}
 		expect([member("4"), member("5")].map(mayJoin)).toEqual([false, false]);
@@ -79,36 +79,36 @@ describe("whom a cluster takes in", () => {
 	});
 
 	it("not a new server with a cluster of its own at the address of one of ours", async () => {
-		const { ask, mayJoin } = setUp({ "10.0.0.2:8300": ["10.0.0.2:8300"] });
+		const { checkCandidates, mayJoin } = setUp({ "10.0.0.2:8300": ["10.0.0.2:8300"] });
 		const setUpAnew = member("7", { address: "10.0.0.2:8300" });
-		await ask([setUpAnew]);
+		await checkCandidates([setUpAnew]);
 		expect(mayJoin(setUpAnew)).toBe(false);
 	});
 
 	it("not the servers of a cluster that had a server at the address of ours", async () => {
 		const known = ["10.0.0.1:8300", "10.0.0.4:8300"];
-		const { ask, mayJoin, lines } = setUp({ "10.0.0.4:8300": known }, { "10.0.0.4:8300": ["former", "4"] });
-		await ask([member("4")]);
+		const { checkCandidates, mayJoin, lines } = setUp({ "10.0.0.4:8300": known }, { "10.0.0.4:8300": ["former", "4"] });
+		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 		expect(lines[0]).toMatch(/another cluster/);
 	});
 
 	it("one that knows the ID of one of ours, wherever that server is now", async () => {
-		const { ask, mayJoin } = setUp({ "10.0.0.4:8300": ["10.0.0.99:8300"] }, { "10.0.0.4:8300": ["2", "4"] });
-		await ask([member("4")]);
+		const { checkCandidates, mayJoin } = setUp({ "10.0.0.4:8300": ["10.0.0.99:8300"] }, { "10.0.0.4:8300": ["2", "4"] });
+		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(true);
 	});
 
 	it("not the servers of a cluster whose first server has begun again with its ID and an empty log", async () => {
-		const { ask, mayJoin, lines } = setUp({ "10.0.0.4:8300": ["10.0.0.1:8300"] }, { "10.0.0.4:8300": ["1", "4"] }, 101);
-		await ask([member("4")]);
+		const { checkCandidates, mayJoin, lines } = setUp({ "10.0.0.4:8300": ["10.0.0.1:8300"] }, { "10.0.0.4:8300": ["1", "4"] }, 101);
+		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 		expect(lines[0]).toMatch(/another cluster/);
 	});
 
 	it("not Consul's servers, which are not even asked", async () => {
-		const { ask, mayJoin, lines, asked } = setUp({ "10.0.0.4:8300": [] });
-		await ask([member("4", { engine: "consul" })]);
+		const { checkCandidates, mayJoin, lines, asked } = setUp({ "10.0.0.4:8300": [] });
+		await checkCandidates([member("4", { engine: "consul" })]);
 		expect(mayJoin(member("4", { engine: "consul" }))).toBe(false);
 		expect(asked).toEqual([]);
 		expect(lines[0]).toMatch(/it is a Consul server/);
@@ -116,16 +116,16 @@ describe("whom a cluster takes in", () => {
 
 	it("retries servers that did not reply, and rechecks the others after a while", async () => {
 		const peers: Record<string, readonly string[]> = {};
-		const { ask, mayJoin, asked, clock } = setUp(peers);
-		await ask([member("4")]);
+		const { checkCandidates, mayJoin, asked, clock } = setUp(peers);
+		await checkCandidates([member("4")]);
 		peers["10.0.0.4:8300"] = [];
-		await ask([member("4")]);
+		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(true);
-		await ask([member("4")]);
+		await checkCandidates([member("4")]);
 		expect(asked).toHaveLength(2);
 		clock.advance(20_000);
 		peers["10.0.0.4:8300"] = ["10.0.0.4:8300"];
-		await ask([member("4")]);
+		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 	});
 });

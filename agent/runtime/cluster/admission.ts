@@ -5,7 +5,7 @@ import type { Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** How long the result of checking a server is cached. */
-const askAgainMs = 10_000;
+const recheckAfterMs = 10_000;
 
 /** Decides which servers in the gossip pool may be added to the cluster. */
 export interface Admission {
@@ -13,7 +13,7 @@ export interface Admission {
 	 * Queries servers that are not yet in this cluster to find out whether they belong to another one. Servers with a
 	 * recent result are skipped. Never fails: a server that does not reply is queried again on the next call.
 	 */
-	ask(candidates: readonly ServerMember[]): Promise<void>;
+	checkCandidates(candidates: readonly ServerMember[]): Promise<void>;
 	/** Returns whether the server passed its last check. Returns false if it has not been checked. */
 	mayJoin(member: ServerMember): boolean;
 }
@@ -29,7 +29,7 @@ export interface Admission {
  */
 export function createAdmission(parts: {
 	/** Returns the cluster's servers. */
-	readonly own: () => readonly Server[];
+	readonly clusterServers: () => readonly Server[];
 	/**
 	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
 	 * Fails if it does not reply.
@@ -49,37 +49,37 @@ export function createAdmission(parts: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): Admission {
-	const { own, fetchPeers, fetchPeerIds, fetchAppliedIndex, lastIndex, isRemoved = () => false, clock, logger } = parts;
-	const responses = new Map<
+	const { clusterServers, fetchPeers, fetchPeerIds, fetchAppliedIndex, lastIndex, isRemoved = () => false, clock, logger } = parts;
+	const results = new Map<
 		string,
-		{ readonly address: string; readonly mayJoin: boolean; readonly askedMs: number }
+		{ readonly address: string; readonly mayJoin: boolean; readonly checkedAtMs: number }
 	>();
 	const loggedIds = new Set<string>();
 
-	async function ask({ id, name, address, engine }: ServerMember): Promise<void> {
+	async function checkCandidate({ id, name, address, engine }: ServerMember): Promise<void> {
 		if (engine === "consul")
-			return refuse(id, name, "it is a Consul server, which cannot read disco's log and snapshots");
+			return logRejection(id, name, "it is a Consul server, which cannot read disco's log and snapshots");
 		if (engine !== "raft")
-			return refuse(id, name, `it keeps its log in ${engine} (engine), but this cluster uses Raft`);
-		if (isRemoved(id)) return refuse(id, name, "it was removed from the cluster");
+			return logRejection(id, name, `it keeps its log in ${engine} (engine), but this cluster uses Raft`);
+		if (isRemoved(id)) return logRejection(id, name, "it was removed from the cluster");
 
-		const known = responses.get(id);
-		const askedMs = clock.monotonicMs();
-		if (known?.address === address && askedMs - known.askedMs < askAgainMs) return;
+		const known = results.get(id);
+		const checkedAtMs = clock.monotonicMs();
+		if (known?.address === address && checkedAtMs - known.checkedAtMs < recheckAfterMs) return;
 
 		try {
 			const peers = await fetchPeers(address);
 			const hasEmptyLog = peers.length === 0;
-			const mayJoin = hasEmptyLog || ((await isOurs(address, peers)) && !(await isAhead(address)));
-			responses.set(id, { address, mayJoin, askedMs });
+			const mayJoin = hasEmptyLog || ((await isFromThisCluster(address, peers)) && !(await isAhead(address)));
+			results.set(id, { address, mayJoin, checkedAtMs });
 			if (!mayJoin)
-				refuse(
+				logRejection(
 					id,
 					name,
 					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor explains how to find the right one",
 				);
 		} catch (error) {
-			responses.delete(id);
+			results.delete(id);
 			logger.debug("a server that joined the pool is not responding yet", { server: name, error: errorMessage(error) });
 		}
 	}
@@ -89,13 +89,13 @@ export function createAdmission(parts: {
 	 * of our servers. Servers are compared by ID, because a server with an empty data directory may have started another
 	 * cluster at an address that is also in our configuration.
 	 */
-	async function isOurs(address: string, peers: readonly string[]): Promise<boolean> {
+	async function isFromThisCluster(address: string, peers: readonly string[]): Promise<boolean> {
 		const ids = await fetchPeerIds(address);
-		if (ids !== undefined) return own().some(({ id }) => ids.includes(id));
+		if (ids !== undefined) return clusterServers().some(({ id }) => ids.includes(id));
 
 		// Older servers report only addresses. Ignore the candidate's own address: if its machine was reinstalled, our
 		// configuration still has that address, although the log is not ours.
-		return own().some((server) => server.address !== address && peers.includes(server.address));
+		return clusterServers().some((server) => server.address !== address && peers.includes(server.address));
 	}
 
 	/**
@@ -106,24 +106,24 @@ export function createAdmission(parts: {
 		return ((await fetchAppliedIndex(address)) ?? 0) > lastIndex();
 	}
 
-	function refuse(id: string, name: string, why: string): void {
+	function logRejection(id: string, name: string, why: string): void {
 		if (loggedIds.has(id)) return;
 		loggedIds.add(id);
 		logger.error("refused to add a server to the cluster", { server: name, id, why });
 	}
 
 	return {
-		async ask(candidates) {
+		async checkCandidates(candidates) {
 			const ids = new Set(candidates.map(({ id }) => id));
-			for (const id of responses.keys()) if (!ids.has(id)) responses.delete(id);
+			for (const id of results.keys()) if (!ids.has(id)) results.delete(id);
 			for (const id of loggedIds) if (!ids.has(id)) loggedIds.delete(id);
 
-			await Promise.all(candidates.map(ask));
+			await Promise.all(candidates.map(checkCandidate));
 		},
 
 		mayJoin: ({ id, address }) => {
-			const response = responses.get(id);
-			return response?.mayJoin === true && response.address === address && !isRemoved(id);
+			const result = results.get(id);
+			return result?.mayJoin === true && result.address === address && !isRemoved(id);
 		},
 	};
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { autopilotDefaults } from "../../datacenter/operator.ts";
 import type { ServerHealth } from "../../endpoints/index.ts";
-import { type ClusterFacts, deadServers, nextJoinStep } from "./autopilot.ts";
+import { type ClusterFacts, planDeadServerRemovals, nextMembershipStep } from "./autopilot.ts";
 import type { ServerMember } from "./server-member.ts";
 
 function member(id: string, change: Partial<ServerMember> = {}): [string, ServerMember] {
@@ -34,16 +34,16 @@ function facts(change: Partial<ClusterFacts> = {}): ClusterFacts {
 
 describe("servers that come and go", () => {
 	it("changes nothing while gossip and Raft agree", () => {
-		expect(nextJoinStep(facts())).toBeUndefined();
-		expect(deadServers(facts())).toEqual([]);
+		expect(nextMembershipStep(facts())).toBeUndefined();
+		expect(planDeadServerRemovals(facts())).toEqual([]);
 	});
 
 	it("takes a new one in without a vote, and gives it one when it was healthy for long enough", () => {
 		const members = new Map([...facts().members, member("4")]);
-		expect(nextJoinStep(facts({ members }))).toMatchObject({ kind: "add-non-voter", id: "4" });
+		expect(nextMembershipStep(facts({ members }))).toMatchObject({ kind: "add-non-voter", id: "4" });
 		const servers = [...facts().servers, server("4", false)];
 		const since = (stableSinceMs: number, healthy = true) =>
-			nextJoinStep(facts({ members, servers, health: [health("4", { voter: false, stableSinceMs, healthy })] }));
+			nextMembershipStep(facts({ members, servers, health: [health("4", { voter: false, stableSinceMs, healthy })] }));
 		expect(since(95_000)).toBeUndefined();
 		expect(since(90_000)).toMatchObject({ kind: "add-voter", id: "4" });
 		expect(since(10_000, false)).toBeUndefined();
@@ -52,34 +52,34 @@ describe("servers that come and go", () => {
 	it("never gives a vote to one that wants none", () => {
 		const members = new Map([...facts().members, member("4", { voter: false })]);
 		const servers = [...facts().servers, server("4", false)];
-		expect(nextJoinStep(facts({ members, servers, health: [health("4", { voter: false })] }))).toBeUndefined();
+		expect(nextMembershipStep(facts({ members, servers, health: [health("4", { voter: false })] }))).toBeUndefined();
 	});
 
 	it("follows an address that has changed, and takes out the server that had it before", () => {
 		const moved = new Map([...facts().members, member("2", { address: "10.0.0.9:8300" })]);
-		expect(nextJoinStep(facts({ members: moved }))).toMatchObject({ kind: "add-voter", address: "10.0.0.9:8300" });
+		expect(nextMembershipStep(facts({ members: moved }))).toMatchObject({ kind: "add-voter", address: "10.0.0.9:8300" });
 		const setUpAnew = new Map([member("1"), member("2"), member("7", { address: "10.0.0.3:8300" })]);
-		expect(nextJoinStep(facts({ members: setUpAnew }))).toMatchObject({ kind: "remove", id: "3" });
+		expect(nextMembershipStep(facts({ members: setUpAnew }))).toMatchObject({ kind: "remove", id: "3" });
 	});
 
 	it("takes the vote from one that came back as a read replica, never from itself", () => {
 		const replicas = new Map([member("1", { voter: false }), member("2"), member("3", { voter: false })]);
-		expect(nextJoinStep(facts({ members: replicas }))).toMatchObject({ kind: "demote-voter", id: "3" });
+		expect(nextMembershipStep(facts({ members: replicas }))).toMatchObject({ kind: "demote-voter", id: "3" });
 		const servers = [server("1"), server("2"), server("3", false)];
-		expect(nextJoinStep(facts({ members: replicas, servers }))).toBeUndefined();
+		expect(nextMembershipStep(facts({ members: replicas, servers }))).toBeUndefined();
 	});
 
 	it("leaves outside whom it may not take in, and keeps the server whose address that one has", () => {
 		const mayJoin = ({ id }: { readonly id: string }) => id !== "4";
 		const members = new Map([...facts().members, member("4"), member("5")]);
-		expect(nextJoinStep(facts({ members, mayJoin }))).toMatchObject({ kind: "add-non-voter", id: "5" });
+		expect(nextMembershipStep(facts({ members, mayJoin }))).toMatchObject({ kind: "add-non-voter", id: "5" });
 		const setUpAnew = new Map([member("1"), member("2"), member("4", { address: "10.0.0.3:8300" })]);
-		expect(nextJoinStep(facts({ members: setUpAnew, mayJoin }))).toBeUndefined();
+		expect(nextMembershipStep(facts({ members: setUpAnew, mayJoin }))).toBeUndefined();
 	});
 
 	it("takes out who left, never itself", () => {
 		const gone = new Map([member("1", { status: "left" }), member("2", { status: "left" }), member("3")]);
-		expect(nextJoinStep(facts({ members: gone }))).toMatchObject({ kind: "remove", id: "2" });
+		expect(nextMembershipStep(facts({ members: gone }))).toMatchObject({ kind: "remove", id: "2" });
 	});
 });
 
@@ -88,38 +88,38 @@ describe("dead servers", () => {
 		new Map(["1", "2", "3"].map((id) => member(id, ids.includes(id) ? { status: "failed" } : {})));
 
 	it("takes out a minority at most", () => {
-		expect(deadServers(facts({ members: failed("3") }))).toMatchObject([
+		expect(planDeadServerRemovals(facts({ members: failed("3") }))).toMatchObject([
 			{ kind: "remove", id: "3", failedMemberName: "s3" },
 		]);
-		expect(deadServers(facts({ members: failed("2", "3") }))).toHaveLength(1);
+		expect(planDeadServerRemovals(facts({ members: failed("2", "3") }))).toHaveLength(1);
 	});
 
 	it("keeps min_quorum voters, and everybody when it is switched off", () => {
 		const autopilot = (change: object) => ({ ...autopilotDefaults, ...change });
-		expect(deadServers(facts({ members: failed("3"), autopilot: autopilot({ minQuorum: 3 }) }))).toEqual([]);
-		expect(deadServers(facts({ members: failed("3"), autopilot: autopilot({ cleanupDeadServers: false }) }))).toEqual(
+		expect(planDeadServerRemovals(facts({ members: failed("3"), autopilot: autopilot({ minQuorum: 3 }) }))).toEqual([]);
+		expect(planDeadServerRemovals(facts({ members: failed("3"), autopilot: autopilot({ cleanupDeadServers: false }) }))).toEqual(
 			[],
 		);
 	});
 
 	it("keeps three voters in a cluster of init, unless min_quorum is set", () => {
 		const kept = facts({ members: failed("3"), keepsServers: true });
-		expect(deadServers(kept)).toEqual([]);
-		expect(deadServers({ ...kept, autopilot: { ...autopilotDefaults, minQuorum: 1 } })).toHaveLength(1);
+		expect(planDeadServerRemovals(kept)).toEqual([]);
+		expect(planDeadServerRemovals({ ...kept, autopilot: { ...autopilotDefaults, minQuorum: 1 } })).toHaveLength(1);
 
 		const replaced = { servers: [...kept.servers, server("4")], members: new Map([...kept.members, member("4")]) };
-		expect(deadServers({ ...kept, ...replaced })).toMatchObject([{ id: "3" }]);
+		expect(planDeadServerRemovals({ ...kept, ...replaced })).toMatchObject([{ id: "3" }]);
 	});
 
 	it("takes out all that have no vote", () => {
 		const servers = [...facts().servers, server("4", false), server("5", false)];
 		const members = new Map([...facts().members, member("4", { status: "failed" }), member("5", { status: "failed" })]);
-		expect(deadServers(facts({ members, servers })).map(({ id }) => id)).toEqual(["4", "5"]);
+		expect(planDeadServerRemovals(facts({ members, servers })).map(({ id }) => id)).toEqual(["4", "5"]);
 	});
 
 	it("takes out whom gossip does not know, once it had time to learn of all", () => {
 		const members = new Map([member("1"), member("2")]);
-		expect(deadServers(facts({ members, knowsPool: false }))).toEqual([]);
-		expect(deadServers(facts({ members }))).toMatchObject([{ kind: "remove", id: "3" }]);
+		expect(planDeadServerRemovals(facts({ members, knowsPool: false }))).toEqual([]);
+		expect(planDeadServerRemovals(facts({ members }))).toMatchObject([{ kind: "remove", id: "3" }]);
 	});
 });

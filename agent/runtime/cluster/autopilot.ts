@@ -38,7 +38,7 @@ export interface ClusterFacts {
  * The default for `minQuorum` in clusters that keep their failed servers. If autopilot reduced such a cluster to two
  * voters, the next failure would stop it, even if the third server had returned by then.
  */
-const keptVoters = 3;
+const votersMinDefault = 3;
 
 /**
  * Returns whether failed servers remain members. They do in clusters created with `disco cluster init`, which have an
@@ -56,7 +56,7 @@ export function keepsFailedServers({ identity, compat }: Pick<RuntimeConfig, "id
  * `serverStabilizationTimeMs`. A server that has left is removed. A read replica is never promoted, and is demoted if
  * it is a voter.
  */
-export function nextJoinStep({
+export function nextMembershipStep({
 	selfId,
 	servers,
 	members,
@@ -106,24 +106,24 @@ export function nextJoinStep({
  * Returns the steps that remove servers that have failed or that gossip no longer knows. It removes only a minority of
  * the voters and keeps at least `minQuorum` of them. Has no side effects.
  */
-export function deadServers(facts: ClusterFacts): ServerStep[] {
+export function planDeadServerRemovals(facts: ClusterFacts): ServerStep[] {
 	const { selfId, servers, members, autopilot, knowsPool, keepsServers } = facts;
 	if (!autopilot.cleanupDeadServers) return [];
 
-	const minQuorum = autopilot.minQuorum || (keepsServers ? keptVoters : 0);
-	let voters = servers.filter(({ voter }) => voter).length;
-	let removableVoters = Math.floor((voters - 1) / 2);
+	const minQuorum = autopilot.minQuorum || (keepsServers ? votersMinDefault : 0);
+	let voterCount = servers.filter(({ voter }) => voter).length;
+	let removableVoters = Math.floor((voterCount - 1) / 2);
 	const steps: ServerStep[] = [];
 
 	for (const { id, voter } of servers) {
 		const member = members.get(id);
-		const dead = member === undefined ? knowsPool : member.status === "failed";
-		if (id === selfId || !dead) continue;
+		const isDead = member === undefined ? knowsPool : member.status === "failed";
+		if (id === selfId || !isDead) continue;
 
-		if (voter && (removableVoters < 1 || voters - 1 < minQuorum)) continue;
+		if (voter && (removableVoters < 1 || voterCount - 1 < minQuorum)) continue;
 		if (voter) {
 			removableVoters--;
-			voters--;
+			voterCount--;
 		}
 
 		const why = member === undefined ? "it is no longer in the gossip pool" : "it failed";

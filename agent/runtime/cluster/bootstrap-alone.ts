@@ -15,7 +15,7 @@ const retryMs = 1_000;
 const attemptsBeforeWarning = 10;
 
 /** Implements `bootstrap` for a server that has an empty log and is also configured to join other agents. */
-export interface FirstServer {
+export interface GuardedBootstrap {
 	/** Call this when the first attempt to join other agents has ended, successfully or not. */
 	joinTried(): void;
 	close(): void;
@@ -42,7 +42,7 @@ export function bootstrapUnlessClusterExists(parts: {
 	readonly begin: () => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): FirstServer {
+}): GuardedBootstrap {
 	const { servers, selfId, hasLog, fetchPeers, begin, clock, logger } = parts;
 	let isDone = false;
 	let hasStarted = false;
@@ -53,26 +53,26 @@ export function bootstrapUnlessClusterExists(parts: {
 		const others = servers().filter(
 			({ id, status, engine }) => id !== selfId && status === "alive" && engine === "raft",
 		);
-		const known = await Promise.all(
+		const replies = await Promise.all(
 			others.map(async ({ name, address }) => ({ name, hasLog: (await fetchPeers(address)).length > 0 })),
 		);
 		if (isDone || hasLog()) return;
 
-		const found = known.find((each) => each.hasLog);
-		if (found !== undefined) {
+		const serverWithLog = replies.find((each) => each.hasLog);
+		if (serverWithLog !== undefined) {
 			isDone = true;
 			logger.warn(
 				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove the option. If that cluster has no leader, disco doctor explains how to continue with its data",
-				{ server: found.name },
+				{ server: serverWithLog.name },
 			);
 			return;
 		}
 
 		// If several servers with `bootstrap` start at the same time, the one with the lowest ID bootstraps the cluster,
 		// and the others find its log.
-		const first = others.find(({ id, bootstrap }) => bootstrap && id < selfId);
-		if (first !== undefined)
-			throw new Error(`${first.name} was also started with -bootstrap and will bootstrap the cluster`);
+		const lowerIdServer = others.find(({ id, bootstrap }) => bootstrap && id < selfId);
+		if (lowerIdServer !== undefined)
+			throw new Error(`${lowerIdServer.name} was also started with -bootstrap and will bootstrap the cluster`);
 
 		isDone = true;
 		begin();

@@ -46,12 +46,12 @@ export function awaitExpectedServers(parts: {
 	let isDone = false;
 	let isAttempting = false;
 	/** The number of missing servers that was last logged, so that the same message is not repeated. */
-	let missingLogged = 0;
-	let differenceLogged = "";
+	let loggedMissingCount = 0;
+	let loggedMismatch = "";
 
 	function logMissing(count: number): void {
-		if (count === missingLogged) return;
-		missingLogged = count;
+		if (count === loggedMissingCount) return;
+		loggedMissingCount = count;
 		const servers = count === 1 ? "1 more server" : `${count} more servers`;
 		logger.info(`waiting for ${servers} to join before the cluster can start`, {
 			expected: expect,
@@ -63,10 +63,10 @@ export function awaitExpectedServers(parts: {
 	 * Logs that a server has a different `bootstrap_expect`. Each mismatch is logged only once, because an attempt runs
 	 * every second.
 	 */
-	function logDifference({ name, expect: theirs }: ServerMember): void {
-		const difference = `${name} ${theirs}`;
-		if (difference === differenceLogged) return;
-		differenceLogged = difference;
+	function logMismatch({ name, expect: theirs }: ServerMember): void {
+		const mismatch = `${name} ${theirs}`;
+		if (mismatch === loggedMismatch) return;
+		loggedMismatch = mismatch;
 		logger.error("the servers have different values for bootstrap_expect; use the same value on all of them", {
 			server: name,
 			theirs,
@@ -75,8 +75,8 @@ export function awaitExpectedServers(parts: {
 	}
 
 	async function attempt(): Promise<void> {
-		const seen = servers().filter(({ status, engine }) => status === "alive" && engine === "raft");
-		const bootstrapped = seen.find((server) => server.bootstrap);
+		const aliveServers = servers().filter(({ status, engine }) => status === "alive" && engine === "raft");
+		const bootstrapped = aliveServers.find((server) => server.bootstrap);
 		if (bootstrapped !== undefined) {
 			logger.info(
 				"another server was started with bootstrap and has a cluster; this server waits until that cluster adds it",
@@ -88,13 +88,13 @@ export function awaitExpectedServers(parts: {
 			return;
 		}
 
-		const mismatched = seen.find((server) => server.expect !== 0 && server.expect !== expect);
+		const mismatched = aliveServers.find((server) => server.expect !== 0 && server.expect !== expect);
 		if (mismatched !== undefined) {
-			logDifference(mismatched);
+			logMismatch(mismatched);
 			return;
 		}
 
-		const voters = seen.filter(({ voter }) => voter).sort((a, b) => (a.id < b.id ? -1 : 1));
+		const voters = aliveServers.filter(({ voter }) => voter).sort((a, b) => (a.id < b.id ? -1 : 1));
 		if (voters.length < expect) return logMissing(expect - voters.length);
 		// A read replica does not start the cluster. It waits until the voters add it.
 		if (!voters.some(({ id }) => id === selfId)) return;
@@ -107,9 +107,9 @@ export function awaitExpectedServers(parts: {
 			return;
 		}
 
-		const began = begin({ servers: voters.map(({ id, address }) => ({ id, address, voter: true })) });
+		const hasBootstrapped = begin({ servers: voters.map(({ id, address }) => ({ id, address, voter: true })) });
 		isDone = true;
-		if (began) logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
+		if (hasBootstrapped) logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
 	}
 
 	function attemptWithRetry(): void {

@@ -30,7 +30,7 @@ async function setUp(alive: readonly string[] = []) {
 		endpoints,
 		datacenter: "dc1",
 		selfName: "s1",
-		isKept: (node) => node === "voter",
+		isRetainedServer: (node) => node === "voter",
 		expelled: () => ["lost", "running", "reused"].map((node) => ({ node, nodeId: `id-${node}` })),
 		isAlive: (id) => alive.includes(id),
 		clock: new FakeClock(),

@@ -43,12 +43,12 @@ export function createCatalogMembers(parts: {
 	/** Returns whether a live member of the pool has this node ID. */
 	readonly isAlive: (id: string) => boolean;
 	/** Returns whether a node is a server that remains a cluster member even though gossip has forgotten it. */
-	readonly isKept: (node: string) => boolean;
+	readonly isRetainedServer: (node: string) => boolean;
 	/** Returns the IDs and names of the agents whose certificates the cluster rejects. */
 	readonly expelled: () => readonly { readonly nodeId: string; readonly node: string }[];
 	readonly clock: Clock;
 }): CatalogMembers {
-	const { endpoints, datacenter, selfName, isAlive, isKept, expelled, clock } = parts;
+	const { endpoints, datacenter, selfName, isAlive, isRetainedServer, expelled, clock } = parts;
 
 	/**
 	 * Marks a node as failed. This is needed, for example, when an agent's data directory was deleted and the name now
@@ -120,14 +120,14 @@ export function createCatalogMembers(parts: {
 		},
 
 		async removeNonMembers(members) {
-			const known = new Set(members.map(({ name }) => name.toLowerCase()));
+			const memberNames = new Set(members.map(({ name }) => name.toLowerCase()));
 			const { value: checks } = await endpoints.health.state("any", readOptions);
 			const orphanedChecks = flatMapInSteps(checks, (check) =>
-				check.checkId === serfHealth.checkId && !known.has(check.node.toLowerCase()) ? [check] : [],
+				check.checkId === serfHealth.checkId && !memberNames.has(check.node.toLowerCase()) ? [check] : [],
 			);
 
 			for (const { node, status } of await inSlices(orphanedChecks, clock)) {
-				if (!isKept(node)) {
+				if (!isRetainedServer(node)) {
 					await endpoints.catalog.deregister({ node }, writeOptions);
 				} else if (status !== "critical") {
 					const { value: existing } = await endpoints.catalog.node(node, readOptions);
@@ -137,8 +137,8 @@ export function createCatalogMembers(parts: {
 		},
 
 		async removeExpelled(members) {
-			const known = new Set(members.map(({ name }) => name));
-			for (const { nodeId, node } of expelled().filter((each) => !known.has(each.node))) {
+			const memberNames = new Set(members.map(({ name }) => name));
+			for (const { nodeId, node } of expelled().filter((each) => !memberNames.has(each.node))) {
 				const { value: existing } = await endpoints.catalog.node(node, readOptions);
 				if (existing?.node.id === nodeId) await endpoints.catalog.deregister({ node }, writeOptions);
 			}

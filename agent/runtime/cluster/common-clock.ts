@@ -3,9 +3,9 @@ import type { Clock, Timer } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
 /** Clocks that differ by no more than this are considered to agree. */
-const differenceMsMax = 10_000;
+const toleranceMs = 10_000;
 /** The delay between clock comparisons. */
-const compareMs = 60_000;
+const compareIntervalMs = 60_000;
 /** The delay between attempts after startup, until a server replies. */
 const retryMs = 1_000;
 /**
@@ -14,9 +14,9 @@ const retryMs = 1_000;
  */
 const waitMsMax = 30_000;
 /** How long the last known time of an unresponsive server is still used. */
-const keptMs = 3_600_000;
+const sampleTtlMs = 3_600_000;
 /** A wrong clock is logged again after this time. */
-const repeatMs = 3_600_000;
+const warningIntervalMs = 3_600_000;
 
 /** A clock that follows the majority of a datacenter's servers. */
 export interface CommonClock extends Clock {
@@ -60,9 +60,9 @@ export function createCommonClock(parts: {
 	let samples = new Map<string, ClockSample>();
 	let range = anyTime;
 	/** This server's offset at the last comparison. Undefined before the first comparison and after a clock jump. */
-	let comparedMs: number | undefined;
-	let isAsking = false;
-	let loggedMs: number | undefined;
+	let comparedOffsetMs: number | undefined;
+	let isFetching = false;
+	let warnedAtMs: number | undefined;
 	let timer: Timer | undefined;
 	let isClosed = false;
 
@@ -73,69 +73,69 @@ export function createCommonClock(parts: {
 	 * Returns how far this server's clock is ahead of the time that most servers agree on: negative if it is behind, and
 	 * 0 if it is right. If the clock has jumped since the last comparison, this also discards the samples.
 	 */
-	function aheadMs(): number {
-		if (comparedMs === undefined) return 0;
+	function measureSkewMs(): number {
+		if (comparedOffsetMs === undefined) return 0;
 
-		const ownMs = ownOffset();
-		if (Math.abs(ownMs - comparedMs) > differenceMsMax) {
-			forget();
+		const ownOffsetMs = ownOffset();
+		if (Math.abs(ownOffsetMs - comparedOffsetMs) > toleranceMs) {
+			discardSamples();
 			return 0;
 		}
 
-		if (ownMs > range.latestMs + differenceMsMax) return ownMs - range.latestMs;
-		return ownMs < range.earliestMs - differenceMsMax ? ownMs - range.earliestMs : 0;
+		if (ownOffsetMs > range.latestMs + toleranceMs) return ownOffsetMs - range.latestMs;
+		return ownOffsetMs < range.earliestMs - toleranceMs ? ownOffsetMs - range.earliestMs : 0;
 	}
 
 	/** Discards the other servers' times, which are meaningless after a clock jump, and fetches them again. */
-	function forget(): void {
-		comparedMs = undefined;
+	function discardSamples(): void {
+		comparedOffsetMs = undefined;
 		waitingSinceMs = clock.monotonicMs();
 		samples = new Map();
 		range = anyTime;
 		timer?.cancel();
-		if (!isAsking) timer = clock.after(0, () => void compare());
+		if (!isFetching) timer = clock.after(0, () => void compare());
 	}
 
-	async function ask(address: string): Promise<void> {
-		const askedMs = clock.monotonicMs();
+	async function fetchSample(address: string): Promise<void> {
+		const sentAtMs = clock.monotonicMs();
 		const timeMs = await fetchTime(address).catch(() => undefined);
 		const atMs = clock.monotonicMs();
 		// Assume that the server read its clock halfway through the round trip.
-		if (timeMs !== undefined) samples.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
+		if (timeMs !== undefined) samples.set(address, { atMs, offsetMs: timeMs - (sentAtMs + atMs) / 2 });
 	}
 
 	async function compare(): Promise<void> {
-		isAsking = true;
-		const ownMs = ownOffset();
-		await Promise.all(others().map(ask));
-		isAsking = false;
+		isFetching = true;
+		const ownOffsetMs = ownOffset();
+		await Promise.all(others().map(fetchSample));
+		isFetching = false;
 		if (isClosed) return;
 
-		const sinceMs = clock.monotonicMs() - keptMs;
+		const sinceMs = clock.monotonicMs() - sampleTtlMs;
 		for (const [address, { atMs }] of samples) if (atMs < sinceMs) samples.delete(address);
 		if (samples.size > 0) {
 			range = agreedRange([...samples.values()].map(({ offsetMs }) => offsetMs));
-			comparedMs = ownMs;
-			report();
+			comparedOffsetMs = ownOffsetMs;
+			logSkew();
 		}
 
 		// Retry quickly until the first reply arrives, but only for a limited time, because servers that run older versions
 		// never reply.
-		const isEarly = samples.size === 0 && clock.monotonicMs() - waitingSinceMs < waitMsMax;
-		timer = clock.after(isEarly ? retryMs : compareMs, () => void compare());
+		const isAwaitingFirstReply = samples.size === 0 && clock.monotonicMs() - waitingSinceMs < waitMsMax;
+		timer = clock.after(isAwaitingFirstReply ? retryMs : compareIntervalMs, () => void compare());
 	}
 
-	function report(): void {
-		const differenceMs = aheadMs();
+	function logSkew(): void {
+		const differenceMs = measureSkewMs();
 		const nowMs = clock.monotonicMs();
 		if (differenceMs === 0) {
-			if (loggedMs !== undefined) logger.info("this server's clock agrees with the other servers' clocks again");
-			loggedMs = undefined;
+			if (warnedAtMs !== undefined) logger.info("this server's clock agrees with the other servers' clocks again");
+			warnedAtMs = undefined;
 			return;
 		}
 
-		if (loggedMs !== undefined && nowMs - loggedMs < repeatMs) return;
-		loggedMs = nowMs;
+		if (warnedAtMs !== undefined && nowMs - warnedAtMs < warningIntervalMs) return;
+		warnedAtMs = nowMs;
 
 		const difference = formatDuration(Math.round(Math.abs(differenceMs) / 1_000) * 1_000);
 		logger.warn(
@@ -144,13 +144,13 @@ export function createCommonClock(parts: {
 	}
 
 	return {
-		nowMs: () => Math.round(clock.nowMs() - aheadMs()),
+		nowMs: () => Math.round(clock.nowMs() - measureSkewMs()),
 		monotonicMs: () => clock.monotonicMs(),
 		after: (delayMs, callback) => clock.after(delayMs, callback),
 		isCompared() {
 			// Called for its side effect: it detects a clock jump.
-			aheadMs();
-			return comparedMs !== undefined || isAlone() || clock.monotonicMs() - waitingSinceMs >= waitMsMax;
+			measureSkewMs();
+			return comparedOffsetMs !== undefined || isAlone() || clock.monotonicMs() - waitingSinceMs >= waitMsMax;
 		},
 		begin: () => void compare(),
 		close() {

@@ -7,7 +7,7 @@ import type { EtcdEngine } from "./etcd-engine.ts";
 import { createEtcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
-import type { RaftDuties } from "./leader-duties.ts";
+import type { ReplicationDuties } from "./leader-duties.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
 import { waitForLeader } from "./wait-for-leader.ts";
@@ -19,8 +19,8 @@ const reportTimeoutMs = 1_000;
 export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	const { config, self, engine, servers, clock, network, logger } = deps;
 	const { log, store, leadership } = engine;
-	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
-	const limits = () => store.autopilot().value ?? configured;
+	const configuredAutopilot: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
+	const autopilot = () => store.autopilot().value ?? configuredAutopilot;
 	const reports = new Map<string, ServerReport>();
 	const logForeignServers = reportForeignServers("etcd", logger);
 	const etcdServers = () => servers().filter((server) => server.engine === "etcd");
@@ -32,7 +32,7 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		members: () => new Map(etcdServers().map((server) => [server.id, server])),
 		reports,
 		compat: config.compat,
-		limits,
+		limits: autopilot,
 		clock,
 	});
 
@@ -41,7 +41,7 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
 
-	const stopComparing = reportUnknownLeader({
+	const stopLeaderCheck = reportUnknownLeader({
 		self,
 		leader: () => log.leader(),
 		clock,
@@ -76,35 +76,35 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 	 * Makes gossip treat failed servers as having left (`cleanup_dead_servers`). Does nothing if no other server is
 	 * alive, because this server may be the one that lost its connection.
 	 */
-	async function forgetFailed(): Promise<void> {
-		if (!limits().cleanupDeadServers || othersAlive().length === 0) return;
+	async function removeFailedServers(): Promise<void> {
+		if (!autopilot().cleanupDeadServers || othersAlive().length === 0) return;
 
 		for (const { id, name, address, status } of etcdServers()) {
 			if (status !== "failed") continue;
 			await deps.lost.remember({ id, name, address });
 			logger.info("autopilot: remove", { server: name, why: "it failed" });
-			await deps.forget(name);
+			await deps.forceLeave(name);
 		}
 	}
 
-	const duties: RaftDuties = {
+	const duties: ReplicationDuties = {
 		leadershipChanged: () => reports.clear(),
 		async begin() {
-			if (store.autopilot().value === undefined) await deps.writeAutopilot(configured);
+			if (store.autopilot().value === undefined) await deps.writeAutopilot(configuredAutopilot);
 		},
 		left: () => undefined,
 		async checkServers() {
 			await gatherReports();
 			await deps.lost.forgetReturned(etcdServers().filter(({ status }) => status === "alive"));
 		},
-		cleanUp: forgetFailed,
+		cleanUp: removeFailedServers,
 	};
 
 	return {
 		leadership,
 		serverPool: pool,
 		duties,
-		keeps: () => true,
+		managesHealthOf: () => true,
 		leaderAddress: () => log.leader()?.address ?? "",
 		peerAddresses: () => pool.servers().map(({ address }) => address),
 		leaderChangeCount: () => leaderChanges.count(),
@@ -123,7 +123,7 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		},
 		close() {
 			leaderChanges.close();
-			stopComparing();
+			stopLeaderCheck();
 		},
 	};
 }

@@ -8,19 +8,19 @@ export interface HealthTimes {
 }
 
 export function createHealthTimes(clock: Clock): HealthTimes {
-	const stable = new Map<string, { readonly healthy: boolean; readonly sinceMs: number }>();
+	const healthById = new Map<string, { readonly healthy: boolean; readonly sinceMs: number }>();
 	return {
 		sinceMs(id, healthy) {
-			const before = stable.get(id);
+			const previous = healthById.get(id);
 			const nowMs = clock.nowMs();
 
 			// If the wall clock was set back, `sinceMs` is in the future, so start counting again. Otherwise autopilot would
 			// not promote the server to a voter until the clock had caught up.
-			if (before?.healthy === healthy && before.sinceMs <= nowMs) return before.sinceMs;
+			if (previous?.healthy === healthy && previous.sinceMs <= nowMs) return previous.sinceMs;
 
-			stable.set(id, { healthy, sinceMs: nowMs });
+			healthById.set(id, { healthy, sinceMs: nowMs });
 			return nowMs;
 		},
-		clear: () => stable.clear(),
+		clear: () => healthById.clear(),
 	};
 }

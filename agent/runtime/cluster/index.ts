@@ -6,4 +6,4 @@ export { type CommonClock, createCommonClock } from "./common-clock.ts";
 export { createEtcdEngine, type EtcdEngine } from "./etcd-engine.ts";
 export { type Cluster, openCluster } from "./open-cluster.ts";
 export { createRaftEngine, type RaftEngine } from "./raft-engine.ts";
-export { aliveServers, serverMember, serversInAllDatacenters, serversInDatacenter } from "./server-member.ts";
+export { aliveServers, parseServerMember, serversInAllDatacenters, serversInDatacenter } from "./server-member.ts";

@@ -1,4 +1,4 @@
-import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
 
 const pollMs = 1_000;
 const windowMs = 10 * 60_000;
@@ -12,19 +12,19 @@ export function countLeaderChanges(
 	leader: () => { readonly address: string; readonly term: number } | undefined,
 	clock: Clock,
 ): { count(): number; close(): void } {
-	let last: string | undefined;
-	let changedMs: readonly number[] = [];
+	let lastLeader: string | undefined;
+	let changeTimes: readonly number[] = [];
 	let timer: Timer | undefined;
-	const recent = () => changedMs.filter((ms) => ms > clock.monotonicMs() - windowMs);
+	const recent = () => changeTimes.filter((ms) => ms > clock.monotonicMs() - windowMs);
 
 	const poll = () => {
 		const found = leader();
 		if (found !== undefined) {
 			const current = `${found.term} ${found.address}`;
-			if (last !== undefined && current !== last) changedMs = [...recent(), clock.monotonicMs()];
-			last = current;
+			if (lastLeader !== undefined && current !== lastLeader) changeTimes = [...recent(), clock.monotonicMs()];
+			lastLeader = current;
 		}
-		timer = clock.after(untilBeatMs(pollMs, clock), poll);
+		timer = clock.after(untilNextTickMs(pollMs, clock), poll);
 	};
 
 	poll();

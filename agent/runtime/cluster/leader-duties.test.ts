@@ -9,7 +9,7 @@ it("registers the members again immediately after a snapshot was restored, and r
 	const duties = startLeaderDuties({
 		leadership: { leads: () => true, observe: () => undefined },
 		members: () => [{ name: "s1", address: "10.0.0.1", port: 8301, tags: {}, status: "alive" }],
-		keeps: () => true,
+		managesHealthOf: () => true,
 		catalog: {
 			reconcile: async ({ name }) => void calls.push(name),
 			removeExpelled: async () => {},

@@ -1,4 +1,4 @@
-import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
@@ -12,10 +12,10 @@ const cleanUpMs = 10_000;
 /**
  * How often to compare all members with the catalog. A new leader is assumed to know the whole pool after this time.
  */
-const compareMs = 60_000;
+const fullSyncMs = 60_000;
 
 /** The additional duties of a leader whose log is replicated, whether with Raft or in etcd. */
-export interface RaftDuties {
+export interface ReplicationDuties {
 	/** Called when this server becomes the leader or stops leading. */
 	leadershipChanged(leads: boolean): void;
 	/** Called once when leadership begins. Fails if a write fails, and is then retried. */
@@ -45,7 +45,7 @@ export interface LeaderDuties {
 	 */
 	restored(): void;
 	/** Resolves once this server has become the leader for the first time and the catalog matches the pool. */
-	readonly begun: Promise<void>;
+	readonly firstSync: Promise<void>;
 	close(): void;
 }
 
@@ -53,40 +53,40 @@ export function startLeaderDuties(parts: {
 	readonly leadership: Leadership;
 	readonly members: () => readonly AgentMemberRecord[];
 	/** Returns whether the leader updates this member's health in the catalog. */
-	readonly keeps: (member: AgentMemberRecord) => boolean;
+	readonly managesHealthOf: (member: AgentMemberRecord) => boolean;
 	readonly catalog: CatalogMembers;
 	/** The duties that concern the other servers (Raft or etcd). Absent on a server that keeps its state in memory. */
-	readonly raft?: RaftDuties | undefined;
+	readonly raft?: ReplicationDuties | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): LeaderDuties {
-	const { leadership, members, keeps, catalog, raft, clock, logger } = parts;
-	const changed = new Map<string, AgentMemberRecord>();
+	const { leadership, members, managesHealthOf, catalog, raft, clock, logger } = parts;
+	const changedMembers = new Map<string, AgentMemberRecord>();
 	/** The last registration error for each member, so that it is logged only once. */
 	const lastErrors = new Map<string, string>();
 
 	let timer: Timer | undefined;
-	let running = false;
-	let closed = false;
-	let begun = false;
+	let isRunning = false;
+	let isClosed = false;
+	let isInitialized = false;
 	let leaderSinceMs = 0;
-	let cleanedUpMs = 0;
-	let comparedMs = 0;
+	let cleanedUpAtMs = 0;
+	let fullSyncAtMs = 0;
 
-	let markBegun: () => void = () => {};
-	const firstBegun = new Promise<void>((resolve) => {
-		markBegun = resolve;
+	let resolveFirstSync: () => void = () => {};
+	const firstSync = new Promise<void>((resolve) => {
+		resolveFirstSync = resolve;
 	});
 
-	function start(leads: boolean): void {
-		begun = false;
-		changed.clear();
+	function onLeadershipChanged(leads: boolean): void {
+		isInitialized = false;
+		changedMembers.clear();
 		raft?.leadershipChanged(leads);
-		if (!leads || closed) return;
+		if (!leads || isClosed) return;
 
 		leaderSinceMs = clock.monotonicMs();
-		cleanedUpMs = leaderSinceMs;
-		comparedMs = leaderSinceMs;
+		cleanedUpAtMs = leaderSinceMs;
+		fullSyncAtMs = leaderSinceMs;
 		scheduleRun(0);
 	}
 
@@ -96,43 +96,43 @@ export function startLeaderDuties(parts: {
 	}
 
 	async function run(): Promise<void> {
-		if (running || closed || !leadership.leads()) return;
+		if (isRunning || isClosed || !leadership.leads()) return;
 
-		running = true;
+		isRunning = true;
 		let failed = false;
 		try {
 			await runPass();
 		} catch (error) {
 			failed = true;
 			// The failed pass may have lost changes, so the next one compares everything again.
-			begun = false;
+			isInitialized = false;
 			if (leadership.leads())
 				logger.warn("the leader failed to update the catalog or the list of servers; trying again", {
 					error: errorMessage(error),
 				});
 		}
 
-		running = false;
-		if (closed || !leadership.leads()) return;
+		isRunning = false;
+		if (isClosed || !leadership.leads()) return;
 
 		if (failed) scheduleRun(checkServersMs);
-		else scheduleRun(changed.size > 0 ? 0 : untilBeatMs(checkServersMs, clock));
+		else scheduleRun(changedMembers.size > 0 ? 0 : untilNextTickMs(checkServersMs, clock));
 	}
 
 	async function runPass(): Promise<void> {
 		const nowMs = clock.monotonicMs();
-		if (!begun) {
+		if (!isInitialized) {
 			// Set the flag before the steps and not after them, so that a snapshot restore that resets it in the meantime
 			// triggers another full comparison.
-			begun = true;
+			isInitialized = true;
 			await raft?.begin();
 			await reconcileAll();
 			await catalog.removeExpelled(members());
-			markBegun();
+			resolveFirstSync();
 		}
 
-		for (const [name, member] of [...changed]) {
-			changed.delete(name);
+		for (const [name, member] of [...changedMembers]) {
+			changedMembers.delete(name);
 			await reconcile(member);
 		}
 
@@ -140,17 +140,17 @@ export function startLeaderDuties(parts: {
 
 		// Always clean up before a full sync. The cleanup records missing servers as lost, together with their services,
 		// which the sync then removes from the catalog.
-		const isFullSyncDue = nowMs - comparedMs >= compareMs;
-		if (isFullSyncDue || nowMs - cleanedUpMs >= cleanUpMs) {
-			cleanedUpMs = nowMs;
-			const knowsPool = nowMs - leaderSinceMs >= compareMs;
+		const isFullSyncDue = nowMs - fullSyncAtMs >= fullSyncMs;
+		if (isFullSyncDue || nowMs - cleanedUpAtMs >= cleanUpMs) {
+			cleanedUpAtMs = nowMs;
+			const knowsPool = nowMs - leaderSinceMs >= fullSyncMs;
 			await raft?.cleanUp(knowsPool);
 			await catalog.removeExpelled(members());
 		}
 
 		// Check again, because a snapshot restore in the meantime postpones the full sync.
-		if (nowMs - comparedMs < compareMs) return;
-		comparedMs = nowMs;
+		if (nowMs - fullSyncAtMs < fullSyncMs) return;
+		fullSyncAtMs = nowMs;
 		await reconcileAll();
 		// This first runs after a minute of leadership. Before that, this server may not have seen the whole pool.
 		await catalog.removeNonMembers(members());
@@ -161,7 +161,7 @@ export function startLeaderDuties(parts: {
 	}
 
 	async function reconcile(member: AgentMemberRecord): Promise<void> {
-		if (!keeps(member)) return;
+		if (!managesHealthOf(member)) return;
 		try {
 			await catalog.reconcile(member);
 			lastErrors.delete(member.name);
@@ -175,24 +175,24 @@ export function startLeaderDuties(parts: {
 		}
 	}
 
-	leadership.observe(start);
-	if (leadership.leads()) start(true);
+	leadership.observe(onLeadershipChanged);
+	if (leadership.leads()) onLeadershipChanged(true);
 
 	return {
-		begun: firstBegun,
+		firstSync,
 		changed(member) {
-			if (closed || !leadership.leads()) return;
+			if (isClosed || !leadership.leads()) return;
 			if (member.status === "left") raft?.left(member);
-			changed.set(member.name, member);
-			if (!running) scheduleRun(0);
+			changedMembers.set(member.name, member);
+			if (!isRunning) scheduleRun(0);
 		},
 		restored() {
-			comparedMs = clock.monotonicMs();
-			begun = false;
-			if (!closed && !running && leadership.leads()) scheduleRun(0);
+			fullSyncAtMs = clock.monotonicMs();
+			isInitialized = false;
+			if (!isClosed && !isRunning && leadership.leads()) scheduleRun(0);
 		},
 		close() {
-			closed = true;
+			isClosed = true;
 			timer?.cancel();
 		},
 	};

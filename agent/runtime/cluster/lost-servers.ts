@@ -50,12 +50,12 @@ export function createLostServers(parts: {
 	}
 
 	return {
-		async remember({ id, name: known, address }) {
+		async remember({ id, name: gossipName, address }) {
 			// If an earlier attempt already recorded the server, keep that record, because it may list services that have
 			// since been deregistered.
 			if (listed().some((each) => each.id === id)) return;
 
-			const name = known ?? store.nodeById(id)?.node ?? address;
+			const name = gossipName ?? store.nodeById(id)?.node ?? address;
 			const instances = (store.nodeServices(name).value?.services ?? []).filter(({ service }) => service !== "consul");
 			const services = [...new Set(instances.map(({ service }) => service))].sort().slice(0, servicesMax);
 			const lost = {
@@ -75,10 +75,10 @@ export function createLostServers(parts: {
 		},
 
 		async forgetReturned(working) {
-			const isSettled = ({ id, name }: LostServer) =>
+			const isNoLongerLost = ({ id, name }: LostServer) =>
 				store.enrollment.admission(id)?.isRemoved === true ||
 				working.some((each) => each.id === id || each.name.toLowerCase() === name.toLowerCase());
-			if (listed().some(isSettled)) await replace(listed().filter((lost) => !isSettled(lost)));
+			if (listed().some(isNoLongerLost)) await replace(listed().filter((lost) => !isNoLongerLost(lost)));
 		},
 	};
 }

@@ -19,7 +19,7 @@ import type { ServerRole } from "./server-role.ts";
 import { createStandaloneRole } from "./standalone-role.ts";
 
 /** This server's role in the cluster, as exposed to the rest of the agent. */
-export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "poolChanged"> {
+export interface Cluster extends Omit<ServerRole, "duties" | "managesHealthOf" | "poolChanged"> {
 	/** Returns the servers in the gossip pool, including this one. */
 	servers(): readonly ServerMember[];
 	/**
@@ -72,7 +72,7 @@ export function openCluster(parts: {
 			...common,
 			config,
 			network,
-			forget: parts.forceLeave,
+			forceLeave: parts.forceLeave,
 			lost: createLostServers({ store, write, clock, logger }),
 			// Index 0 writes the settings only if there are none yet.
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
@@ -80,11 +80,11 @@ export function openCluster(parts: {
 
 		if (raft !== undefined) return createRaftRole({ ...replicatedDeps(raft), engine: raft });
 		if (etcd !== undefined) return createEtcdRole({ ...replicatedDeps(etcd), engine: etcd });
-		return createStandaloneRole({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
+		return createStandaloneRole({ ...common, nodeName: config.nodeName, managesOwnHealth: config.acl.enabled, log });
 	}
 
 	/** Returns whether a node is a server that remains a cluster member even though gossip has dropped it. */
-	function isKept(node: string): boolean {
+	function isRetainedServer(node: string): boolean {
 		if (engine.raft === undefined || !keepsFailedServers(config) || !role.leadership.leads()) return false;
 		return role.serverPool.servers().some((server) => server.node === node);
 	}
@@ -104,13 +104,13 @@ export function openCluster(parts: {
 			duties = startLeaderDuties({
 				leadership: role.leadership,
 				members,
-				keeps: (member) => role.keeps(member),
+				managesHealthOf: (member) => role.managesHealthOf(member),
 				catalog: createCatalogMembers({
 					endpoints: endpoints(),
 					datacenter: config.datacenter,
 					selfName: config.nodeName,
 					isAlive: (id) => members().some(({ status, tags }) => status === "alive" && tags["id"]?.toLowerCase() === id),
-					isKept,
+					isRetainedServer,
 					expelled,
 					clock,
 				}),
@@ -125,12 +125,12 @@ export function openCluster(parts: {
 			if (isServer && readIncarnation(member.tags) !== (config.identity?.incarnation ?? 0)) return;
 
 			role.poolChanged();
-			if (hasExpired && isKept(member.name)) return;
+			if (hasExpired && isRetainedServer(member.name)) return;
 			duties?.changed(member);
 		},
 		restored: () => duties?.restored(),
 		settled: async () => {
-			if (role.standsAlone()) await duties?.begun;
+			if (role.standsAlone()) await duties?.firstSync;
 		},
 		close() {
 			duties?.close();

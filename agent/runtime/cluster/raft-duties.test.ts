@@ -3,7 +3,7 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import { createRaftDuties } from "./raft-duties.ts";
-import { type ServerMember, serverMember } from "./server-member.ts";
+import { type ServerMember, parseServerMember } from "./server-member.ts";
 
 type Dependencies = Parameters<typeof createRaftDuties>[0];
 
@@ -12,9 +12,9 @@ const record = (number: number) => ({
 	tags: { role: "consul", dc: "dc1", port: "8300", id: String(number), vsn: "2", build: "1.14.4:0.2.0:disco" },
 });
 
-function leaderOf(voters: readonly number[], members: readonly Parameters<typeof serverMember>[0][]) {
+function leaderOf(voters: readonly number[], members: readonly Parameters<typeof parseServerMember>[0][]) {
 	let servers: readonly Server[] = voters.map((id) => ({ id: `${id}`, address: `10.0.0.${id}:8300`, voter: true }));
-	const pool = new Map(members.map((member) => [member.tags["id"] ?? "", serverMember(member) as ServerMember]));
+	const pool = new Map(members.map((member) => [member.tags["id"] ?? "", parseServerMember(member) as ServerMember]));
 
 	const duties = createRaftDuties({
 		selfId: "1",
@@ -25,12 +25,12 @@ function leaderOf(voters: readonly number[], members: readonly Parameters<typeof
 			},
 		} as unknown as Dependencies["log"],
 		pool: { health: () => [] } as unknown as Dependencies["pool"],
-		admission: { ask: async () => undefined, mayJoin: () => true } as unknown as Dependencies["admission"],
+		admission: { checkCandidates: async () => undefined, mayJoin: () => true } as unknown as Dependencies["admission"],
 		members: () => pool,
 		autopilot: () => ({ cleanupDeadServers: true }) as ReturnType<Dependencies["autopilot"]>,
 		writeAutopilot: async () => undefined,
 		keepsServers: true,
-		forget: async () => expect.unreachable("its node would leave the catalog"),
+		forceLeave: async () => expect.unreachable("its node would leave the catalog"),
 		lost: {
 			remember: async () => expect.unreachable("a server that left is not lost"),
 			forgetReturned: async () => {},

@@ -3,12 +3,12 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Admission } from "./admission.ts";
-import { type ClusterFacts, deadServers, nextJoinStep, type ServerStep } from "./autopilot.ts";
-import type { RaftDuties } from "./leader-duties.ts";
+import { type ClusterFacts, planDeadServerRemovals, nextMembershipStep, type ServerStep } from "./autopilot.ts";
+import type { ReplicationDuties } from "./leader-duties.ts";
 import type { LostServers } from "./lost-servers.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import type { RaftServerPool } from "./raft-server-pool.ts";
-import { type ServerMember, serverMember } from "./server-member.ts";
+import { type ServerMember, parseServerMember } from "./server-member.ts";
 
 /**
  * The maximum number of configuration changes in one check. It only guards against an endless loop, because no cluster
@@ -27,19 +27,19 @@ export function createRaftDuties(parts: {
 	/** Writes the configured autopilot settings if the cluster has none yet. */
 	readonly writeAutopilot: () => Promise<void>;
 	/** Makes gossip treat a failed member as having left. */
-	readonly forget: (name: string) => Promise<void>;
+	readonly forceLeave: (name: string) => Promise<void>;
 	readonly lost: LostServers;
 	readonly keepsServers?: boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): RaftDuties {
-	const { selfId, log, pool, admission, autopilot, forget, lost, keepsServers = false, clock, logger } = parts;
+}): ReplicationDuties {
+	const { selfId, log, pool, admission, autopilot, forceLeave, lost, keepsServers = false, clock, logger } = parts;
 	/**
 	 * Servers that have left since the last check. They are remembered here because gossip forgets them immediately after
 	 * `force-leave -prune`, while they still have to be removed from Raft's configuration.
 	 */
-	const gone = new Map<string, ServerMember>();
-	const members = () => new Map([...gone, ...parts.members()]);
+	const leftServers = new Map<string, ServerMember>();
+	const members = () => new Map([...leftServers, ...parts.members()]);
 
 	function gatherFacts({ knowsPool }: { readonly knowsPool: boolean }): ClusterFacts {
 		const { servers } = log.cluster().configuration;
@@ -61,8 +61,8 @@ export function createRaftDuties(parts: {
 
 	function findCandidates(): ServerMember[] {
 		const { servers } = log.cluster().configuration;
-		const known = new Set(servers.map(({ id }) => id));
-		return [...members().values()].filter(({ id, status }) => status === "alive" && !known.has(id));
+		const configuredIds = new Set(servers.map(({ id }) => id));
+		return [...members().values()].filter(({ id, status }) => status === "alive" && !configuredIds.has(id));
 	}
 
 	/**
@@ -82,7 +82,7 @@ export function createRaftDuties(parts: {
 		await log.changeConfiguration(change);
 
 		if (failedMemberName === undefined) return;
-		await forget(failedMemberName).catch((error: unknown) =>
+		await forceLeave(failedMemberName).catch((error: unknown) =>
 			logger.warn("failed to remove a failed server from the gossip pool", {
 				server: failedMemberName,
 				error: errorMessage(error),
@@ -94,19 +94,19 @@ export function createRaftDuties(parts: {
 		leadershipChanged: () => pool.reset(),
 		begin: () => parts.writeAutopilot(),
 		left(member) {
-			const server = serverMember(member);
-			if (server !== undefined) gone.set(server.id, server);
+			const server = parseServerMember(member);
+			if (server !== undefined) leftServers.set(server.id, server);
 		},
 		async checkServers() {
-			await admission.ask(findCandidates());
+			await admission.checkCandidates(findCandidates());
 			await stepDownIfReplica();
 
 			for (let count = 0; count < stepsMax; count++) {
-				const step = nextJoinStep(gatherFacts({ knowsPool: false }));
+				const step = nextMembershipStep(gatherFacts({ knowsPool: false }));
 				if (step === undefined) break;
 				await applyStep(step);
 			}
-			gone.clear();
+			leftServers.clear();
 
 			const { servers } = log.cluster().configuration;
 			const isBack = ({ id, status }: ServerMember) => status === "alive" && servers.some((each) => each.id === id);
@@ -114,7 +114,7 @@ export function createRaftDuties(parts: {
 		},
 		async cleanUp(knowsPool) {
 			const current = gatherFacts({ knowsPool });
-			for (const step of deadServers(current)) {
+			for (const step of planDeadServerRemovals(current)) {
 				const { failedMemberName: name, ...removal } = step;
 				if (keepsServers && name !== undefined) {
 					// Remove the server from the Raft configuration, but not from gossip. It may just be restarting, so its node

@@ -20,13 +20,13 @@ export interface RaftEngine {
 	 * Sets the function that filters calls from other servers. It returns the reason for rejecting a call, or undefined
 	 * to accept it. Until it is set, all calls are rejected.
 	 */
-	refuseCalls(reason: (from: Peer) => string | undefined): void;
+	setCallFilter(reason: (from: Peer) => string | undefined): void;
 	/**
 	 * Sets the function that returns a server's current address. Until it is set, the addresses in the Raft configuration
 	 * are used. Those are outdated if servers were restarted at different addresses, and only a leader can update them,
 	 * so an election needs the current addresses.
 	 */
-	locateServers(resolveAddress: (server: Peer) => string): void;
+	setAddressResolver(resolveAddress: (server: Peer) => string): void;
 	/** Returns the IDs of the servers in Raft's configuration. Empty while the log is not running. */
 	serverIds(): readonly string[];
 	/** Closes the connections to other servers. The log has to be closed separately. */
@@ -48,7 +48,7 @@ function scaledTimings({ raftMultiplier }: ClusterConfig): Timings {
  * How long a successful check of a calling server is cached. The check searches the member list, which is too slow for
  * the thousands of calls per second that a leader makes.
  */
-const admittedMs = 1_000;
+const callerCacheMs = 1_000;
 
 /** Creates the engine. `log.start()` starts it. */
 export function createRaftEngine(parts: {
@@ -88,7 +88,7 @@ export function createRaftEngine(parts: {
 	let leads = false;
 	/** The reason that was last logged for each address, so that it is not repeated. */
 	const loggedReasons = new Map<string, string>();
-	let findRefusalReason: (from: Peer) => string | undefined = () => "this server is still starting";
+	let findRejectionReason: (from: Peer) => string | undefined = () => "this server is still starting";
 
 	const log = new RaftLog<CommandResult>({
 		self,
@@ -119,10 +119,10 @@ export function createRaftEngine(parts: {
 		},
 		onRepaired: (text) => logger.error(text),
 		onSnapshotFailed: (error) => logger.warn("failed to take a snapshot", { error: errorMessage(error) }),
-		onProgress: ({ stage, entryCount, ofCount }) =>
+		onProgress: ({ stage, entryCount, totalCount }) =>
 			logger.info(`recovering the log: entries ${stage}`, {
 				entries: entryCount,
-				...(ofCount === undefined ? {} : { of: ofCount }),
+				...(totalCount === undefined ? {} : { of: totalCount }),
 			}),
 		onElected: (term) => logger.info("won the election", { term }),
 		onLeading: (isLeader) => {
@@ -146,9 +146,9 @@ export function createRaftEngine(parts: {
 					const nowMs = clock.monotonicMs();
 					if (id === admitted.id && nowMs < admitted.untilMs) return log.handle(request, state);
 
-					const why = findRefusalReason(request.from);
+					const why = findRejectionReason(request.from);
 					if (why === undefined) {
-						admitted = { id, untilMs: nowMs + admittedMs };
+						admitted = { id, untilMs: nowMs + callerCacheMs };
 						return log.handle(request, state);
 					}
 
@@ -159,10 +159,10 @@ export function createRaftEngine(parts: {
 				},
 			});
 		},
-		refuseCalls: (reason) => {
-			findRefusalReason = reason;
+		setCallFilter: (reason) => {
+			findRejectionReason = reason;
 		},
-		locateServers: (locate) => {
+		setAddressResolver: (locate) => {
 			resolveAddress = locate;
 		},
 		serverIds: () =>

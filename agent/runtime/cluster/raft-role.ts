@@ -7,7 +7,7 @@ import { callServer, methods } from "../../rpc/index.ts";
 import { createAdmission } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
-import { bootstrapUnlessClusterExists, type FirstServer } from "./bootstrap-alone.ts";
+import { bootstrapUnlessClusterExists, type GuardedBootstrap } from "./bootstrap-alone.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
 import { createRaftDuties } from "./raft-duties.ts";
@@ -80,14 +80,14 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		leadership,
 		serverPool: pool,
 		duties: createDuties(deps, view, { pool, configured, autopilot }),
-		keeps: () => true,
+		managesHealthOf: () => true,
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
 		leaderChangeCount: () => leaderChanges.count(),
 		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
 		begin() {
-			engine.locateServers(locator.locate);
-			engine.refuseCalls((peer) => findRefusalReason(deps, view, peer));
+			engine.setAddressResolver(locator.locate);
+			engine.setCallFilter((peer) => findRejectionReason(deps, view, peer));
 			formation = formCluster(deps, view);
 		},
 		joinTried: () => formation?.joinTried(),
@@ -142,7 +142,7 @@ function createDuties(
 		log,
 		pool,
 		admission: createAdmission({
-			own: configuredServers,
+			clusterServers: configuredServers,
 			...createServerQueries(deps),
 			lastIndex: () => log.state().lastIndex,
 			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
@@ -154,7 +154,7 @@ function createDuties(
 		writeAutopilot: async () => {
 			if (store.autopilot().value === undefined) await deps.writeAutopilot(configured);
 		},
-		forget: deps.forget,
+		forceLeave: deps.forceLeave,
 		lost: deps.lost,
 		keepsServers: keepsFailedServers(deps.config),
 		clock,
@@ -166,7 +166,7 @@ function createDuties(
  * Returns the reason for rejecting Raft calls from another server, or undefined if they are accepted. Calls from a
  * Consul leader must be rejected, because this server would mistake its entries for disco's.
  */
-function findRefusalReason(
+function findRejectionReason(
 	{ engine: { log }, servers }: Dependencies,
 	{ members }: RaftView,
 	{ id, address }: Peer,
@@ -179,8 +179,8 @@ function findRefusalReason(
 	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
 
 	// Gossip may not have found the caller yet, so also accept servers that are in the Raft configuration.
-	const known = log.cluster().configuration.servers.some((server) => server.id === id);
-	return known ? undefined : "it is not in the gossip pool";
+	const isConfigured = log.cluster().configuration.servers.some((server) => server.id === id);
+	return isConfigured ? undefined : "it is not in the gossip pool";
 }
 
 /**
@@ -193,29 +193,29 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 	const { fetchPeers } = createServerQueries(deps);
 	const hasLog = () => log.state().lastIndex > 0;
 
-	let expected: ExpectedServers | undefined;
-	let first: FirstServer | undefined;
-	let reminder: Timer | undefined;
+	let expectedServers: ExpectedServers | undefined;
+	let guardedBootstrap: GuardedBootstrap | undefined;
+	let warningTimer: Timer | undefined;
 
 	/**
 	 * Logs how to form a cluster if this server is still not in one. Otherwise a server with an empty log and no
 	 * `bootstrap_expect` would wait silently until a cluster adds it.
 	 */
-	function remind(): void {
+	function warnIfNotInCluster(): void {
 		if (hasLog() || !isRunning()) return;
-		const others = servers().filter(({ id, status }) => id !== self.id && status === "alive").length;
+		const otherServerCount = servers().filter(({ id, status }) => id !== self.id && status === "alive").length;
 		logger.warn(
-			others === 0
+			otherServerCount === 0
 				? "this server does not belong to a cluster and has not found another server. Join one with -retry-join=ADDRESS, or start the first server with -bootstrap"
 				: "this server does not belong to a cluster: the other servers have not added it. If they have no leader either, start all of them with -bootstrap-expect=N, where N is the number of servers",
-			{ "other-servers": others },
+			{ "other-servers": otherServerCount },
 		);
 	}
 
 	const bootstrapAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
 	const joinsOthers = config.join.start.length + config.join.retry.length > 0;
 	if (config.bootstrap && joinsOthers && !hasLog())
-		first = bootstrapUnlessClusterExists({
+		guardedBootstrap = bootstrapUnlessClusterExists({
 			servers,
 			selfId: self.id,
 			hasLog,
@@ -226,10 +226,10 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 		});
 	else if (config.bootstrap) bootstrapAlone();
 
-	if (config.bootstrapExpect === 0 && !hasLog()) reminder = clock.after(joinedWithinMs, remind);
+	if (config.bootstrapExpect === 0 && !hasLog()) warningTimer = clock.after(joinedWithinMs, warnIfNotInCluster);
 
 	if (config.bootstrapExpect !== 0)
-		expected = awaitExpectedServers({
+		expectedServers = awaitExpectedServers({
 			expect: config.bootstrapExpect,
 			servers,
 			selfId: self.id,
@@ -241,12 +241,12 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 		});
 
 	return {
-		joinTried: () => first?.joinTried(),
-		poolChanged: () => expected?.poolChanged(),
+		joinTried: () => guardedBootstrap?.joinTried(),
+		poolChanged: () => expectedServers?.poolChanged(),
 		close() {
-			reminder?.cancel();
-			expected?.close();
-			first?.close();
+			warningTimer?.cancel();
+			expectedServers?.close();
+			guardedBootstrap?.close();
 		},
 	};
 }

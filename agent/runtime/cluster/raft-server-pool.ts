@@ -45,10 +45,10 @@ export function createRaftServerPool(parts: {
 
 	function servers(): RaftServer[] {
 		const { configuration, leader } = log.cluster();
-		const known = members();
+		const membersById = members();
 		return configuration.servers.map(({ id, address, voter }) => ({
 			id,
-			node: known.get(id)?.name ?? parts.admittedName?.(id) ?? "(unknown)",
+			node: membersById.get(id)?.name ?? parts.admittedName?.(id) ?? "(unknown)",
 			address,
 			leader: id === leader?.id,
 			voter,
@@ -59,11 +59,11 @@ export function createRaftServerPool(parts: {
 		const { commitIndex } = log.cluster();
 		const { term } = log.state();
 		const { lastContactThresholdMs, maxTrailingLogs } = limits();
-		const known = members();
+		const membersById = members();
 		const followerProgress = progress();
 
 		return servers().map((server) => {
-			const member = known.get(server.id);
+			const member = membersById.get(server.id);
 			const serverProgress = server.leader ? { matchIndex: commitIndex, silentMs: 0 } : followerProgress.get(server.id);
 			const { matchIndex, silentMs } = serverProgress ?? { matchIndex: 0, silentMs: Number.MAX_SAFE_INTEGER };
 			// If the entry is no longer in the log, it has no known term, so report the current one.
@@ -91,12 +91,12 @@ export function createRaftServerPool(parts: {
 	return {
 		servers,
 		knowNewCommands: () => {
-			const known = members();
-			return log.cluster().configuration.servers.every(({ id }) => known.get(id)?.knowsNewCommands === true);
+			const membersById = members();
+			return log.cluster().configuration.servers.every(({ id }) => membersById.get(id)?.knowsNewCommands === true);
 		},
 		dataFormat: () => {
-			const known = members();
-			return Math.min(...log.cluster().configuration.servers.map(({ id }) => known.get(id)?.dataFormat ?? 0));
+			const membersById = members();
+			return Math.min(...log.cluster().configuration.servers.map(({ id }) => membersById.get(id)?.dataFormat ?? 0));
 		},
 		changeIndex: () => log.cluster().configurationIndex,
 		health,

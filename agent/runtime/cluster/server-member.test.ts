@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { serverMember } from "./server-member.ts";
+import { parseServerMember } from "./server-member.ts";
 
 it.each([
 	["1.14.4:disco", { engine: "raft", knowsNewCommands: false }],
@@ -7,6 +7,6 @@ it.each([
 	["1.14.4:a1b2c3d4", { engine: "consul", knowsNewCommands: false }],
 ])("reads the build %s", (build, expected) => {
 	const tags = { role: "consul", dc: "dc1", id: "id", port: "8300", vsn: "2", build };
-	const member = serverMember({ name: "s1", address: "10.0.0.1", status: "alive", tags });
+	const member = parseServerMember({ name: "s1", address: "10.0.0.1", status: "alive", tags });
 	expect(member).toMatchObject({ version: "1.14.4", ...expected });
 });

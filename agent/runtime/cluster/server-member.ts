@@ -46,7 +46,7 @@ export interface DatacenterServer extends ServerMember {
  * Parses a member's tags as those of a server. Returns undefined if the member is not a server or its tags are invalid;
  * Consul also ignores such servers.
  */
-export function serverMember(
+export function parseServerMember(
 	member: Pick<AgentMemberRecord, "tags" | "name" | "address" | "status">,
 ): DatacenterServer | undefined {
 	const { tags, name, address, status } = member;
@@ -94,7 +94,7 @@ export function serversInDatacenter(members: readonly AgentMemberRecord[], datac
  */
 export function serversInAllDatacenters(members: readonly AgentMemberRecord[]): DatacenterServer[] {
 	return withoutOtherIncarnations(members)
-		.map(serverMember)
+		.map(parseServerMember)
 		.filter((server) => server !== undefined);
 }
 

@@ -4,7 +4,7 @@ import type { RuntimeConfig } from "../../config/index.ts";
 import type { AutopilotContent, Leadership, ServerPool } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer } from "../../raft/index.ts";
-import type { RaftDuties } from "./leader-duties.ts";
+import type { ReplicationDuties } from "./leader-duties.ts";
 import type { LostServers } from "./lost-servers.ts";
 import type { ServerMember } from "./server-member.ts";
 
@@ -13,9 +13,9 @@ export interface ServerRole {
 	readonly leadership: Leadership;
 	readonly serverPool: ServerPool;
 	/** Present only with a replicated log. */
-	readonly duties?: RaftDuties;
+	readonly duties?: ReplicationDuties;
 	/** Returns whether the leader updates this member's health in the catalog. */
-	keeps(member: AgentMemberRecord): boolean;
+	managesHealthOf(member: AgentMemberRecord): boolean;
 	/** Returns `host:port` of the leader, or an empty string if no leader is known. */
 	leaderAddress(): string;
 	peerAddresses(): readonly string[];
@@ -44,7 +44,7 @@ export interface ReplicatedDependencies<Engine> {
 	/** Servers in the gossip pool, including this one. */
 	readonly servers: () => readonly ServerMember[];
 	/** Makes gossip treat a failed member as having left. */
-	readonly forget: (name: string) => Promise<void>;
+	readonly forceLeave: (name: string) => Promise<void>;
 	readonly lost: LostServers;
 	/** Writes the autopilot settings of a new cluster. Called on the leader. */
 	readonly writeAutopilot: (content: AutopilotContent) => Promise<void>;

@@ -8,20 +8,20 @@ import type { ServerMember } from "./server-member.ts";
  */
 export function serversById(
 	servers: readonly ServerMember[],
-	addressOf: (id: string) => string | undefined,
+	configuredAddress: (id: string) => string | undefined,
 ): ReadonlyMap<string, ServerMember> {
 	const byId = new Map<string, ServerMember>();
 	for (const server of servers) {
 		const other = byId.get(server.id);
-		if (other === undefined || isBetter(server, other, addressOf)) byId.set(server.id, server);
+		if (other === undefined || isPreferred(server, other, configuredAddress)) byId.set(server.id, server);
 	}
 	return byId;
 }
 
-function isBetter(server: ServerMember, other: ServerMember, addressOf: (id: string) => string | undefined): boolean {
+function isPreferred(server: ServerMember, other: ServerMember, configuredAddress: (id: string) => string | undefined): boolean {
 	if (server.status !== other.status && (server.status === "alive" || other.status === "alive"))
 		return server.status === "alive";
-	return server.address === addressOf(server.id);
+	return server.address === configuredAddress(server.id);
 }
 
 /** Returns a function that logs each pair of live servers that share an ID. */

@@ -14,20 +14,20 @@ import type { ServerRole } from "./server-role.ts";
 export function createStandaloneRole(parts: {
 	readonly self: Peer;
 	readonly nodeName: string;
-	readonly keepsItself: boolean;
+	readonly managesOwnHealth: boolean;
 	readonly log: { state(): LogState };
 	/** Servers in the gossip pool, including this one. */
 	readonly servers: () => readonly ServerMember[];
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): ServerRole {
-	const { self, nodeName, keepsItself, log, clock, logger } = parts;
-	let warned = false;
+	const { self, nodeName, managesOwnHealth, log, clock, logger } = parts;
+	let hasWarned = false;
 
 	return {
 		leadership: { leads: () => true, observe: () => undefined },
 		serverPool: createSingleServerPool({ ...self, node: nodeName, version: apiVersion, log, clock }),
-		keeps: ({ name }) => keepsItself || name !== nodeName,
+		managesHealthOf: ({ name }) => managesOwnHealth || name !== nodeName,
 		leaderAddress: () => (log.state().role === "leader" ? self.address : ""),
 		peerAddresses: () => [self.address],
 		leaderChangeCount: () => 0,
@@ -35,9 +35,9 @@ export function createStandaloneRole(parts: {
 		begin: () => undefined,
 		poolChanged() {
 			const other = parts.servers().find(({ id, status }) => id !== self.id && status === "alive");
-			if (other === undefined || warned) return;
+			if (other === undefined || hasWarned) return;
 
-			warned = true;
+			hasWarned = true;
 			logger.warn(
 				"another server is in the pool, but this server runs with -dev: it keeps its state in memory and does not share it",
 				{ server: other.name },

@@ -3,7 +3,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Peer } from "../../raft/index.ts";
 
 /** How often a server checks that the leader is in the gossip pool. */
-const compareMs = 10_000;
+const checkIntervalMs = 10_000;
 /** How long the leader may be missing from the gossip pool, for example while it starts. */
 const missingMsMax = 60_000;
 
@@ -26,7 +26,7 @@ export function reportUnknownLeader(parts: {
 	let loggedLeaderId = "";
 
 	function checkLeader(): void {
-		timer = clock.after(compareMs, checkLeader);
+		timer = clock.after(checkIntervalMs, checkLeader);
 
 		const leader = parts.leader();
 		if (leader === undefined || leader.id === self.id || isKnown(leader.id)) {
@@ -45,6 +45,6 @@ export function reportUnknownLeader(parts: {
 		);
 	}
 
-	timer = clock.after(compareMs, checkLeader);
+	timer = clock.after(checkIntervalMs, checkLeader);
 	return () => timer?.cancel();
 }

@@ -81,8 +81,8 @@ const configKeys: Readonly<Record<AgentTokenName, keyof ConfiguredTokens>> = {
 };
 
 /** Compares two secrets in constant time, so that timing does not reveal how many characters match. */
-function isEqual(given: string, secret: string): boolean {
-	if (given.length !== secret.length) return false;
-	const [a, b] = [Buffer.from(given), Buffer.from(secret)];
+function isEqual(candidate: string, secret: string): boolean {
+	if (candidate.length !== secret.length) return false;
+	const [a, b] = [Buffer.from(candidate), Buffer.from(secret)];
 	return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -12,8 +12,8 @@ import type { RuntimeConfig } from "../../config/index.ts";
 import { firstBytes, requestFirstCertificate } from "../../rpc/index.ts";
 
 const connectMsMax = 5_000;
-const firstPauseMs = 2_000;
-const pauseMsMax = 60_000;
+const firstRetryDelayMs = 2_000;
+const retryDelayMsMax = 60_000;
 /** The certificate is renewed at a random point between these fractions of its lifetime. */
 const renewalWindow = { first: 0.5, last: 0.8 };
 
@@ -42,7 +42,7 @@ export function startAutoEncrypt(
 ): AutoEncrypt {
 	const { token, onChange, clock, random, logger } = parts;
 	let current: { readonly texts: PemTexts; readonly verifyServerHostname: boolean } | undefined;
-	const backoff = new Backoff({ firstMs: firstPauseMs, maxMs: pauseMsMax });
+	const backoff = new Backoff({ firstMs: firstRetryDelayMs, maxMs: retryDelayMsMax });
 	let isStopped = false;
 	let timer = clock.after(0, run);
 
@@ -63,7 +63,7 @@ export function startAutoEncrypt(
 
 		const fraction = renewalWindow.first + random.next() * (renewalWindow.last - renewalWindow.first);
 		// Wait at least a minute, so that a short-lived certificate does not cause a busy loop.
-		return Math.max(pauseMsMax, (Date.parse(validTo) - clock.nowMs()) * fraction);
+		return Math.max(retryDelayMsMax, (Date.parse(validTo) - clock.nowMs()) * fraction);
 	}
 
 	function run(): void {
@@ -87,8 +87,8 @@ export function startAutoEncrypt(
 
 			const { internalRpc } = base.tls;
 			const verifyServerHostname = internalRpc.verifyServerHostname || current.verifyServerHostname;
-			const own = { ...internalRpc, texts: current.texts, verifyOutgoing: true, verifyServerHostname };
-			return { ...base, tls: { ...base.tls, internalRpc: own } };
+			const withCertificate = { ...internalRpc, texts: current.texts, verifyOutgoing: true, verifyServerHostname };
+			return { ...base, tls: { ...base.tls, internalRpc: withCertificate } };
 		},
 
 		stop() {

@@ -32,7 +32,7 @@ function response(secret: string, rules: string, expiresMs?: number): AclExpande
 function setUp(
 	downPolicy: DownPolicy,
 	given: Partial<AclConfig> = {},
-	copies: Pick<ClientPermissionsOptions, "copiedGrants"> = {},
+	copies: Pick<ClientPermissionsOptions, "replicatedGrants"> = {},
 ) {
 	const clock = new FakeClock();
 	const lines: string[] = [];
@@ -200,7 +200,7 @@ describe("a server that asks the primary datacenter", () => {
 			"deny",
 			{},
 			{
-				copiedGrants: () =>
+				replicatedGrants: () =>
 					rules === undefined ? undefined : { ...grants, policies: [{ name: "p", rules, datacenters: [] }] },
 			},
 		);
@@ -214,7 +214,7 @@ describe("a server that asks the primary datacenter", () => {
 	});
 
 	it("does not allow everything because ACLs are off there", async () => {
-		const { server, ask } = setUp("extend-cache", {}, { copiedGrants: () => undefined });
+		const { server, ask } = setUp("extend-cache", {}, { replicatedGrants: () => undefined });
 		server.error = new DiscoError("ACL_OFF", "ACL support disabled");
 		expect(await ask()).toBe("");
 	});

@@ -25,7 +25,7 @@ export interface ClientPermissionsOptions {
 	 * policies and roles, or undefined if one of them has not been replicated yet. A client agent has no replicas and
 	 * uses the policies and roles in the reply.
 	 */
-	readonly copiedGrants?: (reply: AclExpandedToken) => Granted | undefined;
+	readonly replicatedGrants?: (reply: AclExpandedToken) => Granted | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
@@ -49,7 +49,7 @@ const unconfirmedMs = 1_000;
 
 interface CachedPermissions extends RemotePermissions {
 	readonly reply: AclExpandedToken;
-	readonly askedMs: number;
+	readonly fetchedAtMs: number;
 	readonly ttlMs: number;
 	/** Wall-clock time; `Infinity` for a token that does not expire. */
 	readonly expiresMs: number;
@@ -75,7 +75,7 @@ class ClientPermissions implements RemotePermissionsSource {
 	/** Keyed by the hash of the secret. */
 	readonly #cache = new BoundedMap<string, CachedPermissions>({ entriesMax: tokensMax });
 	readonly #inFlight = new Map<string, Promise<RemotePermissions>>();
-	#offUntilMs = 0;
+	#aclOffUntilMs = 0;
 
 	constructor(options: ClientPermissionsOptions) {
 		const { datacenter, config } = options;
@@ -83,10 +83,10 @@ class ClientPermissions implements RemotePermissionsSource {
 		this.#options = options;
 		this.#compiled = new PermissionsCache({ datacenter, defaultPolicy, countMax: tokensMax });
 
-		const isStatic = downPolicy === "allow" || downPolicy === "deny";
+		const isFixedPolicy = downPolicy === "allow" || downPolicy === "deny";
 		const whenDown = new PermissionsCache({
 			datacenter,
-			defaultPolicy: isStatic ? downPolicy : defaultPolicy,
+			defaultPolicy: isFixedPolicy ? downPolicy : defaultPolicy,
 			countMax: 1,
 		});
 		this.#downPermissions = { accessorId: unknownAccessorId, permissions: whenDown.permissionsOf(noGrants) };
@@ -95,14 +95,14 @@ class ClientPermissions implements RemotePermissionsSource {
 	permissionsOf(secret: string): MaybePromise<RemotePermissions> {
 		const { clock, config } = this.#options;
 		const nowMs = clock.monotonicMs();
-		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", permissions: allowAll });
+		if (nowMs < this.#aclOffUntilMs) return this.#withShortValidity({ accessorId: "", permissions: allowAll });
 
 		const key = sha256(secret);
 		const cached = this.#cache.peek(key);
 		if (cached === undefined) return this.#fetchOnce(secret, key);
 		if (cached.expiresMs <= clock.nowMs()) throw tokenNotFound();
 
-		if (nowMs - cached.askedMs < cached.ttlMs) {
+		if (nowMs - cached.fetchedAtMs < cached.ttlMs) {
 			const current = this.#applyReplicas(cached);
 			if (current instanceof Promise) return current.then(() => this.permissionsOf(secret));
 			if (current !== undefined) return this.#store(key, current);
@@ -113,7 +113,7 @@ class ClientPermissions implements RemotePermissionsSource {
 
 		// Refresh in the background. The next request gets the new permissions, or learns that the token no longer exists.
 		refreshed.catch(() => undefined);
-		return this.#unconfirmed(cached);
+		return this.#withShortValidity(cached);
 	}
 
 	/** Fetches a token's permissions. Concurrent requests for the same token share one call to the server. */
@@ -137,7 +137,7 @@ class ClientPermissions implements RemotePermissionsSource {
 
 	/** Handles a token that a server rejected, or that could not be resolved because the call failed. */
 	#handleFetchError(error: unknown, key: string): RemotePermissions {
-		const { clock, logger, copiedGrants } = this.#options;
+		const { clock, logger, replicatedGrants } = this.#options;
 		if (tokenErrorCodes.has(errorCode(error) ?? "")) {
 			this.#cache.delete(key);
 			throw error;
@@ -145,10 +145,10 @@ class ClientPermissions implements RemotePermissionsSource {
 
 		// A client agent allows everything while the servers have ACLs off. A server in a secondary datacenter (which has
 		// `replicatedGrants`) enforces its own configuration, even if ACLs are off in the primary datacenter.
-		if (errorCode(error) === "ACL_OFF" && copiedGrants === undefined) {
-			if (this.#offUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
-			this.#offUntilMs = clock.monotonicMs() + aclOffMs;
-			return this.#unconfirmed({ accessorId: "", permissions: allowAll });
+		if (errorCode(error) === "ACL_OFF" && replicatedGrants === undefined) {
+			if (this.#aclOffUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
+			this.#aclOffUntilMs = clock.monotonicMs() + aclOffMs;
+			return this.#withShortValidity({ accessorId: "", permissions: allowAll });
 		}
 
 		logger.error("failed to resolve a token on a server; applying acl.down_policy", { error: errorMessage(error) });
@@ -161,15 +161,15 @@ class ClientPermissions implements RemotePermissionsSource {
 		const { downPolicy } = config;
 		if (cached !== undefined && (downPolicy === "extend-cache" || downPolicy === "async-cache")) {
 			const untilMs = Math.min(cached.expiresMs, clock.nowMs() + cached.ttlMs);
-			return this.#store(key, { ...cached, askedMs: clock.monotonicMs(), untilMs });
+			return this.#store(key, { ...cached, fetchedAtMs: clock.monotonicMs(), untilMs });
 		}
 
 		this.#cache.delete(key);
-		return this.#unconfirmed(this.#downPermissions);
+		return this.#withShortValidity(this.#downPermissions);
 	}
 
 	/** Returns permissions that no server has confirmed, which callers may rely on only for `unconfirmedMs`. */
-	#unconfirmed({
+	#withShortValidity({
 		accessorId,
 		permissions,
 		expiresMs = Number.POSITIVE_INFINITY,
@@ -183,9 +183,9 @@ class ClientPermissions implements RemotePermissionsSource {
 	 * that resolves.
 	 */
 	#applyReplicas(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {
-		const { copiedGrants } = this.#options;
-		if (copiedGrants === undefined) return cached;
-		const granted = copiedGrants(cached.reply);
+		const { replicatedGrants } = this.#options;
+		if (replicatedGrants === undefined) return cached;
+		const granted = replicatedGrants(cached.reply);
 		if (granted === undefined) return undefined;
 
 		const permissions = inSlices(this.#compiled.permissionsInSteps(granted), this.#options.clock);
@@ -194,7 +194,7 @@ class ClientPermissions implements RemotePermissionsSource {
 
 	async #compile(reply: AclExpandedToken): Promise<CachedPermissions> {
 		const { token, policies, roles } = reply;
-		const { clock, config, copiedGrants } = this.#options;
+		const { clock, config, replicatedGrants } = this.#options;
 		const { tokenTtlMs, policyTtlMs, roleTtlMs } = config;
 
 		const holders = [token, ...roles];
@@ -220,9 +220,9 @@ class ClientPermissions implements RemotePermissionsSource {
 
 		return {
 			accessorId: token.accessorId,
-			askedMs: clock.monotonicMs(),
+			fetchedAtMs: clock.monotonicMs(),
 			permissions: await inSlices(
-				this.#compiled.permissionsInSteps(copiedGrants?.(reply) ?? granted),
+				this.#compiled.permissionsInSteps(replicatedGrants?.(reply) ?? granted),
 				this.#options.clock,
 			),
 			reply,

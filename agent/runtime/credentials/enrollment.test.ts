@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { createCa, createKeyPair, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { StateStore } from "../../state/index.ts";
-import { refuseRemoved } from "./enrollment.ts";
+import { createRevocationCheck } from "./enrollment.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 const validity = { days: 30, nowMs };
@@ -24,7 +24,7 @@ it("rejects certificates signed by a revoked CA, even through another datacenter
 	const elsewhere = { certificate: signCa(previous, request), privateKey: keys.privateKey };
 
 	const store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
-	const refusalOf = refuseRemoved(store);
+	const refusalOf = createRevocationCheck(store);
 	const ofPrevious = peerCertificate(leafOf(previous), previous.certificate);
 	const ofElsewhere = peerCertificate(leafOf(elsewhere), elsewhere.certificate, previous.certificate);
 	// Agents still send the previous CA, because they trusted both when they connected.

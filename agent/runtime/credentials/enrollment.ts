@@ -46,7 +46,7 @@ export function enrollmentSettings(
 		incarnation: identity.incarnation,
 		servers: parts.servers,
 		joinAddresses: () => gossipAddresses(withoutOtherIncarnations(parts.members())),
-		elsewhere: enrollmentElsewhere(config, parts),
+		datacenterLinks: createDatacenterLinks(config, parts),
 		async gossipKey() {
 			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
 			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
@@ -66,7 +66,7 @@ export function enrollmentSettings(
 				.filter(({ status }) => status !== "left")
 				.map(toPoolAgent),
 		// Returns the names of the agents that reply to a key query with an error, because they have no gossip key.
-		async withoutKey() {
+		async agentsWithoutGossipKey() {
 			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
 			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
 			return new Set(Object.keys(report?.messages ?? {}));
@@ -99,27 +99,27 @@ export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: Stat
  * Returns what enrollment needs to know about other datacenters: the WAN addresses of this datacenter's servers, and
  * how to reach the primary datacenter.
  */
-function enrollmentElsewhere(
+function createDatacenterLinks(
 	{ identity, datacenter }: RuntimeConfig,
 	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
 ): DatacenterLinks {
 	return {
-		own: () => wanAddresses(parts.wanMembers(), datacenter),
+		wanAddresses: () => wanAddresses(parts.wanMembers(), datacenter),
 		primary() {
 			if (identity?.primary === undefined) return undefined;
 
 			const { primary, domain } = identity;
 			const reachable = wanAddresses(parts.wanMembers(), primary.datacenter);
 			// Fall back to the addresses in the identity file if no server of the primary datacenter is alive in the pool.
-			const known = reachable.join.length === 0 ? primary : reachable;
+			const addresses = reachable.join.length === 0 ? primary : reachable;
 			const token = parts.replicationToken();
 
 			return {
-				datacenter: { ...primary, ...known },
+				datacenter: { ...primary, ...addresses },
 				token,
 				enrollment: () => parts.enrollmentOf(primary.datacenter),
 				renew: (ca, authorities) =>
-					askToRenew({ authorities, datacenter: primary.datacenter, domain }, known.servers, ca, token),
+					askToRenew({ authorities, datacenter: primary.datacenter, domain }, addresses.servers, ca, token),
 			};
 		},
 	};
@@ -154,7 +154,7 @@ export function removedNodes({ enrollment }: StateStore): ReadonlySet<string> {
  * agent was removed or because it belongs to a service. The function returns the reason, or undefined to accept the
  * certificate.
  */
-export function refuseRemoved(store: StateStore): (certificate: X509Certificate) => string | undefined {
+export function createRevocationCheck(store: StateStore): (certificate: X509Certificate) => string | undefined {
 	const isRemoved = (id: string | undefined) => id !== undefined && store.enrollment.admission(id)?.isRemoved === true;
 
 	return (certificate) => {

@@ -10,7 +10,7 @@ import {
 	findSignerId,
 	type Identity,
 	readIdentity,
-	routesKeyAbility,
+	routesKeyCapability,
 } from "../../security/identity/index.ts";
 
 /** How long the blocking query waits for a change. */
@@ -139,7 +139,7 @@ function buildReport(identity: Identity, trusted: readonly string[]): FollowRepo
 	return {
 		nodeId: identity.nodeId,
 		node: identity.node,
-		trusts: [...trusted.map(caId), routesKeyAbility],
+		trusts: [...trusted.map(caId), routesKeyCapability],
 		signerId: findSignerId(identity),
 		publicKey: exportPublicKey(identity.privateKey),
 	};

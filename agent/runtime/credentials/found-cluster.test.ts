@@ -3,15 +3,15 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput } from "../../endpoints/index.ts";
-import { createSigner, firstIdentity } from "../../security/identity/index.ts";
+import { createSigner, createFirstIdentity } from "../../security/identity/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
-import { foundCluster } from "./found-cluster.ts";
+import { initializeClusterState } from "./found-cluster.ts";
 
 it("completes an open cluster after a server was killed, and forgets another one that was killed before", async () => {
 	const clock = new FakeClock();
 	const nowMs = clock.nowMs();
 	const signer = createSigner("disco dc1", { nowMs, servers: {} });
-	const identity = firstIdentity({
+	const identity = createFirstIdentity({
 		datacenter: "dc1",
 		domain: "consul",
 		node: "s2",
@@ -51,7 +51,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 	};
 
 	const config = { identity: { ...identity, stage: "offered" }, nodeName: "s2", datacenter: "dc1" } as RuntimeConfig;
-	foundCluster(config, { store, acl, leadership: undefined, write, clock, logger: silentLogger });
+	initializeClusterState(config, { store, acl, leadership: undefined, write, clock, logger: silentLogger });
 	await expect.poll(() => changes).toEqual(["admit", "forget 1", "create"]);
 
 	const { agent, dns, registrator, template } = identity.tokens;

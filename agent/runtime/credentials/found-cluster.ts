@@ -6,7 +6,7 @@ import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
 import { clusterTrustDomain, deleteTokens, nodeGrants, toolTokenInput } from "../../security/enrollment/index.ts";
-import { caId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
+import { caId, type Identity, signerFromIdentity, tools } from "../../security/identity/index.ts";
 import { globalManagement } from "../../security/policy/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
@@ -32,7 +32,7 @@ export const managementTokenInput = {
  * anything that already exists is kept. `disco cluster init` chooses the secrets in advance, so that the identity file
  * is complete before the first start.
  */
-export function foundCluster(
+export function initializeClusterState(
 	{ identity, nodeName, datacenter }: RuntimeConfig,
 	parts: {
 		readonly store: StateStore;
@@ -61,9 +61,9 @@ export function foundCluster(
 		// An existing cluster that is being secured (it has a `stage`) needs its management token now, because no other
 		// token can create join tokens until access control is on.
 		if (identity?.stage !== undefined) await addManagementToken(identity.founding?.managementToken ?? "", store, acl);
-		await forgetOthers();
+		await removeAbandonedAdmissions();
 
-		const signer = ownSigner(identity as Identity);
+		const signer = signerFromIdentity(identity as Identity);
 		if (signer === undefined) return;
 		const { authorities, domain, stage } = identity as Identity;
 		// Write this last, because its presence means that everything else exists.
@@ -83,7 +83,7 @@ export function foundCluster(
 	/**
 	 * Removes the admissions and tokens that other servers left behind if they were killed while securing this cluster.
 	 */
-	async function forgetOthers(): Promise<void> {
+	async function removeAbandonedAdmissions(): Promise<void> {
 		if (identity?.stage === undefined) return;
 		const others = store.enrollment.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
 		if (others.length === 0) return;
@@ -96,8 +96,8 @@ export function foundCluster(
 	/** Creates one of the tokens whose secrets are in the identity, unless it exists. Returns its accessor ID. */
 	async function ensureToken({ tokens }: Identity, purpose: "agent" | "dns"): Promise<string> {
 		const secretId = tokens[purpose];
-		const known = store.acl.tokens.withSecret(secretId).value;
-		if (known !== undefined) return known.accessorId;
+		const existing = store.acl.tokens.withSecret(secretId).value;
+		if (existing !== undefined) return existing.accessorId;
 
 		const grants =
 			purpose === "agent" ? await nodeGrants(acl, nodeName, datacenter) : { nodeIdentities: [], policies: [] };
@@ -161,7 +161,7 @@ function firstAdmission(identity: Identity, accessorIds: readonly string[], nowM
 		keyHash: caId(identity.certificate),
 		admittedMs: nowMs,
 		expiresMs: Date.parse(certificate.validTo),
-		signerId: caId(ownSigner(identity)?.certificate ?? ""),
+		signerId: caId(signerFromIdentity(identity)?.certificate ?? ""),
 		publicKey: exportPublicKey(identity.certificate),
 		isRemoved: false,
 	};

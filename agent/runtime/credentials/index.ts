@@ -7,7 +7,7 @@ export { createClientPermissions } from "./client-permissions.ts";
 export { currentSealKey, enrollmentSettings, gossipAddresses, removedNodes } from "./enrollment.ts";
 export { followCa } from "./follow-ca.ts";
 export { followRemovals } from "./follow-removals.ts";
-export { addManagementToken, foundCluster } from "./found-cluster.ts";
+export { addManagementToken, initializeClusterState } from "./found-cluster.ts";
 export { cacheHashes } from "./hash-cache.ts";
 export { keepIdentity } from "./keep-identity.ts";
 export { keepIncarnation } from "./keep-incarnation.ts";

@@ -15,7 +15,7 @@ type FollowDependencies = Parameters<typeof followCluster>[1];
  */
 export function keepIdentity(
 	config: RuntimeConfig,
-	deps: Omit<RenewalDependencies, "onRenewed" | "isFounded"> &
+	deps: Omit<RenewalDependencies, "onRenewed" | "isClusterInitialized"> &
 		Pick<FollowDependencies, "enrollment" | "token"> & {
 			/** Only on servers. */
 			readonly store: StateStore | undefined;
@@ -28,14 +28,14 @@ export function keepIdentity(
 
 	const { store, onChanged } = deps;
 	const { dataDir } = config;
-	const current = () => store?.enrollment.get().value;
+	const enrollmentState = () => store?.enrollment.get().value;
 
 	/**
 	 * Copies the CA's signing key from the state to the identity file, so that a server can renew its own certificate
 	 * when no other server responds.
 	 */
-	async function keepCaKey(): Promise<void> {
-		const signer = current()?.signer;
+	async function storeCaKey(): Promise<void> {
+		const signer = enrollmentState()?.signer;
 		if (signer === undefined) return;
 
 		await changeIdentity(dataDir, (identity) =>
@@ -47,9 +47,9 @@ export function keepIdentity(
 
 	const renewal = renewCertificate(config, {
 		...deps,
-		isFounded: () => current() !== undefined,
+		isClusterInitialized: () => enrollmentState() !== undefined,
 		onRenewed: async () => {
-			await keepCaKey();
+			await storeCaKey();
 			await onChanged();
 			follower.reportAgain();
 		},
@@ -63,12 +63,12 @@ export function keepIdentity(
 			// Renew the certificate only if that can help. There are two such cases: the agent missed a stage change while
 			// the cluster was being secured, or it was killed during a renewal and its certificate is from a CA that has
 			// since been removed.
-			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.lost();
+			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.reconnect();
 		},
 		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
-			renewal.signedBy(signerId, spreadMs);
-			renewal.routesKeyIs(routesKeyId, spreadMs);
-			await keepCaKey();
+			renewal.requireSigner(signerId, spreadMs);
+			renewal.requireRoutesKey(routesKeyId, spreadMs);
+			await storeCaKey();
 			await stages.enter(stage);
 		},
 	});

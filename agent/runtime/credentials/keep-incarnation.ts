@@ -12,15 +12,15 @@ export function keepIncarnation({ config, active, clock, logger, opened }: Agent
 		isServer: config.server,
 		// Only agents with an identity can belong to a restored cluster.
 		members: () => (active.current().config.identity === undefined ? [] : pool.members()),
-		async keep(allegiance) {
-			await changeIdentity(config.dataDir, (identity) => ({ ...identity, ...allegiance }));
-			if (allegiance.incarnation !== 0) pool.setTag(incarnationTag, String(allegiance.incarnation));
+		async persist(choice) {
+			await changeIdentity(config.dataDir, (identity) => ({ ...identity, ...choice }));
+			if (choice.incarnation !== 0) pool.setTag(incarnationTag, String(choice.incarnation));
 		},
 		clock,
 		logger: logger.named("agent"),
 	});
 
 	opened.push(follower.close);
-	pool.onServers(follower.changed);
+	pool.onServersChanged(follower.changed);
 	follower.changed();
 }

@@ -32,7 +32,7 @@ export function primaryPermissions({
 		config: config.acl,
 		datacenter: config.datacenter,
 		readToken: async (token) => (await acl.expandedToken(undefined, { ...fromThisServer, token })).value,
-		copiedGrants: (response) => copiedGrants(tables(), response),
+		replicatedGrants: (response) => resolveFromReplicas(tables(), response),
 	});
 	return (secret) => source.permissionsOf(secret);
 }
@@ -41,15 +41,15 @@ export function primaryPermissions({
  * Returns what a token grants according to this server's tables, or undefined if one of its policies or roles has not
  * been replicated yet.
  */
-function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
+function resolveFromReplicas(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
 	const toIds = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
 	// Skip the policies that are generated from identities and templates. They are not stored in any table, so their
 	// index is 0.
 	const stored = policies.filter(({ createIndex }) => createIndex > 0);
 	const content = { ...token, policies: toIds(token.policies), roles: toIds(token.roles) };
 
-	const isCopied =
+	const isReplicated =
 		[...content.policies, ...toIds(stored)].every((id) => tables.policies.get(id).value !== undefined) &&
 		content.roles.every((id) => tables.roles.get(id).value !== undefined);
-	return isCopied ? tables.resolve(content) : undefined;
+	return isReplicated ? tables.resolve(content) : undefined;
 }

@@ -32,9 +32,9 @@ export function withServerRecoveryToken(
 	return {
 		countsOnly: source.countsOnly === true,
 		permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)),
-		isCurrent: (found) => found === recovery || source.isCurrent(found),
-		whenChanged: (secret, found, onChange) =>
-			found === recovery ? () => undefined : source.whenChanged(secret, found, onChange),
+		isCurrent: (resolved) => resolved === recovery || source.isCurrent(resolved),
+		whenChanged: (secret, resolved, onChange) =>
+			resolved === recovery ? () => undefined : source.whenChanged(secret, resolved, onChange),
 	};
 }
 

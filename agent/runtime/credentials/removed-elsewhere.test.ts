@@ -50,7 +50,7 @@ it("refuses what other datacenters have removed of their own, also after a faile
 			datacenter: "dc2",
 			primaryDatacenter: "dc1",
 			members: () => [server("dc2", 2), server("dc1", 1), server("dc3", 3)],
-			async ask(datacenter) {
+			async fetchRemovedIds(datacenter) {
 				if (asked.push(datacenter) === 1) throw new Error("connection refused");
 				return removed[datacenter] ?? [];
 			},

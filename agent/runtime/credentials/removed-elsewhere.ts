@@ -50,7 +50,7 @@ export async function openRemovedElsewhere(parts: {
 	/** Returns the members of the WAN pool, this server first. */
 	readonly members: () => readonly AgentMemberRecord[];
 	/** Fetches the result of `removedIds` from the server at this address. */
-	readonly ask: (datacenter: string, address: string) => Promise<readonly string[]>;
+	readonly fetchRemovedIds: (datacenter: string, address: string) => Promise<readonly string[]>;
 	readonly onChanged: () => void;
 	readonly disk: Pick<Disk, "read" | "writeAtomic">;
 	readonly clock: Clock;
@@ -70,7 +70,7 @@ export async function openRemovedElsewhere(parts: {
 		id !== undefined && removed.get(datacenter)?.has(id) === true;
 
 	async function fetchRemovals(datacenter: string, address: string): Promise<void> {
-		const ids = await parts.ask(datacenter, address);
+		const ids = await parts.fetchRemovedIds(datacenter, address);
 		const merged = new Set([...(removed.get(datacenter) ?? []), ...ids]);
 		removed.set(datacenter, new Set([...merged].slice(-idsMax)));
 		parts.onChanged();
@@ -89,7 +89,7 @@ export async function openRemovedElsewhere(parts: {
 		if (isClosed) return;
 
 		const pool = members();
-		const tags = new Map(pool.map(({ tags: own }) => [own["id"], own[removedTag]]));
+		const tags = new Map(pool.map(({ tags: memberTags }) => [memberTags["id"], memberTags[removedTag]]));
 		for (const id of fetchedTags.keys()) if (!tags.has(id)) fetchedTags.delete(id);
 
 		for (const { id, datacenter, address, status } of serversInAllDatacenters(pool)) {

@@ -62,7 +62,7 @@ function renew(identity: Identity, clock: FakeClock, reached: readonly string[])
 	const { stop } = renewCertificate(config as unknown as RuntimeConfig, {
 		servers: () => reached,
 		join: () => ["10.0.0.2:8301"],
-		isFounded: () => true,
+		isClusterInitialized: () => true,
 		rejoin: async () => undefined,
 		onRenewed,
 		clock,

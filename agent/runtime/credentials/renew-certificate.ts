@@ -11,7 +11,7 @@ import {
 	changeIdentity,
 	findSignerId,
 	type Identity,
-	ownSigner,
+	signerFromIdentity,
 	readIdentity,
 	routesKeyId,
 	type Signer,
@@ -20,11 +20,11 @@ import {
 } from "../../security/identity/index.ts";
 
 const dayMs = 86_400_000;
-const checkMs = 60_000;
+const checkIntervalMs = 60_000;
 /**
  * If gossip has not reached any server this long after startup, the agent contacts the servers in its identity file.
  */
-const joinMs = 1_000;
+const gossipWaitMs = 1_000;
 /** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 /** The minimum delay before an early renewal, which gives the other servers time to learn about a new CA. */
@@ -37,17 +37,17 @@ export interface Renewal {
 	/**
 	 * Schedules a renewal at a random point within `withinMs` if the current certificate was signed by a different CA.
 	 */
-	signedBy(signerId: string, withinMs: number): void;
+	requireSigner(signerId: string, withinMs: number): void;
 	/**
 	 * Schedules a renewal at a random point within `withinMs` if the agent's routes key (with which balancers encrypt
 	 * private keys) does not have this ID. The response to a renewal contains the current key.
 	 */
-	routesKeyIs(id: string | undefined, withinMs: number): void;
+	requireRoutesKey(id: string | undefined, withinMs: number): void;
 	/**
 	 * Schedules a renewal through the servers in the identity file. This is for an agent that can no longer reach any
 	 * server, for example because the cluster became stricter about encryption while the agent was down.
 	 */
-	lost(): void;
+	reconnect(): void;
 }
 
 /**
@@ -65,7 +65,7 @@ export function renewCertificate(
 		/**
 		 * Returns whether the cluster's initial state has been written, so that `Identity.founding` is no longer needed.
 		 */
-		readonly isFounded: () => boolean;
+		readonly isClusterInitialized: () => boolean;
 		/** Makes gossip use a key, and joins these agents. */
 		readonly rejoin: (gossipKey: string, addresses: readonly string[]) => Promise<void>;
 		/** Makes the agent use the new certificate. */
@@ -75,24 +75,24 @@ export function renewCertificate(
 		readonly logger: Logger;
 	},
 ): Renewal {
-	if (initialIdentity === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
+	if (initialIdentity === undefined) return { stop() {}, requireSigner() {}, requireRoutesKey() {}, reconnect() {} };
 
-	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
+	const { servers, join, isClusterInitialized, rejoin, onRenewed, clock, random, logger } = parts;
 	/**
 	 * A server also sends the request to itself, so that the state records the new expiry date even if there is no other
 	 * server.
 	 */
-	const own = initialIdentity.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
+	const self = initialIdentity.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
 	/** Random jitter, so that agents that were admitted together do not renew together. */
 	const jitterMs = random.next() * dayMs;
 
 	/** The CA that must sign the certificate, or undefined if any CA will do. */
 	let signerId: string | undefined;
 	// The ID of the routes key that the agent must have, or undefined if any key will do.
-	let wantedKeyId: string | undefined;
+	let requiredKeyId: string | undefined;
 	// The delay that `checkSoon` has requested for the next check.
 	let earlyCheckMs: number | undefined;
-	let isLost = false;
+	let needsReconnect = false;
 	let isRunning = false;
 	let isStopped = false;
 	let isStarting = true;
@@ -105,18 +105,18 @@ export function renewCertificate(
 		if (identity === undefined) return true;
 
 		const reachable = servers();
-		const isCutOff = (isLost || reachable.length === 0) && identity.servers.length > 0;
+		const isCutOff = (needsReconnect || reachable.length === 0) && identity.servers.length > 0;
 		const hasOtherSigner = signerId !== undefined && signerId !== findSignerId(identity);
 		const hasOldKey =
-			wantedKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== wantedKeyId;
+			requiredKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== requiredKeyId;
 		const isDue = hasOtherSigner || hasOldKey || clock.nowMs() >= renewalDueMs(identity) + jitterMs;
 
-		const addresses = [...(isCutOff ? identity.servers : reachable), ...own];
+		const addresses = [...(isCutOff ? identity.servers : reachable), ...self];
 		// Being cut off is normal during the first check, because gossip has not had time to find the servers.
 		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
-		else await update(identity, reachable);
+		else await refreshIdentityFile(identity, reachable);
 
-		isLost = false;
+		needsReconnect = false;
 		return !isCutOff;
 	}
 
@@ -134,15 +134,15 @@ export function renewCertificate(
 	 * Stores the current servers, so that the next start does not depend on servers that are gone. Also removes the data
 	 * that only the cluster's first start needed.
 	 */
-	async function update(identity: Identity, reachable: readonly string[]): Promise<void> {
-		const isDone = identity.founding !== undefined && !isStarting && isFounded();
-		const isSame = reachable.length === 0 || reachable.toSorted().join() === identity.servers.toSorted().join();
-		if (isSame && !isDone) return;
+	async function refreshIdentityFile(identity: Identity, reachable: readonly string[]): Promise<void> {
+		const canDropFounding = identity.founding !== undefined && !isStarting && isClusterInitialized();
+		const areServersUnchanged = reachable.length === 0 || reachable.toSorted().join() === identity.servers.toSorted().join();
+		if (areServersUnchanged && !canDropFounding) return;
 
-		const addresses = isSame ? {} : { servers: reachable, join: join() };
+		const addresses = areServersUnchanged ? {} : { servers: reachable, join: join() };
 		await changeIdentity(dataDir, ({ founding, ...others }) => ({
 			...others,
-			...(founding === undefined || isDone ? {} : { founding }),
+			...(founding === undefined || canDropFounding ? {} : { founding }),
 			...addresses,
 		}));
 	}
@@ -162,8 +162,8 @@ export function renewCertificate(
 				isRunning = false;
 				if (isStopped) return;
 
-				let nextMs = checkMs;
-				if (!isConnected) nextMs = isStarting ? joinMs : backoff.nextMs();
+				let nextMs = checkIntervalMs;
+				if (!isConnected) nextMs = isStarting ? gossipWaitMs : backoff.nextMs();
 				if (isConnected || isStarting) backoff.reset();
 				isStarting = false;
 				const delayMs = earlyCheckMs ?? nextMs * (0.5 + random.next());
@@ -183,19 +183,19 @@ export function renewCertificate(
 			isStopped = true;
 			timer.cancel();
 		},
-		signedBy(wanted, withinMs) {
-			if (isStopped || wanted === signerId) return;
-			signerId = wanted;
+		requireSigner(requiredSignerId, withinMs) {
+			if (isStopped || requiredSignerId === signerId) return;
+			signerId = requiredSignerId;
 			checkSoon(withinMs);
 		},
-		routesKeyIs(id, withinMs) {
-			if (isStopped || id === wantedKeyId) return;
-			wantedKeyId = id;
+		requireRoutesKey(id, withinMs) {
+			if (isStopped || id === requiredKeyId) return;
+			requiredKeyId = id;
 			checkSoon(withinMs);
 		},
-		lost() {
-			if (isStopped || isLost) return;
-			isLost = true;
+		reconnect() {
+			if (isStopped || needsReconnect) return;
+			needsReconnect = true;
 			checkSoon(renewalPauseMs);
 		},
 	};
@@ -209,7 +209,7 @@ export function renewCertificate(
 async function requestRenewal(
 	identity: Identity,
 	servers: readonly string[],
-	own: { readonly nowMs: number; readonly advertiseAddress: string },
+	self: { readonly nowMs: number; readonly advertiseAddress: string },
 ): Promise<Partial<Identity>> {
 	const { node, nodeId, tokens } = identity;
 	const applicant = { node, nodeId, privateKey: createPrivateKey(identity.privateKey) };
@@ -236,9 +236,9 @@ async function requestRenewal(
 			...(stage === undefined ? {} : { stage }),
 		};
 	} catch (error) {
-		const signer = ownSigner(identity);
+		const signer = signerFromIdentity(identity);
 		if (signer === undefined || errorCode(error) === "JOIN_REFUSED") throw error;
-		return { certificate: signOwnCertificate(identity, signer, own) };
+		return { certificate: signOwnCertificate(identity, signer, self) };
 	}
 }
 

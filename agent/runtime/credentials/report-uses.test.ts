@@ -19,12 +19,12 @@ it("reports new uses until it succeeds, and everything again later", async () =>
 	} as unknown as AclEndpoints;
 
 	let noted = 0;
-	const noteOthers = async () => void noted++;
-	const end = reportUses({ uses, noteOthers, acl: () => acl, token: () => "", clock, logger: silentLogger });
+	const recordImplicitUses = async () => void noted++;
+	const end = reportUses({ uses, recordImplicitUses, acl: () => acl, token: () => "", clock, logger: silentLogger });
 	await clock.advanceAsync(60_000);
 	expect(reports).toEqual([]);
 
-	uses.note("a", { permission: { resource: "key", access: "read" }, name: "x" });
+	uses.record("a", { permission: { resource: "key", access: "read" }, name: "x" });
 	await clock.advanceAsync(20_000);
 	expect(reports).toEqual([1, 1]);
 
@@ -36,7 +36,7 @@ it("reports new uses until it succeeds, and everything again later", async () =>
 	await clock.advanceAsync(300_000);
 	expect(reports).toHaveLength(4);
 
-	uses.note("a", { permission: { resource: "key", access: "read" }, name: "x" });
+	uses.record("a", { permission: { resource: "key", access: "read" }, name: "x" });
 	await clock.advanceAsync(70_000);
 	// The leader learns that the use continues.
 	expect(reports).toHaveLength(5);

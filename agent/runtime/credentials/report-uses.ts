@@ -9,12 +9,12 @@ const intervalMs = 10_000;
  * An unchanged list is sent again after this many intervals, because a new leader may have been elected, and it starts
  * with an empty list.
  */
-const repeatAfter = 30;
+const idleResendIntervals = 30;
 /**
  * An unchanged list is sent again after only this many intervals if its uses keep occurring, so that the leader knows
  * that they are still current.
  */
-const renewAfter = 6;
+const activeResendIntervals = 6;
 
 /**
  * Periodically reports the token uses that no ACL rule covers, and that only the default policy allows, to the leader.
@@ -27,16 +27,16 @@ export function reportUses(parts: {
 	 * Records the permissions that tokens need even without a request, such as for existing registrations. Called every
 	 * minute.
 	 */
-	readonly noteOthers: () => Promise<void>;
+	readonly recordImplicitUses: () => Promise<void>;
 	readonly acl: () => AclEndpoints | undefined;
 	readonly token: () => string;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): () => void {
-	const { uses, noteOthers, acl, token, clock, logger } = parts;
+	const { uses, recordImplicitUses, acl, token, clock, logger } = parts;
 	let reportedVersion = 0;
-	let notedBefore = 0;
-	let quietIntervals = 0;
+	let reportedUseCount = 0;
+	let skippedIntervals = 0;
 	let minute = -1;
 	let isStopped = false;
 	let timer = clock.after(intervalMs, next);
@@ -51,20 +51,20 @@ export function reportUses(parts: {
 		try {
 			if (uses.minute !== minute) {
 				minute = uses.minute;
-				await noteOthers();
+				await recordImplicitUses();
 			}
 
-			// `version` increases with each new entry in the list, and `noted` with each use, even a repeated one.
-			const { version, noted } = uses;
+			// `version` increases with each new entry in the list, and `recordedCount` with each use, even a repeated one.
+			const { version, recordedCount } = uses;
 			if (version === 0) return;
 
-			const resendIntervals = noted === notedBefore ? repeatAfter : renewAfter;
-			if (version === reportedVersion && ++quietIntervals < resendIntervals) return;
+			const resendIntervals = recordedCount === reportedUseCount ? idleResendIntervals : activeResendIntervals;
+			if (version === reportedVersion && ++skippedIntervals < resendIntervals) return;
 
 			await acl()?.reportUses(uses.list(), { datacenter: "", token: token() });
 			reportedVersion = version;
-			notedBefore = noted;
-			quietIntervals = 0;
+			reportedUseCount = recordedCount;
+			skippedIntervals = 0;
 		} catch (error) {
 			logger.debug("failed to report token uses that have no matching rule; trying again", {
 				error: errorMessage(error),

@@ -10,7 +10,7 @@ import {
 	requestBytesMax,
 } from "../../security/identity/index.ts";
 import { ClientRates } from "../../util/client-rates.ts";
-import { createRefusalLog } from "./refusal-log.ts";
+import { createRejectionLog } from "./refusal-log.ts";
 
 /** A new agent must send its request within this time. */
 const requestMsMax = 5_000;
@@ -35,7 +35,7 @@ export function serveJoin(parts: {
 }): (connection: Connection, binding: Uint8Array) => Promise<void> {
 	const { enrollment, sealKey, clock } = parts;
 	const rates = new ClientRates(clock);
-	const logRefusal = createRefusalLog(clock, parts.logger);
+	const logRejection = createRejectionLog(clock, parts.logger);
 
 	async function handleRequest(request: JoinRequest, bindingBytes: Uint8Array, from: string): Promise<JoinResponse> {
 		const endpoints = enrollment();
@@ -59,13 +59,13 @@ export function serveJoin(parts: {
 			// An empty request means that the agent connected only to inspect the server's certificates.
 			if (line === "") return;
 
-			if (!rates.allows(connection.remote.host, requestsPerSecondMax))
+			if (!rates.tryAcquire(connection.remote.host, requestsPerSecondMax))
 				throw new DiscoError("JOIN_LIMITED", "too many join requests from this address; try again in a few seconds");
 			reply = await handleRequest(decodeJoinRequest(line), binding, connection.remote.host);
 		} catch (error) {
 			timer.cancel();
 			const why = errorMessage(error);
-			logRefusal(connection.remote.host, why);
+			logRejection(connection.remote.host, why);
 
 			// Errors other than our own may reveal more than an unauthenticated caller should know.
 			reply = {

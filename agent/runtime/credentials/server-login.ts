@@ -33,10 +33,10 @@ export async function serverLogin(
 	// Authorize the following requests with an existing management token. The leader can then check them like any other
 	// request, even if it runs an older release.
 	const localTokens = () => server.engine.store.acl.tokens;
-	const sponsor = await waitForToken(() => localTokens().list().value.find(isPermanentManagementToken), clock);
-	if (sponsor === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
+	const existingToken = await waitForToken(() => localTokens().list().value.find(isPermanentManagementToken), clock);
+	if (existingToken === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
 
-	const token = await findOrCreateToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
+	const token = await findOrCreateToken(acl, loginTokenDescription(config.nodeName), existingToken.secretId);
 	logger.warn("issued a management token to disco login", { accessor: token.accessorId });
 
 	await waitForToken(() => localTokens().get(token.accessorId).value, clock);
@@ -50,14 +50,14 @@ export async function serverLogin(
 async function findOrCreateToken(acl: AclEndpoints, description: string, managementSecret: string): Promise<AclToken> {
 	const options = { datacenter: "", token: managementSecret };
 	const filter = { policy: globalManagement.id, includeGlobal: true };
-	const { value: managers } = await acl.tokens(filter, {
+	const { value: managementTokens } = await acl.tokens(filter, {
 		...options,
 		consistency: "consistent",
 		minIndex: 0,
 		maxWaitMs: 0,
 	});
 
-	const existing = managers.find((token) => token.description === description);
+	const existing = managementTokens.find((token) => token.description === description);
 	const isNew = true;
 	return existing ?? acl.setToken({ ...managementTokenInput, description, secretId: "" }, isNew, options);
 }

@@ -41,27 +41,27 @@ export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
 
 /** Parses the file. Errors include its path, but never its content, which is secret. */
 function parse(content: Uint8Array, path: string): PersistedTokens {
-	const fail = (what: string) =>
+	const invalidFile = (problem: string) =>
 		new DiscoError(
 			"TOKENS_FILE_INVALID",
-			`${path} ${what}; correct it, or delete it and set the agent's tokens again with \`disco acl set-agent-token\``,
+			`${path} ${problem}; correct it, or delete it and set the agent's tokens again with \`disco acl set-agent-token\``,
 		);
 
 	let value: unknown;
 	try {
 		value = JSON.parse(new TextDecoder().decode(content));
 	} catch {
-		throw fail("is not JSON");
+		throw invalidFile("is not JSON");
 	}
-	if (typeof value !== "object" || value === null || Array.isArray(value)) throw fail("is not a JSON object");
+	if (typeof value !== "object" || value === null || Array.isArray(value)) throw invalidFile("is not a JSON object");
 
-	const found = new Map(Object.entries(value));
-	if (!found.has("agent_recovery")) found.set("agent_recovery", found.get(olderRecoveryName) ?? "");
+	const fields = new Map(Object.entries(value));
+	if (!fields.has("agent_recovery")) fields.set("agent_recovery", fields.get(olderRecoveryName) ?? "");
 
 	return Object.fromEntries(
 		agentTokenNames.map((name) => {
-			const token: unknown = found.get(name) ?? "";
-			if (typeof token !== "string") throw fail(`has a value for "${name}" that is not a string`);
+			const token: unknown = fields.get(name) ?? "";
+			if (typeof token !== "string") throw invalidFile(`has a value for "${name}" that is not a string`);
 			return [name, token];
 		}),
 	);

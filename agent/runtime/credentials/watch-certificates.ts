@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
 const dayMs = 86_400_000;
-const checkMs = 3_600_000;
+const checkIntervalMs = 3_600_000;
 /**
  * A certificate causes a warning only in this last fraction of its lifetime. Otherwise short-lived certificates, which
  * are renewed automatically, would always be within `warningDays` of expiring.
@@ -40,20 +40,20 @@ export interface CertificateProblem {
 }
 
 /** Returns a problem for each certificate or CA that has expired or will expire soon. */
-export function certificateProblems(
+export function findCertificateProblems(
 	certificates: readonly OwnCertificate[],
 	{ nowMs, warningDays }: { readonly nowMs: number; readonly warningDays: number },
 ): readonly CertificateProblem[] {
 	const problems = new Map<string, CertificateProblem>();
 	for (const { source, pem, authorities, renewal } of certificates) {
-		const own = new X509Certificate(pem);
+		const leaf = new X509Certificate(pem);
 		const issuers = authorities
 			.flatMap(parseCertificates)
-			.filter((each) => own.checkIssued(each) && !isSameCertificate(own, each));
+			.filter((each) => leaf.checkIssued(each) && !isSameCertificate(leaf, each));
 		// Several CAs can have the same name while one is replacing another. Use the one that expires last.
 		const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
 
-		const candidates = [{ what: "the agent's certificate", certificate: own, next: renewal.certificate }];
+		const candidates = [{ what: "the agent's certificate", certificate: leaf, next: renewal.certificate }];
 		if (issuer !== undefined)
 			candidates.push({ what: "the CA of the agent's certificate", certificate: issuer, next: renewal.authority });
 
@@ -95,7 +95,7 @@ export function watchCertificates(parts: {
 
 	function check(): void {
 		const nowMs = clock.monotonicMs();
-		const problems = certificateProblems(certificates(), { nowMs: clock.nowMs(), warningDays: warningDays() });
+		const problems = findCertificateProblems(certificates(), { nowMs: clock.nowMs(), warningDays: warningDays() });
 
 		const current = new Map<string, number>();
 		for (const { level, text, fields } of problems) {
@@ -107,7 +107,7 @@ export function watchCertificates(parts: {
 		}
 
 		logged = current;
-		timer = clock.after(checkMs, check);
+		timer = clock.after(checkIntervalMs, check);
 	}
 
 	return {

@@ -5,7 +5,7 @@ import { version } from "../../../lib/version.ts";
 import type { TelemetryConfig } from "../../config/index.ts";
 import type { LocalAgent } from "../../local/index.ts";
 import type { LanPool } from "../pool/index.ts";
-import { recentPeak } from "./recent-peak.ts";
+import { trackRecentPeak } from "./recent-peak.ts";
 import type { AgentMetricName } from "./table.ts";
 
 /** The parts of an agent that the gauges read. */
@@ -53,7 +53,7 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 		metrics.gauge("memberlist.refutations", () => pool.figures().refutations);
 		metrics.gauge(
 			"memberlist.lateness_max_ms",
-			recentPeak(() => pool.takeLatenessMaxMs(), clock),
+			trackRecentPeak(() => pool.takeLatenessMaxMs(), clock),
 		);
 	}
 }
@@ -62,7 +62,7 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void {
 	const delay = monitorEventLoopDelay({ resolution: delayResolutionMs });
 	// The histogram records the time between samples, so subtract the sampling interval.
-	const delayMs = (ns: number) => {
+	const toDelayMs = (ns: number) => {
 		// Sampling is an idle agent's largest cost, so it starts only when one of these gauges is first read.
 		delay.enable();
 		return Math.max(0, ns / 1e6 - delayResolutionMs);
@@ -70,13 +70,13 @@ function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void
 
 	// Register this gauge before the maximum: gauges are read in this order, and reading the maximum resets the
 	// histogram.
-	metrics.gauge("runtime.event_loop_delay_p99_ms", () => delayMs(delay.percentile(99)));
+	metrics.gauge("runtime.event_loop_delay_p99_ms", () => toDelayMs(delay.percentile(99)));
 	const takeMaxMs = () => {
-		const maxMs = delayMs(delay.max);
+		const maxMs = toDelayMs(delay.max);
 		delay.reset();
 		return maxMs;
 	};
-	metrics.gauge("runtime.event_loop_delay_max_ms", recentPeak(takeMaxMs, clock));
+	metrics.gauge("runtime.event_loop_delay_max_ms", trackRecentPeak(takeMaxMs, clock));
 
 	const pause = metrics.sampler("runtime.gc_pause_ms");
 	const pauseNs = metrics.sampler("runtime.gc_pause_ns");

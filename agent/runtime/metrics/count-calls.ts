@@ -29,13 +29,13 @@ export function countServedCalls(
 	methods: ReadonlyMap<string, ServedMethod>,
 	metrics: Metrics<AgentMetricName>,
 ): ReadonlyMap<string, ServedMethod> {
-	const counted = (method: ServedMethod): ServedMethod => ({
+	const withCounter = (method: ServedMethod): ServedMethod => ({
 		...method,
-		answer(argument, call) {
+		handle(argument, call) {
 			metrics.count("rpc.request");
-			return method.answer(argument, call);
+			return method.handle(argument, call);
 		},
 	});
 
-	return new Map([...methods].map(([name, method]) => [name, counted(method)]));
+	return new Map([...methods].map(([name, method]) => [name, withCounter(method)]));
 }

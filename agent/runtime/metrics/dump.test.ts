@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { dumpText } from "./dump.ts";
+import { formatDump } from "./dump.ts";
 
 it("writes gauges, counters and samples as Consul does, without hidden ones", () => {
 	const report = {
@@ -12,7 +12,7 @@ it("writes gauges, counters and samples as Consul does, without hidden ones", ()
 		samples: [{ name: "api.http", labels: { path: "a b:c" }, count: 2, sum: 4, min: 1, max: 3, sumSquares: 10 }],
 	};
 	const names = { prefix: "consul", gaugeHost: "here", isShown: (name: string) => name !== "consul.hidden" };
-	expect(dumpText(report, names).split("\n")).toEqual([
+	expect(formatDump(report, names).split("\n")).toEqual([
 		"[2026-01-02 03:04:10 +0000 UTC][G] 'consul.here.raft.peers': 3.000",
 		"[2026-01-02 03:04:10 +0000 UTC][C] 'consul.rpc.request': Count: 2 Sum: 2.000",
 		"[2026-01-02 03:04:10 +0000 UTC][S] 'consul.api.http.a_b_c': Count: 2 Min: 1.000 Mean: 2.000 Max: 3.000 Stddev: 1.414 Sum: 4.000",

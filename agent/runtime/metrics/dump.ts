@@ -15,13 +15,13 @@ export function dumpOnSignal(
 		isShown: metricFilter(telemetry.filter),
 	};
 
-	const dump = () => write(dumpText(metrics.report(), names));
+	const dump = () => write(formatDump(metrics.report(), names));
 	process.on("SIGUSR1", dump);
 	return () => void process.off("SIGUSR1", dump);
 }
 
 /** Returns one line for each gauge (`[G]`), counter (`[C]`) and sample (`[S]`), in Consul's format. */
-export function dumpText(
+export function formatDump(
 	{ intervalStartMs, gauges, counters, samples }: Omit<MetricsReport, "totals" | "table" | "intervalSeconds">,
 	names: { readonly prefix: string; readonly gaugeHost: string; readonly isShown: (name: string) => boolean },
 ): string {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { createMetrics, formatMetrics, unusedFamilies } from "../../../lib/metrics/index.ts";
+import { createMetrics, formatMetrics, buildZeroFamilies } from "../../../lib/metrics/index.ts";
 import type { Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { agentMetrics, countClientCalls, countMemberEvents } from "./index.ts";
 import { type RaftSources, watchRaft } from "./raft-events.ts";
@@ -62,7 +62,7 @@ it("counts a member that returns within a minute as a flap", () => {
 it("has the series of alerts before their first event", () => {
 	const { metrics } = registry();
 	metrics.count("client.rpc");
-	const text = formatMetrics(unusedFamilies(metrics.report(), "consul"));
+	const text = formatMetrics(buildZeroFamilies(metrics.report(), "consul"));
 	expect(text).toContain("\nconsul_client_rpc_failed 0\n");
 	expect(text).toContain('\nconsul_raft_leader_lastContact{quantile="0.9"} NaN\n');
 	expect(text).not.toContain("consul_client_rpc ");

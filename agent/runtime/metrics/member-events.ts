@@ -13,16 +13,16 @@ export function countMemberEvents(
 	metrics: Metrics<AgentMetricName>,
 	clock: Clock,
 ): (member: Pick<AgentMemberRecord, "name" | "status">) => void {
-	const known = new Map<string, keyof typeof counters>();
+	const lastStatuses = new Map<string, keyof typeof counters>();
 	const failedAtMs = new Map<string, number>();
 
 	return ({ name, status }) => {
 		// A leaving member is not counted until it has left. Members that have left are not stored.
-		const previousStatus = known.get(name) ?? "left";
+		const previousStatus = lastStatuses.get(name) ?? "left";
 		if (status === "leaving" || status === previousStatus) return;
 
-		if (status === "left") known.delete(name);
-		else known.set(name, status);
+		if (status === "left") lastStatuses.delete(name);
+		else lastStatuses.set(name, status);
 		metrics.count(counters[status]);
 
 		const nowMs = clock.monotonicMs();

@@ -1,4 +1,4 @@
-import { afterAbout, type Clock, untilBeatMs } from "../../../lib/env/index.ts";
+import { afterAbout, type Clock, untilNextTickMs } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { LogState } from "../../raft/index.ts";
 import type { AgentMetricName } from "./table.ts";
@@ -24,14 +24,14 @@ export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSource
 		const { role, term } = sources.state();
 		const overdueMs = role === "leader" ? sources.overdueMs() : undefined;
 		const isAlone = overdueMs?.length === 0;
-		timer = isAlone ? clock.after(untilBeatMs(alonePollMs, clock), poll) : afterAbout(pollMs, clock, poll);
+		timer = isAlone ? clock.after(untilNextTickMs(alonePollMs, clock), poll) : afterAbout(pollMs, clock, poll);
 
 		// A leader with a new term has been elected again, which counts as a transition. A follower that learns of a new
 		// term has made no transition.
-		const isNew = role !== last.role || (role === "leader" && term !== last.term);
+		const hasTransitioned = role !== last.role || (role === "leader" && term !== last.term);
 		// Most elections finish between two polls, so count the candidacy that was missed.
-		if (isNew && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");
-		if (isNew && role !== "stopped" && role !== "failed") metrics.count(`raft.state.${role}`);
+		if (hasTransitioned && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");
+		if (hasTransitioned && role !== "stopped" && role !== "failed") metrics.count(`raft.state.${role}`);
 		last = { role, term };
 
 		for (const ms of overdueMs ?? []) metrics.sample("raft.leader.lastContact", ms);

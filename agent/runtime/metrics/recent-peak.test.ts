@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { recentPeak } from "./recent-peak.ts";
+import { trackRecentPeak } from "./recent-peak.ts";
 
 it("shows a peak to every reader for a minute", async () => {
 	const clock = new FakeClock();
 	let peak = 0;
 
-	const read = recentPeak(() => {
+	const read = trackRecentPeak(() => {
 		const taken = peak;
 		peak = 0;
 		return taken;

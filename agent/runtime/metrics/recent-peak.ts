@@ -7,7 +7,7 @@ const windowMs = 60_000;
  * previous call and then resets it. Without this wrapper, each of several readers (Prometheus, OTLP, a person) would
  * miss the peaks that another reader had already taken.
  */
-export function recentPeak(take: () => number, clock: Pick<Clock, "monotonicMs">): () => number {
+export function trackRecentPeak(take: () => number, clock: Pick<Clock, "monotonicMs">): () => number {
 	let peaks: { readonly atMs: number; readonly value: number }[] = [];
 	return () => {
 		const nowMs = clock.monotonicMs();

@@ -48,18 +48,18 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 
 	const { etcd } = engine;
 	if (etcd !== undefined) {
-		metrics.gauge("etcd.reachable", () => Number(etcd.log.figures().isReachable));
+		metrics.gauge("etcd.reachable", () => Number(etcd.log.stats().isReachable));
 		// Omit the gauge while the size is unknown, so that it does not look like an empty database.
-		metrics.gauge("etcd.database_bytes", () => etcd.log.figures().databaseBytes || Number.NaN);
-		metrics.gauge("etcd.snapshot_bytes", () => etcd.log.figures().snapshotBytes);
-		metrics.gauge("etcd.no_space", () => Number(etcd.log.figures().hasNoSpace));
+		metrics.gauge("etcd.database_bytes", () => etcd.log.stats().databaseBytes || Number.NaN);
+		metrics.gauge("etcd.snapshot_bytes", () => etcd.log.stats().snapshotBytes);
+		metrics.gauge("etcd.no_space", () => Number(etcd.log.stats().hasNoSpace));
 	}
 
 	registerExpiryGauges(metrics, sources);
 }
 
 /** Records a server's elections and load. Returns a function that stops recording. */
-export function watchServer(
+export function startRaftMetrics(
 	metrics: Metrics<AgentMetricName>,
 	{ log, raft }: ServerSources["engine"],
 	clock: Clock,
@@ -115,14 +115,14 @@ function registerExpiryGauges(metrics: Metrics<AgentMetricName>, { engine: { sto
 
 	metrics.gauge(
 		"mesh.active-root-ca.expiry",
-		secondsLeft(() => store.authority().value?.certificate, clock),
+		createExpiryGauge(() => store.authority().value?.certificate, clock),
 	);
 }
 
 /**
  * Returns a function that computes how many seconds a PEM certificate remains valid, or NaN if there is no certificate.
  */
-export function secondsLeft(certificate: () => string | undefined, clock: Clock): () => number {
+export function createExpiryGauge(certificate: () => string | undefined, clock: Clock): () => number {
 	let parsed: { readonly pem: string; readonly endMs: number } | undefined;
 	return () => {
 		const pem = certificate();

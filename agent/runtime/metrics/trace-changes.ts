@@ -8,7 +8,7 @@ import type { AgentMetricName } from "./table.ts";
 
 const intervalMs = 10_000;
 /** The time that tools get to apply a change and report it, before the change is measured. */
-const completeMs = 30_000;
+const settleMs = 30_000;
 /** The maximum number of changes per interval. Any more are not measured. */
 const changesMax = 1_000;
 
@@ -26,7 +26,7 @@ export function traceChanges(parts: {
 }): () => void {
 	const { consumers, leads, metrics, send, clock, logger } = parts;
 	let isStopped = false;
-	let measuredMs = clock.nowMs();
+	let measuredUntilMs = clock.nowMs();
 	let timer = clock.after(intervalMs, next);
 
 	function next(): void {
@@ -38,11 +38,11 @@ export function traceChanges(parts: {
 	}
 
 	async function measure(): Promise<void> {
-		const untilMs = clock.nowMs() - completeMs;
+		const untilMs = clock.nowMs() - settleMs;
 		// Continue where the last measurement ended, but skip a long backlog, such as on a new leader.
-		const sinceMs = Math.max(measuredMs, untilMs - completeMs);
+		const sinceMs = Math.max(measuredUntilMs, untilMs - settleMs);
 		if (untilMs <= sinceMs) return;
-		measuredMs = untilMs;
+		measuredUntilMs = untilMs;
 
 		const readOptions = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 		const { value } = await consumers.traces({ sinceMs, untilMs, limit: changesMax }, readOptions);

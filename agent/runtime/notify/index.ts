@@ -19,7 +19,7 @@ import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
 import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
-import { findPeers, formatNotifyTag, notifyTag, shortMark } from "./peers.ts";
+import { findPeers, formatNotifyTag, notifyTag, shortHash } from "./peers.ts";
 import { openReportedFile } from "./reported-file.ts";
 import { Tracker } from "./tracker.ts";
 
@@ -32,7 +32,7 @@ const intervalMs = 5_000;
 export async function startNotifying(
 	context: AgentContext,
 	datacenter: OwnDatacenter,
-	judge: ComputeVerdict,
+	computeVerdict: ComputeVerdict,
 	failures: Map<string, string>,
 ): Promise<() => Promise<readonly NotifyResult[]>> {
 	const { config, clock, opened } = context;
@@ -60,7 +60,7 @@ export async function startNotifying(
 	);
 
 	// Agents with the same receivers have the same group ID.
-	const group = shortMark(
+	const group = shortHash(
 		receivers
 			.map(({ url }) => url)
 			.sort()
@@ -99,7 +99,7 @@ export async function startNotifying(
 	}
 
 	async function checkForProblems(): Promise<void> {
-		const verdict = await judge({
+		const verdict = await computeVerdict({
 			...chooseReader(context, datacenter),
 			permissions: allowAll,
 			mayReadAgent: true,
@@ -123,8 +123,8 @@ export async function startNotifying(
 		await saved;
 
 		// Only the first-ranked agent reports failed deployments, but all agents read them, to know which ones are new.
-		const failed = await deployments.readNew(verdict, signal);
-		if (peers.rank === 0) for (const post of outboxes) post(failed);
+		const failedDeployments = await deployments.readNew(verdict, signal);
+		if (peers.rank === 0) for (const post of outboxes) post(failedDeployments);
 	}
 
 	async function checkPeriodically(): Promise<void> {

@@ -37,26 +37,26 @@ export function createOutbox({
 	logger,
 	signal,
 }: Dependencies): (changes: readonly Change[]) => void {
-	let waiting: readonly Change[] = [];
+	let queue: readonly Change[] = [];
 	let leftOut = 0;
 	let isSending = false;
 	/** The time at which the token bucket will be full again. */
 	let refilledAtMs = 0;
 
 	function enqueue(older: readonly Change[], newer: readonly Change[]): void {
-		waiting = [...older, ...newer.slice(0, changesMax)].slice(-changesMax);
-		leftOut += older.length + newer.length - waiting.length;
+		queue = [...older, ...newer.slice(0, changesMax)].slice(-changesMax);
+		leftOut += older.length + newer.length - queue.length;
 	}
 
 	async function sendAll(): Promise<void> {
 		isSending = true;
-		for (let failures = 0; waiting.length > 0; ) {
+		for (let failures = 0; queue.length > 0; ) {
 			const nextAllowedMs = refilledAtMs - (burstMax - 1) * refillMs;
 			await pause(Math.max(0, nextAllowedMs - clock.monotonicMs()), clock, signal);
 			if (signal.aborted) return;
 
-			const content = { Changes: waiting, LeftOut: leftOut };
-			[waiting, leftOut] = [[], 0];
+			const content = { Changes: queue, LeftOut: leftOut };
+			[queue, leftOut] = [[], 0];
 			const failure = await send(content);
 
 			// The message is finished if it was delivered or failed permanently. Only a failure with `waitMs` is retried.
@@ -65,12 +65,12 @@ export function createOutbox({
 				else logger.error(`dropped a message for ${name} of DISCO_NOTIFY: ${failure.reason}`);
 				refilledAtMs = Math.max(refilledAtMs, clock.monotonicMs()) + refillMs;
 				failures = 0;
-				if (waiting.length === 0 && !signal.aborted) onEmpty();
+				if (queue.length === 0 && !signal.aborted) onEmpty();
 			} else {
 				if (failures++ === 0)
 					logger.warn(`failed to send a message to ${name} of DISCO_NOTIFY: ${failure.reason}; trying again`);
 				leftOut += content.LeftOut;
-				enqueue(content.Changes, waiting);
+				enqueue(content.Changes, queue);
 			}
 
 			const delayMs = failures === 0 ? retryDelay.firstMs / 2 : backoffMs(retryDelay, failures);
@@ -80,7 +80,7 @@ export function createOutbox({
 	}
 
 	return (changes) => {
-		enqueue(waiting, changes);
+		enqueue(queue, changes);
 		if (!isSending) void sendAll();
 	};
 }

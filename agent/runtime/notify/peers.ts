@@ -14,8 +14,8 @@ export const notifyTag = "notify";
  * The maximum numbers of open and closed problems in the tag. They are small, because all of an agent's tags must fit
  * into 512 bytes.
  */
-export const listedMax = 12;
-export const closedMax = 4;
+export const openClaimsMax = 12;
+export const closedClaimsMax = 4;
 
 /**
  * The problems that an agent is responsible for. Each is identified by its mark, which is the `shortHash` of its key.
@@ -37,7 +37,7 @@ export interface Peers {
 }
 
 /** Returns a four-character hash. It is short enough for a gossip tag, and too short to reveal a receiver's URL. */
-export function shortMark(text: string): string {
+export function shortHash(text: string): string {
 	return createHash("sha256").update(text).digest("base64url").slice(0, 4);
 }
 
@@ -61,6 +61,6 @@ export function findPeers(members: readonly Member[], node: string, group: strin
 		claims.set(name, { open: splitMarks(open), closed: splitMarks(closed), hasMore: closed.endsWith("+") });
 	}
 
-	const before = [...claims.keys()].filter((name) => name === leader || name < node);
-	return { claims, rank: node === leader ? 0 : before.length };
+	const rankedAhead = [...claims.keys()].filter((name) => name === leader || name < node);
+	return { claims, rank: node === leader ? 0 : rankedAhead.length };
 }

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
-import type { Reported } from "./rules.ts";
+import type { ReportedProblem } from "./rules.ts";
 
 interface ReportedFile {
 	/** The problems that were in the file at startup. */
-	readonly stored: readonly Reported[];
-	save(problems: readonly Reported[]): Promise<void>;
+	readonly stored: readonly ReportedProblem[];
+	save(problems: readonly ReportedProblem[]): Promise<void>;
 }
 
 /**
@@ -22,9 +22,9 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 	const warn = (verb: string, error: unknown) =>
 		logger.warn(`failed to ${verb} ${path}, so messages may be repeated: ${errorMessage(error)}`);
 
-	let last: readonly Reported[] = [];
+	let lastSaved: readonly ReportedProblem[] = [];
 	try {
-		last = (JSON.parse(await readFile(path, "utf8")) as Reported[]).filter(({ Code, Subject, Text, Advice = "" }) =>
+		lastSaved = (JSON.parse(await readFile(path, "utf8")) as ReportedProblem[]).filter(({ Code, Subject, Text, Advice = "" }) =>
 			[Code, Subject.Name, Text, Advice].every((field) => typeof field === "string"),
 		);
 	} catch (error) {
@@ -32,10 +32,10 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 	}
 
 	return {
-		stored: last,
+		stored: lastSaved,
 		async save(problems) {
-			if (problems.length === last.length && problems.every((problem, index) => problem === last[index])) return;
-			last = problems;
+			if (problems.length === lastSaved.length && problems.every((problem, index) => problem === lastSaved[index])) return;
+			lastSaved = problems;
 			await writeFileAtomic(path, JSON.stringify(problems), { mode: 0o600 }).catch((error) => warn("write", error));
 		},
 	};

@@ -4,10 +4,10 @@ import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
 import type { Change } from "../../../lib/notify/message.ts";
-import { isFoundByTraffic, isRoutineOrder } from "../../../lib/routes/incidents.ts";
+import { isDetectedFromTraffic, isRoutineOrder } from "../../../lib/routes/incidents.ts";
 
 /** The fields of a problem that are included in messages. */
-export type Reported = Omit<Change, "Event">;
+export type ReportedProblem = Omit<Change, "Event">;
 
 const textLengthMax = 300;
 /** Roughly how long a balancer needs to be sure that requests are failing. */
@@ -15,7 +15,7 @@ const detectionMs = 20_000;
 const intentionalCodes: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
 const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
 
-export function subjectKey({ Subject }: Reported): string {
+export function subjectKey({ Subject }: ReportedProblem): string {
 	return `${Subject.Kind} ${Subject.Name}`;
 }
 
@@ -23,11 +23,11 @@ export function subjectKey({ Subject }: Reported): string {
  * Returns the key that identifies a problem. It includes the severity, so that a warning is reported again when it
  * becomes a failure.
  */
-export function problemKey(problem: Reported): string {
+export function problemKey(problem: ReportedProblem): string {
 	return `${problem.Severity} ${problem.Code} ${subjectKey(problem)}`;
 }
 
-export function isAboutNode({ Subject }: Reported, node: string): boolean {
+export function isAboutNode({ Subject }: ReportedProblem, node: string): boolean {
 	return Subject.Kind === "node" && Subject.Name === node;
 }
 
@@ -47,7 +47,7 @@ export function isWorthReporting(problem: Problem, verdict: Verdict, node: strin
 }
 
 /** Returns whether a route is down only because its first certificate is still being issued. */
-export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): boolean {
+export function isAwaitingFirstCertificate(problem: Problem, verdict: Verdict, unixMs: number): boolean {
 	const routes = findFailingRoutes(problem, verdict);
 	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
 }
@@ -56,8 +56,8 @@ export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): b
  * Returns how long requests had already been failing when the problem first appeared in a verdict, up to `detectionMs`.
  * That time counts toward the delay before the problem is reported.
  */
-export function undetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
-	if (!findFailingRoutes(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
+export function estimateUndetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
+	if (!findFailingRoutes(problem, verdict).some(({ Cause }) => isDetectedFromTraffic(Cause))) return 0;
 	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
 }
 
@@ -70,7 +70,7 @@ function findFailingRoutes({ Code, Subject }: Problem, { Routes = [] }: Verdict)
  * Returns whether a problem may be missing from the verdict only because something could not be read or listed. If so,
  * its absence does not mean that it has ended.
  */
-export function mayBeHidden({ Code, Subject: { Kind, Name } }: Reported, verdict: Verdict): boolean {
+export function mayBeHidden({ Code, Subject: { Kind, Name } }: ReportedProblem, verdict: Verdict): boolean {
 	const has = (code: ProblemCode) => verdict.Counts[code] !== undefined;
 	const isListTruncated = (verdict.Counts[Code] ?? 0) > problemsPerCodeMax;
 	if (!hasLeader(verdict) || isListTruncated) return true;
@@ -99,7 +99,7 @@ function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overv
  * Returns how a problem ended. A balancer forgets a route ten minutes after its last instance is gone. That clears the
  * problem although the site is not back, so it is reported as `removed`.
  */
-export function classifyEnd({ Code, Subject }: Reported, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
+export function classifyEnd({ Code, Subject }: ReportedProblem, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
 	if (Code !== "route-down" || Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0)) return "ended";
 	return Routes.some(({ Address }) => Address === Subject.Name) ? "ended" : "removed";
 }
@@ -107,7 +107,7 @@ export function classifyEnd({ Code, Subject }: Reported, { Routes = [], Balancer
 /** Builds a change whose texts are short single lines, without control characters or passwords. */
 export function buildChange(
 	Event: Change["Event"],
-	{ Code, Severity, Subject, Since, Text, Advice }: Reported,
+	{ Code, Severity, Subject, Since, Text, Advice }: ReportedProblem,
 ): Change {
 	const [firstLine = ""] = Advice?.split("\n", 1) ?? [];
 	// If the advice is too long or has several lines, refer to `disco status` instead of shortening it: part of a

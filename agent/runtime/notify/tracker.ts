@@ -2,18 +2,18 @@ import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
-import { type Claims, closedMax, listedMax, type Peers, shortMark } from "./peers.ts";
+import { type Claims, closedClaimsMax, openClaimsMax, type Peers, shortHash } from "./peers.ts";
 import {
 	buildChange,
 	classifyEnd,
 	isAboutNode,
-	isRoutine,
+	isAwaitingFirstCertificate,
 	isWorthReporting,
 	mayBeHidden,
 	problemKey,
-	type Reported,
+	type ReportedProblem,
 	subjectKey,
-	undetectedMs,
+	estimateUndetectedMs,
 } from "./rules.ts";
 
 /** A problem must last this long before it is reported. */
@@ -26,23 +26,23 @@ const batchWindowMs = 12_000;
  * An agent waits this much longer for each agent that is ranked before it, so that it sees their claims before it
  * reports a problem itself. This must be longer than `batchWindowMs` plus the interval between verdicts.
  */
-const turnMs = 25_000;
+const rankDelayMs = 25_000;
 /**
  * A problem is flapping if it is reported for the third time within this period. It then ends only after being absent
  * for `flappingEndAfterMs`.
  */
-const flapMs = 3_600_000;
-const quietMs = 1_800_000;
+const flapWindowMs = 3_600_000;
+const flappingEndAfterMs = 1_800_000;
 /**
  * If a problem disappears before it is reported and returns within this time, its earlier duration still counts. Each
  * return also adds `recurrenceBonusMs`, so that even a brief problem is reported on its third occurrence.
  */
-const lapseMs = 60_000;
-const returnMs = 10_000;
+const recurrenceWindowMs = 60_000;
+const recurrenceBonusMs = 10_000;
 const problemsMax = 5_000;
 
 interface Entry {
-	problem: Reported;
+	problem: ReportedProblem;
 	/** The short hash that identifies the problem in gossip tags. */
 	readonly mark: string;
 	/** When the problem began, in monotonic time. */
@@ -76,22 +76,22 @@ export class Tracker {
 	#closed: readonly string[] = [];
 
 	/** `reported` is the result of `reported()` from before a restart. */
-	constructor(node: string, reported: readonly Reported[]) {
+	constructor(node: string, reported: readonly ReportedProblem[]) {
 		this.#node = node;
 		for (const problem of reported) {
 			const key = problemKey(problem);
-			this.#entries.set(key, { problem, mark: shortMark(key), firstMs: 0, owner: node, origin: "restored" });
+			this.#entries.set(key, { problem, mark: shortHash(key), firstMs: 0, owner: node, origin: "restored" });
 		}
 	}
 
 	/** Returns the problems whose end this agent will report. */
-	reported(): readonly Reported[] {
+	reported(): readonly ReportedProblem[] {
 		return this.#ownedBy(this.#node).map(({ problem }) => problem);
 	}
 
 	claims(): Claims {
 		const marks = this.#ownedBy(this.#node).map(({ mark }) => mark);
-		return { open: marks.slice(-listedMax), closed: this.#closed, hasMore: marks.length > listedMax };
+		return { open: marks.slice(-openClaimsMax), closed: this.#closed, hasMore: marks.length > openClaimsMax };
 	}
 
 	/**
@@ -101,8 +101,8 @@ export class Tracker {
 	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
 		this.#observe(verdict, peers.rank, nowMs, unixMs);
 		this.#followPeers(peers, hasLeader(verdict), nowMs);
-		const begun = this.#reportStarts(peers.rank, nowMs);
-		return [...begun, ...this.#reportEnds(verdict, begun.length > 0, nowMs, unixMs)];
+		const starts = this.#reportStarts(peers.rank, nowMs);
+		return [...starts, ...this.#reportEnds(verdict, starts.length > 0, nowMs, unixMs)];
 	}
 
 	#ownedBy(owner: string | undefined): readonly Entry[] {
@@ -117,7 +117,7 @@ export class Tracker {
 			const known = this.#entries.get(key);
 
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
-			if (known?.owner === undefined && isRoutine(problem, verdict, unixMs)) {
+			if (known?.owner === undefined && isAwaitingFirstCertificate(problem, verdict, unixMs)) {
 				// The route is only waiting for its first certificate. It may already have been listed as down while its
 				// balancer was starting, so discard that time, which must not count toward a later problem.
 				this.#entries.delete(key);
@@ -127,9 +127,9 @@ export class Tracker {
 
 			present.add(key);
 			if (known === undefined) {
-				const alreadyLastedMs = Math.max(this.#takeLastedMs(key, nowMs), undetectedMs(problem, verdict, unixMs));
+				const alreadyLastedMs = Math.max(this.#takeLastedMs(key, nowMs), estimateUndetectedMs(problem, verdict, unixMs));
 				const firstMs = nowMs - alreadyLastedMs;
-				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortMark(key), firstMs });
+				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortHash(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
 		}
@@ -147,7 +147,7 @@ export class Tracker {
 	#takeLastedMs(key: string, nowMs: number): number {
 		const lapsed = this.#lapsed.get(key);
 		this.#lapsed.delete(key);
-		return lapsed !== undefined && nowMs - lapsed.atMs <= lapseMs ? lapsed.lastedMs + returnMs : 0;
+		return lapsed !== undefined && nowMs - lapsed.atMs <= recurrenceWindowMs ? lapsed.lastedMs + recurrenceBonusMs : 0;
 	}
 
 	/** Updates the owner of each problem from the peers' claims, and adopts problems whose owner has failed. */
@@ -175,7 +175,7 @@ export class Tracker {
 				entry.owner = claimant;
 			} else if (owner === undefined) {
 				// No agent claims the problem. Once it is due, leave it to the overflowed peer, if there is one.
-				const isDue = nowMs - firstMs >= reportAfterMs + rank * turnMs;
+				const isDue = nowMs - firstMs >= reportAfterMs + rank * rankDelayMs;
 				if (isDue && !isAboutNode(entry.problem, node)) entry.owner = overflowedPeer;
 			} else if (claims.has(owner) || closed.has(mark)) {
 				// The owner is alive but no longer claims the problem, or a peer has closed it, so its end has been reported.
@@ -195,14 +195,14 @@ export class Tracker {
 	#reportStarts(rank: number, nowMs: number): readonly Change[] {
 		const due = findDueBatch(
 			this.#ownedBy(undefined),
-			({ firstMs }) => firstMs + reportAfterMs + rank * turnMs,
+			({ firstMs }) => firstMs + reportAfterMs + rank * rankDelayMs,
 			nowMs,
 			batchWindowMs,
 		);
 
 		const changes = due.map((entry) => {
 			const key = problemKey(entry.problem);
-			const recent = (this.#reportedAtMs.get(key) ?? []).filter((atMs) => nowMs - atMs < flapMs);
+			const recent = (this.#reportedAtMs.get(key) ?? []).filter((atMs) => nowMs - atMs < flapWindowMs);
 			this.#reportedAtMs.set(key, [...recent, nowMs]);
 
 			this.#closed = this.#closed.filter((mark) => mark !== entry.mark);
@@ -222,18 +222,18 @@ export class Tracker {
 	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
 		// Hold back the end of a problem while another problem with the same subject is waiting to be reported. One problem
 		// may have turned into the other, as when a failed server is removed, and the end alone would look like good news.
-		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectKey(problem)));
-		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectKey(problem)));
+		const pendingSubjects = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectKey(problem)));
+		const owned = this.#ownedBy(this.#node).filter(({ problem }) => !pendingSubjects.has(subjectKey(problem)));
 
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
-			absentSinceMs + (isFlapping ? quietMs : endAfterMs);
+			absentSinceMs + (isFlapping ? flappingEndAfterMs : endAfterMs);
 
 		// If a message is being sent anyway, add the ends that are due without waiting for more.
 		const waitMs = hasMessage ? 0 : batchWindowMs;
-		return findDueBatch(own, dueMs, nowMs, waitMs).map((entry) => {
+		return findDueBatch(owned, dueMs, nowMs, waitMs).map((entry) => {
 			const { problem, mark, origin, absentSinceMs = nowMs } = entry;
 			this.#entries.delete(problemKey(problem));
-			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedMax);
+			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedClaimsMax);
 
 			const Until = new Date(unixMs - (nowMs - absentSinceMs)).toISOString();
 			return { ...buildChange(classifyEnd(problem, verdict), problem), Until };

@@ -46,7 +46,7 @@ export interface PoolDependencies {
 }
 
 /** The settings in which the LAN pool and the WAN pool differ. */
-export interface PoolKind {
+export interface PoolOptions {
 	/** This agent as a member of the pool. */
 	readonly self: AgentMemberRecord;
 	readonly bindHost: string;
@@ -66,13 +66,13 @@ export interface PoolKind {
 	/**
 	 * Returns the reason why a node may not be in this pool, or undefined. The reason is sent to nodes that try to join.
 	 */
-	readonly refuse: (node: RemoteNode) => string | undefined;
+	readonly findRejectionReason: (node: RemoteNode) => string | undefined;
 	readonly onEvent: (event: SerfEvent) => void;
 	readonly onNameConflict?: () => void;
 }
 
 /** Measurements of gossip's health. */
-export interface GossipFigures {
+export interface GossipStats {
 	/** Lifeguard's awareness score. 0 is healthy; each point makes this member wait one more probe interval. */
 	readonly healthScore: number;
 	readonly probes: number;
@@ -106,7 +106,7 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 	/** Removes a failed member, like `MemberPool.forceLeave`. */
 	forceLeave: MemberPool["forceLeave"];
 	/** Returns the values for the metrics. */
-	figures(): GossipFigures;
+	figures(): GossipStats;
 	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
 	/** Announces to the other members that this agent is leaving. The pool must be closed afterwards. */
@@ -115,9 +115,9 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 }
 
 /** Opens the pool's sockets. Errors: `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`. */
-export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Promise<GossipPool> {
+export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOptions): Promise<GossipPool> {
 	const { config, dataDir, clock, random, network, disk, logger } = deps;
-	const { self, fileName: name } = kind;
+	const { self, fileName: name } = poolOptions;
 
 	const loadKeyring = (gossip: GossipConfig, { isUserKey }: { readonly isUserKey: boolean }) =>
 		openKeyring(gossip, { dataDir, name, isUserKey }, disk, logger);
@@ -162,9 +162,9 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	const serf = new Serf({
 		swim: {
 			name: self.name,
-			bind: { host: kind.bindHost, port: self.port },
+			bind: { host: poolOptions.bindHost, port: self.port },
 			advertise: { host: self.address, port: self.port },
-			settings: kind.settings,
+			settings: poolOptions.settings,
 			framing,
 			clock,
 			random,
@@ -174,8 +174,8 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		settings: {
 			...serfSettings,
 			leavePropagateDelayMs: 3_000,
-			reconnectTimeoutMs: kind.reconnectTimeoutMs,
-			resolvesNameConflicts: kind.resolvesNameConflicts,
+			reconnectTimeoutMs: poolOptions.reconnectTimeoutMs,
+			resolvesNameConflicts: poolOptions.resolvesNameConflicts,
 		},
 		protocol: 4,
 		tags: new Map(Object.entries(self.tags)),
@@ -187,12 +187,12 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 				logger.info(
 					`serf: EventMember${memberEventNames[event.kind]}: ${event.member.name} ${event.member.address.host}`,
 				);
-			kind.onEvent(event);
+			poolOptions.onEvent(event);
 		},
 		saveKeys: persistKeys,
 		fetchKey: deps.fetchKey,
-		onNameConflict: kind.onNameConflict,
-		refuse: kind.refuse,
+		onNameConflict: poolOptions.onNameConflict,
+		findRejectionReason: poolOptions.findRejectionReason,
 	});
 
 	try {
@@ -200,7 +200,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	} catch (error) {
 		// The snapshot's timer would keep the process alive.
 		await snapshot?.close();
-		throw withPortAdvice(error, kind.fileName);
+		throw withPortAdvice(error, poolOptions.fileName);
 	}
 	void rejoin(serf, snapshot, random, logger);
 
@@ -238,7 +238,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 			await save();
 			return keyReference(key);
 		},
-		keyWithReference: (reference) => keyring?.withReference(reference),
+		keyWithReference: (reference) => keyring?.findByReference(reference),
 		forceLeave: async (member, { prune }) => {
 			if (serf.member(member) === undefined)
 				throw new DiscoError("MEMBER_UNKNOWN", `agent: No node found with name '${member}'`);
@@ -270,7 +270,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 /**
  * Adds the name of the port's setting and flag to an `ADDRESS_IN_USE` error. The message already contains the address.
  */
-function withPortAdvice(error: unknown, pool: PoolKind["fileName"]): unknown {
+function withPortAdvice(error: unknown, pool: PoolOptions["fileName"]): unknown {
 	if (!(error instanceof DiscoError) || errorCode(error) !== "ADDRESS_IN_USE") return error;
 
 	const name = pool === "local" ? "serf_lan" : "serf_wan";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { joinFailure } from "./join-failure.ts";
+import { diagnoseJoinFailure } from "./join-failure.ts";
 
 it.each([
 	["Member 's1' part of wrong datacenter 'dc1'", "DATACENTER_DIFFERS", "-datacenter) to dc1"],
@@ -10,7 +10,7 @@ it.each([
 	["connect ECONNREFUSED 10.0.0.1:8301", "JOIN_UNREACHABLE", "-retry-join"],
 	["something else", "JOIN_FAILED", "logs"],
 ])("names the cause of: %s", (text, code, advice) => {
-	expect(joinFailure(new Error(`failed to join 10.0.0.1:8301: ${text}`))).toMatchObject({
+	expect(diagnoseJoinFailure(new Error(`failed to join 10.0.0.1:8301: ${text}`))).toMatchObject({
 		code,
 		advice: expect.stringContaining(advice),
 	});

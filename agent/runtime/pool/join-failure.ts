@@ -49,7 +49,7 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 ];
 
 /** Diagnoses a failed attempt to join other agents. The first matching cause wins. */
-export function joinFailure(error: unknown): JoinFailure {
+export function diagnoseJoinFailure(error: unknown): JoinFailure {
 	const text = errorMessage(error);
 	for (const [pattern, code, formatAdvice] of causes) {
 		const match = pattern.exec(text);

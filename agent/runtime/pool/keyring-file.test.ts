@@ -8,7 +8,7 @@ const key = Buffer.alloc(32, 7).toString("base64");
 const path = "/data/serf/local.keyring";
 
 async function open(disk: FakeDisk, given: string) {
-	const config = { key: given, keepsKeyring: true } as unknown as GossipConfig;
+	const config = { key: given, persistsKeyring: true } as unknown as GossipConfig;
 	return openKeyring(config, { dataDir: "/data", name: "local" }, disk, silentLogger);
 }
 

@@ -36,10 +36,10 @@ export async function openKeyring(
 	disk: Disk,
 	logger: Logger,
 ): Promise<PersistedKeyring> {
-	const file = dataDir === "" || !config.keepsKeyring ? undefined : join(dataDir, "serf", `${name}.keyring`);
+	const file = dataDir === "" || !config.persistsKeyring ? undefined : join(dataDir, "serf", `${name}.keyring`);
 	const configured = config.key === "" ? undefined : new Uint8Array(Buffer.from(config.key, "base64"));
 	const stored =
-		file === undefined ? undefined : await readKeyring(file, disk, { isKeyGiven: configured !== undefined, logger });
+		file === undefined ? undefined : await readKeyring(file, disk, { hasConfiguredKey: configured !== undefined, logger });
 	const keyring = stored ?? (configured === undefined ? undefined : new Keyring(configured));
 
 	const save = async () => {
@@ -64,14 +64,14 @@ export async function openKeyring(
 async function readKeyring(
 	file: string,
 	disk: Disk,
-	{ isKeyGiven, logger }: { readonly isKeyGiven: boolean; readonly logger: Logger },
+	{ hasConfiguredKey, logger }: { readonly hasConfiguredKey: boolean; readonly logger: Logger },
 ): Promise<Keyring | undefined> {
 	const content = await disk.read(file);
 	if (content === undefined) return undefined;
 
 	// A power cut can leave an empty file, or one full of zero bytes.
 	if (content.every((byte) => byte === 0)) {
-		if (isKeyGiven) {
+		if (hasConfiguredKey) {
 			logger.error(
 				"the gossip keyring file is empty; using the configured key. Reinstall any other keys with `disco keyring`",
 				{ file },
@@ -84,22 +84,22 @@ async function readKeyring(
 		);
 	}
 
-	const fail = (what: string) =>
-		new DiscoError("KEYRING_FILE_INVALID", `${file} ${what}; it must be a JSON array of base64 keys, primary first`);
+	const invalidFile = (problem: string) =>
+		new DiscoError("KEYRING_FILE_INVALID", `${file} ${problem}; it must be a JSON array of base64 keys, primary first`);
 
 	let keys: unknown;
 	try {
 		keys = JSON.parse(new TextDecoder().decode(content));
 	} catch {
-		throw fail("is not JSON");
+		throw invalidFile("is not JSON");
 	}
 	if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string"))
-		throw fail("has no keys");
+		throw invalidFile("has no keys");
 
 	const [primary = new Uint8Array(), ...others] = keys.map((key: string) => new Uint8Array(Buffer.from(key, "base64")));
 	try {
 		return new Keyring(primary, others);
 	} catch {
-		throw fail("has a key that is not 16, 24 or 32 bytes long");
+		throw invalidFile("has a key that is not 16, 24 or 32 bytes long");
 	}
 }

@@ -8,13 +8,13 @@ import { type Coordinate, decodeTags, type RemoteNode, type SerfEvent } from "..
 import type { AgentMemberRecord, MemberPool } from "../../local/index.ts";
 import {
 	createNetworkCheck,
-	type GossipFigures,
+	type GossipStats,
 	memberRecord,
 	openGossipPool,
 	type PoolDependencies,
 	swimSettings,
 } from "./gossip-pool.ts";
-import { type JoinFailure, joinFailure } from "./join-failure.ts";
+import { type JoinFailure, diagnoseJoinFailure } from "./join-failure.ts";
 import { createOwnTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";
@@ -76,7 +76,7 @@ export interface LanPool extends MemberPool {
 	/** Sets one additional tag in both pools; undefined removes it. */
 	setTag(name: string, value: string | undefined): void;
 	/** Calls `listener` when a server in either pool has changed. */
-	onServers(listener: () => void): void;
+	onServersChanged(listener: () => void): void;
 	/** Applies the encryption settings of a new configuration in both pools (see `GossipPool.encrypt`). */
 	encrypt(config: GossipConfig): Promise<void>;
 	/**
@@ -96,7 +96,7 @@ export interface LanPool extends MemberPool {
 	/** Notifies an agent, which may be this one, that the leader has actions for it. The message may get lost. */
 	notifyOfActions(name: string): void;
 	readonly coordinate: Coordinate;
-	figures(): GossipFigures;
+	figures(): GossipStats;
 	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
 	/**
@@ -131,7 +131,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		reconnectTimeoutMs: config.gossip.reconnectTimeoutMs,
 		// Servers are identified by their IDs, so a server keeps running if another agent has its name. A client stops.
 		resolvesNameConflicts: !config.server,
-		refuse: (node) => checkNetwork(node) ?? findRefusalReason(node, config, self),
+		findRejectionReason: (node) => checkNetwork(node) ?? findRejectionReason(node, config, self),
 		onEvent,
 		onNameConflict: deps.onNameConflict,
 	});
@@ -178,7 +178,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 			await pool.joinAny(await discoverAddresses(addresses, { variables: process.env, logger }));
 			failure = undefined;
 		} catch (error) {
-			failure = joinFailure(error);
+			failure = diagnoseJoinFailure(error);
 			throw error;
 		}
 	}
@@ -202,7 +202,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		},
 		setTags: tags.configure,
 		setTag: tags.set,
-		onServers: (listener) => void serverListeners.push(listener),
+		onServersChanged: (listener) => void serverListeners.push(listener),
 		encrypt: async (config) => {
 			await pool.encrypt(config);
 			await wan?.encrypt(config);
@@ -210,7 +210,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		forceLeave: async (name, options) => {
 			await pool.forceLeave(name, options);
 			// A server that is removed from this pool is removed from the WAN pool, too.
-			await wan?.forceLeaveOwn(name, options);
+			await wan?.forceLeaveByLanName(name, options);
 		},
 		keyring: (operation, options) => pool.keyring(operation, options),
 		createKey: () => pool.createKey(),
@@ -249,7 +249,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
  * Returns why a node may not join, using Consul's messages, or undefined if it may. Members that are neither servers
  * nor clients are accepted.
  */
-function findRefusalReason(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecord): string | undefined {
+function findRejectionReason(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecord): string | undefined {
 	const tags = decodeTags(node.meta);
 	const role = tags.get("role");
 	if (role !== "consul" && role !== "node") return undefined;

@@ -11,18 +11,18 @@ import { type RetryJoin, retryJoin } from "./retry-join.ts";
  */
 export async function openPool(deps: LanPoolDependencies): Promise<LanPool | undefined> {
 	const { config, logger } = deps;
-	const wantsOthers = hasJoinAddresses(config.join);
+	const mustJoin = hasJoinAddresses(config.join);
 
 	if (config.ports.serfLan < 0) {
-		if (!wantsOthers) return undefined;
+		if (!mustJoin) return undefined;
 		throw new DiscoError("JOIN_FAILED", "cannot join other agents because gossip is off; set ports.serf_lan");
 	}
 
 	try {
 		return await openLanPool(deps);
 	} catch (error) {
-		const isTaken = errorCode(error) === "ADDRESS_IN_USE";
-		if (!isTaken || !config.dev || wantsOthers) throw error;
+		const isPortInUse = errorCode(error) === "ADDRESS_IN_USE";
+		if (!isPortInUse || !config.dev || mustJoin) throw error;
 		logger.warn(`this agent is running without gossip: ${errorMessage(error)}`);
 		return undefined;
 	}
@@ -85,8 +85,8 @@ export async function startJoining(
 		const joining = retryJoin({
 			addresses,
 			intervalMs: retryIntervalMs,
-			beginsSoon: !config.compat,
-			attemptsMax: retryMax,
+			usesBackoff: !config.compat,
+			retriesMax: retryMax,
 			join: (texts) => targetPool.joinAny(texts),
 			clock,
 			logger,

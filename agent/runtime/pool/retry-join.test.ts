@@ -8,7 +8,7 @@ let attemptsMs: number[];
 let joinable: boolean;
 let retrying: RetryJoin | undefined;
 
-function start(options: { readonly attemptsMax?: number; readonly beginsSoon?: boolean } = {}): RetryJoin {
+function start(options: { readonly retriesMax?: number; readonly usesBackoff?: boolean } = {}): RetryJoin {
 	clock = new FakeClock();
 	attemptsMs = [];
 	joinable = false;
@@ -17,8 +17,8 @@ function start(options: { readonly attemptsMax?: number; readonly beginsSoon?: b
 	retrying = retryJoin({
 		addresses: ["10.0.0.1"],
 		intervalMs: 30_000,
-		beginsSoon: options.beginsSoon ?? true,
-		attemptsMax: options.attemptsMax ?? 0,
+		usesBackoff: options.usesBackoff ?? true,
+		retriesMax: options.retriesMax ?? 0,
 		join: async () => {
 			attemptsMs.push(clock.monotonicMs() - beginMs);
 			if (!joinable) throw new Error("nobody is there");
@@ -42,13 +42,13 @@ it("waits twice as long each time, up to the interval, until it has joined", asy
 });
 
 it("as the reference, waits the interval each time", async () => {
-	void start({ beginsSoon: false });
+	void start({ usesBackoff: false });
 	await clock.advanceAsync(65_000);
 	expect(attemptsMs).toEqual([0, 30_000, 60_000]);
 });
 
 it("gives up after the last attempt with its error; closed, it tries no more", async () => {
-	const { done } = start({ attemptsMax: 2 });
+	const { done } = start({ retriesMax: 2 });
 	const failed = expect(done).rejects.toThrow("nobody is there");
 	await clock.advanceAsync(90_000);
 	await failed;

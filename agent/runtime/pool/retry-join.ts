@@ -2,7 +2,7 @@ import { backoffMs } from "../../../lib/async/backoff.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { joinFailure } from "./join-failure.ts";
+import { diagnoseJoinFailure } from "./join-failure.ts";
 
 /**
  * With `usesBackoff`, the delay after the first attempt. It doubles each time, up to `intervalMs`, so that agents that
@@ -33,16 +33,16 @@ export function retryJoin(parts: {
 	 * Whether to start with short delays that grow to `intervalMs`. This applies only if the number of retries is
 	 * unlimited.
 	 */
-	readonly beginsSoon: boolean;
+	readonly usesBackoff: boolean;
 	/** The number of retries after the first attempt, or 0 for no limit. */
-	readonly attemptsMax: number;
+	readonly retriesMax: number;
 	readonly join: (addresses: readonly string[]) => Promise<void>;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): RetryJoin {
-	const { addresses, intervalMs, beginsSoon, attemptsMax, join, clock, logger } = parts;
+	const { addresses, intervalMs, usesBackoff, retriesMax, join, clock, logger } = parts;
 	let timer: Timer | undefined;
-	let closed = false;
+	let isClosed = false;
 	let lastCode = "";
 
 	let markTried: () => void = () => {};
@@ -62,22 +62,22 @@ export function retryJoin(parts: {
 				},
 				(error: unknown) => {
 					attempts++;
-					if (closed) return;
-					if (attemptsMax > 0 && attempts > attemptsMax) {
+					if (isClosed) return;
+					if (retriesMax > 0 && attempts > retriesMax) {
 						reject(error);
 						return;
 					}
 
-					const isShort = beginsSoon && attemptsMax === 0;
-					const pauseMs = isShort ? backoffMs({ firstMs: firstPauseMs, maxMs: intervalMs }, attempts) : intervalMs;
+					const isBackingOff = usesBackoff && retriesMax === 0;
+					const pauseMs = isBackingOff ? backoffMs({ firstMs: firstPauseMs, maxMs: intervalMs }, attempts) : intervalMs;
 
-					const { code, advice } = joinFailure(error);
+					const { code, advice } = diagnoseJoinFailure(error);
 					// Log the error every time, as Consul does, but the advice only when the cause changes. Unreachable agents
 					// get no advice, because they are often just not running yet.
-					const isNew = code !== lastCode && code !== "JOIN_UNREACHABLE";
+					const shouldAdvise = code !== lastCode && code !== "JOIN_UNREACHABLE";
 					lastCode = code;
 					logger.warn(`join failed, will retry: ${errorMessage(error)}`, { "retry-ms": pauseMs });
-					if (isNew) logger.error(`this agent cannot join the others: ${advice}`);
+					if (shouldAdvise) logger.error(`this agent cannot join the others: ${advice}`);
 
 					timer = clock.after(pauseMs, attempt);
 				},
@@ -91,7 +91,7 @@ export function retryJoin(parts: {
 		done,
 		tried,
 		close() {
-			closed = true;
+			isClosed = true;
 			timer?.cancel();
 		},
 	};

@@ -4,7 +4,7 @@ import type { GossipConfig } from "../../config/index.ts";
 import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index.ts";
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
-import { serverMember } from "../cluster/index.ts";
+import { parseServerMember } from "../cluster/index.ts";
 import { createNetworkCheck, openGossipPool, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
 /**
@@ -17,7 +17,7 @@ export interface RunningWanPool extends WanPool {
 	/** Joins several addresses, like `join`. Resolves if at least one of them was joined. */
 	joinAny(addresses: readonly string[]): Promise<void>;
 	/** Removes a member, like `forceLeave`, given its name in the LAN pool. Does nothing if it is not in the WAN pool. */
-	forceLeaveOwn: WanPool["forceLeave"];
+	forceLeaveByLanName: WanPool["forceLeave"];
 	/** Returns the coordinate of this server, or of a member that has replied to a probe. */
 	coordinateOf(name: string): Coordinate | undefined;
 	/** See `GossipPool.replaceKeys`. */
@@ -63,20 +63,20 @@ export async function openWanPool(
 		settings: swimSettings("wan", config),
 		reconnectTimeoutMs: config.gossip.wanReconnectTimeoutMs,
 		resolvesNameConflicts: false,
-		refuse: (node) => checkNetwork(node) ?? findRefusalReason(node),
+		findRejectionReason: (node) => checkNetwork(node) ?? findRejectionReason(node),
 		onEvent: (event) => {
 			if ("member" in event) deps.onWanChange();
 		},
 	});
 
 	let timer: Timer | undefined;
-	let flooding = false;
-	let closed = false;
+	let isFlooding = false;
+	let isClosed = false;
 
 	/** Joins each live server of the LAN pool that is not yet alive in the WAN pool. */
 	async function flood(): Promise<void> {
-		if (flooding || closed) return;
-		flooding = true;
+		if (isFlooding || isClosed) return;
+		isFlooding = true;
 
 		for (const member of withoutOtherIncarnations(lanMembers())) {
 			const port = Number(member.tags["wan_join_port"] ?? 0);
@@ -93,9 +93,9 @@ export async function openWanPool(
 			}
 		}
 
-		flooding = false;
+		isFlooding = false;
 		timer?.cancel();
-		if (!closed) timer = clock.after(floodMs, () => void flood());
+		if (!isClosed) timer = clock.after(floodMs, () => void flood());
 	}
 
 	void flood();
@@ -108,7 +108,7 @@ export async function openWanPool(
 		join: (address) => pool.joinAny([address]),
 		joinAny: (addresses) => pool.joinAny(addresses),
 		forceLeave: (name, options) => pool.forceLeave(name, options),
-		forceLeaveOwn: async (name, options) => {
+		forceLeaveByLanName: async (name, options) => {
 			if (pool.serf.member(wanName(name)) !== undefined) await pool.forceLeave(wanName(name), options);
 		},
 		coordinateOf: (name) => pool.serf.coordinateOf(name),
@@ -120,7 +120,7 @@ export async function openWanPool(
 		lanChanged: () => void flood(),
 		leave: () => pool.leave(),
 		async close() {
-			closed = true;
+			isClosed = true;
 			timer?.cancel();
 			await pool.close();
 		},
@@ -128,10 +128,10 @@ export async function openWanPool(
 }
 
 /** Returns why a node may not join, using Consul's message, or undefined if it may. Only servers may join. */
-function findRefusalReason({ name, meta, address, status }: RemoteNode): string | undefined {
+function findRejectionReason({ name, meta, address, status }: RemoteNode): string | undefined {
 	// Accept members that have left or failed without checking them, so that an old record cannot make a join fail.
 	if (status === "left" || status === "dead") return undefined;
 	const tags = Object.fromEntries(decodeTags(meta));
-	const isServer = serverMember({ name, address: address.host, status: "alive", tags }) !== undefined;
+	const isServer = parseServerMember({ name, address: address.host, status: "alive", tags }) !== undefined;
 	return isServer ? undefined : `Member '${name}' is not a server`;
 }

@@ -7,7 +7,7 @@ import type { Clock } from "../../../lib/env/index.ts";
  * ended in the meantime. This is longer than the polling interval of a hidden web UI tab, so that such a tab keeps the
  * start times.
  */
-const keptMs = 150_000;
+const forgetAfterMs = 150_000;
 const problemsMax = 20_000;
 
 /**
@@ -30,7 +30,7 @@ export function trackFirstSeen(
 		return problems.map((problem) => {
 			const key = `${problem.Code} ${problem.Subject.Kind} ${problem.Subject.Name}`;
 			const known = previous.peek(key);
-			const isEarlier = known !== undefined && atMs - known.atMs < keptMs && known.since < problem.Since;
+			const isEarlier = known !== undefined && atMs - known.atMs < forgetAfterMs && known.since < problem.Since;
 			const since = isEarlier ? known.since : problem.Since;
 
 			seen.set(key, { since, atMs });

@@ -55,9 +55,9 @@ export function createIncidentRecorder({
 		return kv.write({ operation: "set", key, value: Buffer.from(JSON.stringify(incident)), flags: 0n }, options);
 	}
 
-	async function askBalancers(question: TrafficQuestion): Promise<TrafficReport> {
+	async function queryBalancers(query: TrafficQuestion): Promise<TrafficReport> {
 		const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0, signal } as const;
-		const response = await endpoints().consumers?.traffic(question, options);
+		const response = await endpoints().consumers?.traffic(query, options);
 		return response?.value ?? { Balancers: [], Silent: [] };
 	}
 
@@ -65,7 +65,7 @@ export function createIncidentRecorder({
 		const recorded = parseIncidents((await readKeys(incidentPrefix, signal)).value);
 		await Promise.all(log.update(verdict, recorded, clock.nowMs()).map(write));
 
-		for (const key of await findRecovered(verdict, askBalancers, clock.nowMs())) {
+		for (const key of await findRecovered(verdict, queryBalancers, clock.nowMs())) {
 			const incident = recorded.get(key);
 			if (incident !== undefined && incident.EndedAt === undefined)
 				await write(log.recover(key, incident, clock.nowMs()));

@@ -10,10 +10,10 @@ import {
 	incidentKey,
 	incidentNote,
 	incidentsMax,
-	isFoundByTraffic,
+	isDetectedFromTraffic,
 	isRoutineOrder,
 } from "../../../lib/routes/incidents.ts";
-import { hasGotCertificate, isIncident } from "./open-incidents.ts";
+import { isCertificateResolved, isIncident } from "./open-incidents.ts";
 
 /**
  * A problem that was not detected from failed requests must last this long to become an incident. This is longer than a
@@ -24,11 +24,11 @@ const durationMsMin = 30_000;
  * An incident is closed once its problem has been absent for this long. The time doubles each time the same route's
  * incident is closed.
  */
-const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
+const closeDelay = { firstMs: 10_000, maxMs: 1_800_000 };
 /** The minimum delay between two updates of an open incident. It doubles with each update. */
-const updateLimits = { firstMs: 5_000, maxMs: 1_800_000 };
+const updateDelay = { firstMs: 5_000, maxMs: 1_800_000 };
 /** Both delays are reset after this long without a write for the route. */
-const memoryMs = 3_600_000;
+const resetAfterMs = 3_600_000;
 /**
  * An incident that recurs within this time keeps its original start time. The time is longer for `degraded`, because an
  * ejected instance may take longer to fail again.
@@ -73,7 +73,7 @@ interface RouteHistory {
 export class IncidentLog {
 	readonly #histories = new BoundedMap<string, RouteHistory>({ entriesMax: 4 * incidentsMax });
 	/** The histories that the previous call to `update` examined. */
-	#pending: readonly RouteHistory[] = [];
+	#previouslySeen: readonly RouteHistory[] = [];
 
 	/**
 	 * Returns the writes that are due, given the incidents that are currently stored (`recorded`). A write that fails is
@@ -86,25 +86,25 @@ export class IncidentLog {
 
 		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
 			const history = this.#loadHistory(key, nowMs);
-			const before = recorded.get(key);
+			const stored = recorded.get(key);
 			const route = current.get(key);
 
 			// A stored incident is also over if the route now has a milder or different problem. That becomes a new incident.
 			const isOver =
-				before !== undefined && (route === undefined || isMilder(route, before) || hasGotCertificate(route, before));
-			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
+				stored !== undefined && (route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored));
+			const differs = stored === undefined || (isOver && !mayHideRoutes(verdict));
 			history.differsSinceMs = differs ? (history.differsSinceMs ?? nowMs) : undefined;
 			seen.add(history);
 			if (writes.length >= writesMax) continue;
 
 			let write: Omit<IncidentWrite, "key"> | undefined;
-			if (isOver) write = endIncident(before, history, () => isListed(key, verdict), nowMs);
+			if (isOver) write = endIncident(stored, history, () => mayStillExist(key, verdict), nowMs);
 			else if (route !== undefined && !route.IsUnconfirmed) {
 				const incident = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
 				write =
-					before === undefined
+					stored === undefined
 						? beginIncident(incident, history, nowMs)
-						: reviseIncident(before, incident, history, nowMs);
+						: reviseIncident(stored, incident, history, nowMs);
 			}
 			if (write === undefined) continue;
 
@@ -114,8 +114,8 @@ export class IncidentLog {
 		}
 
 		// A problem that disappeared before it was recorded starts from zero if it returns.
-		for (const history of this.#pending) if (!seen.has(history)) history.differsSinceMs = undefined;
-		this.#pending = [...seen];
+		for (const history of this.#previouslySeen) if (!seen.has(history)) history.differsSinceMs = undefined;
+		this.#previouslySeen = [...seen];
 		return writes;
 	}
 
@@ -128,7 +128,7 @@ export class IncidentLog {
 
 	#loadHistory(key: string, nowMs: number): RouteHistory {
 		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
-		if (nowMs - history.writtenMs > memoryMs) {
+		if (nowMs - history.writtenMs > resetAfterMs) {
 			history.updates = 0;
 			history.ends = 0;
 		}
@@ -143,24 +143,24 @@ export class IncidentLog {
  */
 function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
 	const current = new Map<string, MergedRoute>();
-	let room = incidentsMax - recorded.size;
+	let freeSlots = incidentsMax - recorded.size;
 
 	for (const route of Routes) {
 		if (!route.IsUnconfirmed && !isIncident(route)) continue;
 		const key = incidentKey(route);
 		// Waiting for a first certificate is not an incident.
 		if (!recorded.has(key) && isRoutineOrder(route, nowMs)) continue;
-		if (!current.has(key) && (recorded.has(key) || room-- > 0)) current.set(key, route);
+		if (!current.has(key) && (recorded.has(key) || freeSlots-- > 0)) current.set(key, route);
 	}
 	return current;
 }
 
-function isMilder(route: MergedRoute, before: Incident): boolean {
-	return before.State === "down" && route.State !== "down";
+function isMilder(route: MergedRoute, stored: Incident): boolean {
+	return stored.State === "down" && route.State !== "down";
 }
 
 /** Returns whether a route may still exist. A balancer with very many routes omits the healthy ones from its report. */
-function isListed(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
+function mayStillExist(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
 	return (
 		Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) ||
 		Routes.some((route) => route.State !== "refused" && incidentKey(route) === key)
@@ -177,7 +177,7 @@ function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedM
 	const reporters = Balancers.filter(({ Host }) => hosts.includes(Host));
 
 	const text = hidePasswords(route.Problems.join("; "));
-	const isOnlyEjection = down.length === 0 && !isFoundByTraffic(route.Cause);
+	const isOnlyEjection = down.length === 0 && !isDetectedFromTraffic(route.Cause);
 	return {
 		State,
 		Since: new Date(Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs)).toISOString(),
@@ -189,23 +189,23 @@ function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedM
 }
 
 /** Returns the write that records a new incident, or undefined if its problem has not lasted long enough yet. */
-function beginIncident(found: Incident, history: RouteHistory, nowMs: number) {
+function beginIncident(observed: Incident, history: RouteHistory, nowMs: number) {
 	const lastedMs = nowMs - (history.differsSinceMs ?? nowMs);
-	if (!isFoundByTraffic(found.Cause) && lastedMs < durationMsMin) return undefined;
+	if (!isDetectedFromTraffic(observed.Cause) && lastedMs < durationMsMin) return undefined;
 
 	const { ended } = history;
-	const continues = ended !== undefined && isRelapse(found, ended.incident, ended.atMs);
-	const incident = continues ? { ...found, Since: ended.incident.Since } : found;
+	const continues = ended !== undefined && isRelapse(observed, ended.incident, ended.atMs);
+	const incident = continues ? { ...observed, Since: ended.incident.Since } : observed;
 	return { incident, note: incidentNote(incident) };
 }
 
 /** Returns whether an incident is a recurrence of one that ended shortly before. */
-function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
+function isRelapse(observed: Incident, ended: Incident, endedMs: number): boolean {
 	return (
-		ended.State === found.State &&
-		ended.Cause === found.Cause &&
-		isDeepStrictEqual(ended.Ejected, found.Ejected) &&
-		Date.parse(found.Since) - endedMs <= relapseMs[found.State]
+		ended.State === observed.State &&
+		ended.Cause === observed.Cause &&
+		isDeepStrictEqual(ended.Ejected, observed.Ejected) &&
+		Date.parse(observed.Since) - endedMs <= relapseMs[observed.State]
 	);
 }
 
@@ -213,25 +213,25 @@ function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
  * Returns the write that updates a recorded incident, if one is due. A change to the text alone causes no write,
  * because its figures may change constantly.
  */
-function reviseIncident(before: Incident, found: Incident, history: RouteHistory, nowMs: number) {
+function reviseIncident(stored: Incident, observed: Incident, history: RouteHistory, nowMs: number) {
 	// The stored incident has ended, but is not closed yet. Reopen it if this is the same problem, and otherwise close it
 	// to make room for the new one.
-	if (before.EndedAt !== undefined) {
-		const endedMs = Date.parse(before.EndedAt);
-		if (!isRelapse(found, before, endedMs)) return closeIncident(before, history, "ended", endedMs);
-		return { incident: { ...found, Since: before.Since }, note: "" };
+	if (stored.EndedAt !== undefined) {
+		const endedMs = Date.parse(stored.EndedAt);
+		if (!isRelapse(observed, stored, endedMs)) return closeIncident(stored, history, "ended", endedMs);
+		return { incident: { ...observed, Since: stored.Since }, note: "" };
 	}
 
-	if (found.State !== before.State) return { incident: found, note: incidentNote(found) };
+	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
 
-	const hasNewCause = found.Cause !== before.Cause || found.Ejected.some((name) => !before.Ejected.includes(name));
-	if (!hasNewCause && isDeepStrictEqual(found.Reporters, before.Reporters)) return undefined;
-	if (nowMs - history.writtenMs < backoffMs(updateLimits, history.updates + 1)) return undefined;
+	const hasNewCause = observed.Cause !== stored.Cause || observed.Ejected.some((name) => !stored.Ejected.includes(name));
+	if (!hasNewCause && isDeepStrictEqual(observed.Reporters, stored.Reporters)) return undefined;
+	if (nowMs - history.writtenMs < backoffMs(updateDelay, history.updates + 1)) return undefined;
 
 	history.updates++;
-	if (!hasNewCause) return { incident: { ...before, Reporters: found.Reporters }, note: "" };
+	if (!hasNewCause) return { incident: { ...stored, Reporters: observed.Reporters }, note: "" };
 
-	const incident = { ...found, Since: before.Since };
+	const incident = { ...observed, Since: stored.Since };
 	return { incident, note: incidentNote(incident) };
 }
 
@@ -246,7 +246,7 @@ function endIncident(incident: Incident, history: RouteHistory, exists: () => bo
 		return { incident: { ...incident, EndedAt: new Date(history.differsSinceMs).toISOString() }, note: "" };
 
 	const atMs = Date.parse(incident.EndedAt);
-	if (nowMs - atMs < backoffMs(endLimits, history.ends + 1)) return undefined;
+	if (nowMs - atMs < backoffMs(closeDelay, history.ends + 1)) return undefined;
 
 	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
 }

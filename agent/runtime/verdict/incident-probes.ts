@@ -21,10 +21,10 @@ const roundMs = 30_000;
  */
 export async function findRecovered(
 	{ Routes = [] }: Verdict,
-	ask: (question: TrafficQuestion) => Promise<TrafficReport>,
+	queryBalancers: (query: TrafficQuestion) => Promise<TrafficReport>,
 	nowMs: number,
 ): Promise<readonly string[]> {
-	const unconfirmed = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
+	const unconfirmed = Routes.filter((route) => route.IsUnconfirmed && wasDetectedByProbes(route));
 	if (unconfirmed.length === 0) return [];
 
 	// If there are more routes than fit in one request, each round probes the next batch.
@@ -33,7 +33,7 @@ export async function findRecovered(
 	const batch = unconfirmed.slice(first, first + trafficSubjectsMax);
 
 	const addresses = batch.map(({ Address }) => Address);
-	const { Balancers } = await ask({ Routes: addresses, Services: [], View: "counts", Probe: `incident-${round}` });
+	const { Balancers } = await queryBalancers({ Routes: addresses, Services: [], View: "counts", Probe: `incident-${round}` });
 	const details = Balancers.flatMap((balancer) => balancer.Routes);
 	const byKey = groupBy(details, incidentKey);
 	return batch.map(incidentKey).filter((key) => allInstancesWork(byKey.get(key) ?? []));
@@ -43,12 +43,12 @@ export async function findRecovered(
  * Returns whether probes detected the problem. A probe cannot end a problem that it is unable to see, such as failing
  * forward auth or a dead API behind a working front page.
  */
-function wasShownByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolean {
+function wasDetectedByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolean {
 	if (Cause !== "ejected") return Cause === "probes-failing";
 
 	// The text explains each ejection after the words "ejected: it ". All of them must be due to failed probes.
-	const [, ...evidence] = text.split("ejected: it ");
-	return evidence.length > 0 && evidence.every((each) => each.startsWith(failedProbesText));
+	const [, ...reasons] = text.split("ejected: it ");
+	return reasons.length > 0 && reasons.every((each) => each.startsWith(failedProbesText));
 }
 
 /**

@@ -9,7 +9,7 @@ import {
 	orderingText,
 	parseIncident,
 	parseIncidentNote,
-	routeOfIncidentKey,
+	parseIncidentKey,
 } from "../../../lib/routes/incidents.ts";
 import { mergeRoutes } from "../../../lib/routes/index.ts";
 import { IncidentLog } from "./incident-log.ts";
@@ -52,8 +52,8 @@ function leader() {
 	function run(seconds: number, balancers: Tool[], missed: string[] = []): string[] {
 		const notes: string[] = [];
 		for (const endMs = nowMs + 1_000 * seconds; nowMs < endMs; nowMs += 5_000) {
-			const isMissed = (node: string) => missed.includes(node);
-			const routes = withIncidents(mergeRoutes(balancers), recorded, { balancers, isMissed, nowMs });
+			const isBalancerExpected = (node: string) => missed.includes(node);
+			const routes = withIncidents(mergeRoutes(balancers), recorded, { balancers, isBalancerExpected, nowMs });
 			const Balancers = balancers.map((tool) => ({ ...tool, RoutesLeftOut: 0 }));
 			verdict = { ...buildVerdict({ ...healthy, balancers, routes }, nowMs), Routes: routes, Balancers };
 
@@ -123,7 +123,7 @@ describe("the record of incidents", () => {
 
 	it("keeps any address in its key, and ignores what other programs write", () => {
 		const route = { Address: "http://a.test/%2F/b", Project: "shop" };
-		expect(routeOfIncidentKey(incidentKey(route))).toEqual(route);
+		expect(parseIncidentKey(incidentKey(route))).toEqual(route);
 		expect(["", "null", '{"State":"down"}'].map(parseIncident)).toEqual([undefined, undefined, undefined]);
 		expect(parseIncidentNote("down since thenZ: x")).toBeUndefined();
 	});

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
-import { emptyDoctorFacts, isOnEtcd, type SelfBody, selfFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import { emptyDoctorFacts, isOnEtcd, type SelfBody, extractSelfFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
@@ -47,7 +47,7 @@ const reportMsMax = 30_000;
  * datacenter.
  */
 const hiddenAgent = {
-	...selfFacts({
+	...extractSelfFacts({
 		Config: { Datacenter: "", NodeName: "", NodeID: "", Version: "", Revision: "", Server: false },
 		Member: { Addr: "" },
 	}),
@@ -78,14 +78,14 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	// Cache the merged routes, because the leader computes a verdict every few seconds, and idle balancers keep the same
 	// report objects.
 	let merged: { readonly balancers: readonly Tool[]; readonly routes: ReturnType<typeof mergeRoutes> } | undefined;
-	function mergedRoutes(balancers: readonly Tool[]) {
+	function mergeRoutesCached(balancers: readonly Tool[]) {
 		const known = isDeepStrictEqual(balancers, merged?.balancers) ? merged?.routes : undefined;
 		merged = { balancers, routes: known ?? mergeRoutes(balancers) };
 		return merged.routes;
 	}
 
 	async function readAgent(members: readonly MemberFact[]) {
-		const facts = selfFacts(deps.self());
+		const facts = extractSelfFacts(deps.self());
 		const dir = facts.dataDir;
 		const [disk, processFacts, certificates] = await Promise.all([
 			dir === "" ? undefined : inspectDisk(dir),
@@ -123,7 +123,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		// only amends a route that the token can already see.
 		const readIncidents = (options: ReadOptions) =>
 			isRemote ? endpoints.kv.list(incidentPrefix, options) : deps.readKeys(incidentPrefix, options.signal);
-		const [agent, { incidents, ...read }] = await Promise.all([
+		const [agent, { incidents, ...datacenterFacts }] = await Promise.all([
 			isAgentShown ? readAgent(members) : hiddenAgent,
 			readDatacenter({
 				endpoints,
@@ -137,14 +137,14 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 
 		// Use this agent's own list of its tools instead of the leader's, because it is current and available even without
 		// a leader.
-		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
-		const visibleTools = own.map((tool) =>
+		const localTools = isAgentShown ? (consumers?.tools() ?? []) : [];
+		const visibleTools = localTools.map((tool) =>
 			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
 		);
-		const hidesRoutes = visibleTools.some((tool, index) => tool !== own[index]);
+		const hidesRoutes = visibleTools.some((tool, index) => tool !== localTools[index]);
 		const tools: readonly Tool[] = [
 			...visibleTools,
-			...read.tools.filter(({ Node }) => !isAgentShown || Node !== node),
+			...datacenterFacts.tools.filter(({ Node }) => !isAgentShown || Node !== node),
 		];
 		const balancers = findBalancers(tools);
 
@@ -152,17 +152,17 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
 		// A node's balancer may only be missing temporarily: it has not reported yet, its agent has failed, or it has gone
 		// silent.
-		const isMissed = (name: string) =>
+		const isBalancerExpected = (name: string) =>
 			startedAgoMs < reportMsMax ||
 			pool.some(({ Name, Status }) => Name === name && Status === memberStatusNumbers.failed) ||
 			tools.some(({ Node, Problems = [] }) => Node === name && Problems.some(({ Code }) => Code === "balancer-silent"));
 
-		const reported = withCrashLoops(mergedRoutes(balancers), tools);
+		const reported = withCrashLoops(mergeRoutesCached(balancers), tools);
 
 		const facts: Facts = {
 			...emptyDoctorFacts,
 			...agent,
-			...read,
+			...datacenterFacts,
 			...(isRemote ? {} : { members }),
 			datacenter,
 			isRemote,
@@ -172,11 +172,11 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			services: isAgentShown ? ownServices(local, permissions) : [],
 			tools,
 			balancers,
-			routes: withIncidents(reported, incidents, { balancers, isMissed, nowMs: clock.nowMs() }),
+			routes: withIncidents(reported, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
 			notifyFailures: isAgentShown ? deps.notifyFailures() : [],
-			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
-			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
-			unchecked: [...agent.unchecked, ...read.unchecked],
+			knowsAllTools: consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
+			isFiltered: datacenterFacts.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
+			unchecked: [...agent.unchecked, ...datacenterFacts.unchecked],
 		};
 
 		const verdict = buildVerdict(facts, clock.nowMs());

@@ -1,16 +1,16 @@
 import type { MergedRoute, RouteTraffic, Tool } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
-import { type Incident, incidentKey, isFoundByTraffic } from "../../../lib/routes/incidents.ts";
+import { type Incident, incidentKey, isDetectedFromTraffic } from "../../../lib/routes/incidents.ts";
 import { compareRoutes } from "../../../lib/routes/index.ts";
 
 /** A restarted balancer gets this long to rediscover a failure before successful requests can end the incident. */
 const rediscoveryMs = 30_000;
 
 /** The current state of the balancers that report on routes. */
-export interface Reporting {
+export interface BalancerStatus {
 	readonly balancers: readonly Pick<Tool, "Node" | "StartedAt" | "Ready">[];
 	/** Returns whether a node that currently has no balancer is expected to have one again. */
-	readonly isMissed: (node: string) => boolean;
+	readonly isBalancerExpected: (node: string) => boolean;
 	readonly nowMs: number;
 }
 
@@ -22,30 +22,30 @@ export interface Reporting {
 export function withIncidents(
 	routes: readonly MergedRoute[],
 	incidents: ReadonlyMap<string, Incident>,
-	reporting: Reporting,
+	balancerStatus: BalancerStatus,
 ): readonly MergedRoute[] {
 	if (incidents.size === 0) return routes;
 
 	const amended = routes.map((route) => {
 		const incident = route.State === "refused" ? undefined : incidents.get(incidentKey(route));
-		return incident === undefined ? route : withIncident(route, incident, reporting);
+		return incident === undefined ? route : withIncident(route, incident, balancerStatus);
 	});
 	return amended.sort(compareRoutes);
 }
 
-function withIncident(route: MergedRoute, incident: Incident, reporting: Reporting): MergedRoute {
+function withIncident(route: MergedRoute, incident: Incident, balancerStatus: BalancerStatus): MergedRoute {
 	if (incident.EndedAt !== undefined) return route;
 
 	const isReported = route.State === "down" || (incident.State === "degraded" && isIncident(route));
 	if (isReported) {
-		if (hasGotCertificate(route, incident)) return route;
+		if (isCertificateResolved(route, incident)) return route;
 
 		const beganBeforeIncident = route.Since !== undefined && route.Since < incident.Since;
 		const usesIncidentStart = route.State === incident.State && !beganBeforeIncident;
 		return usesIncidentStart ? { ...route, Since: incident.Since } : route;
 	}
 
-	const unconfirmed = isIncident(route) ? undefined : explainUnconfirmed(route, incident, reporting);
+	const unconfirmed = isIncident(route) ? undefined : explainUnconfirmed(route, incident, balancerStatus);
 	if (unconfirmed === undefined) return route;
 
 	return {
@@ -59,7 +59,7 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 }
 
 /** Returns whether the incident was about a missing certificate, and the route no longer has that problem. */
-export function hasGotCertificate(route: MergedRoute, incident: Incident): boolean {
+export function isCertificateResolved(route: MergedRoute, incident: Incident): boolean {
 	return incident.Cause === "certificate" && route.Cause !== "certificate";
 }
 
@@ -67,7 +67,7 @@ export function hasGotCertificate(route: MergedRoute, incident: Incident): boole
 export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute): boolean {
 	if (State === "ok" || State === "refused") return false;
 	return (
-		isFoundByTraffic(Cause) ||
+		isDetectedFromTraffic(Cause) ||
 		Balancers.some((balancer) => balancer.State === "down") ||
 		Instances.some(({ Ejected }) => Ejected)
 	);
@@ -77,30 +77,30 @@ export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute):
  * Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. In the
  * result, `mayBeDown` means that visitors may still be affected.
  */
-function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers, isMissed, nowMs }: Reporting) {
+function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers, isBalancerExpected, nowMs }: BalancerStatus) {
 	const { Reporters, Cause, Since } = incident;
 	const nodes = Reporters.map(({ Node }) => Node);
-	const successors = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));
+	const readyBalancers = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));
 	const reporterName = `the balancer on ${nodes.join(", ")}`;
 
 	// If the same balancer process that reported the problem is still running, the problem is over, because a balancer
 	// stops reporting one only after a success.
-	const isWithdrawn = successors.some(({ Node, StartedAt }) =>
+	const isWithdrawn = readyBalancers.some(({ Node, StartedAt }) =>
 		Reporters.some((reporter) => reporter.Node === Node && reporter.StartedAt === StartedAt),
 	);
 	if (isWithdrawn || nodes.length === 0) return undefined;
 
 	// No balancer is ready on the nodes that reported the problem.
-	if (successors.length === 0) {
-		const isAwaited = nodes.some((node) => isMissed(node) || balancers.some(({ Node }) => Node === node));
-		const mayBeDown = isFoundByTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
+	if (readyBalancers.length === 0) {
+		const isAwaited = nodes.some((node) => isBalancerExpected(node) || balancers.some(({ Node }) => Node === node));
+		const mayBeDown = isDetectedFromTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
 		return isAwaited || mayBeDown ? { text: `${reporterName} has stopped reporting since then`, mayBeDown } : undefined;
 	}
 
 	// The balancer has restarted. It detects most causes again by itself, but those that show only in requests need
 	// traffic.
-	if (!isFoundByTraffic(Cause)) return undefined;
-	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
+	if (!isDetectedFromTraffic(Cause)) return undefined;
+	const restartMs = Math.max(...readyBalancers.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
 	return {
 		text: `${reporterName} has restarted since then, and no request or probe has confirmed recovery yet`,

@@ -1,4 +1,4 @@
-import { tlsServers } from "../../../lib/api/verdict/agent-facts.ts";
+import { listTlsServers } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import {
 	type CertificateFact,
@@ -56,7 +56,7 @@ export function createCertificateReader({ node, isServer, own, clock }: Dependen
 		const unchecked: string[] = [];
 
 		const serverCertificates = await Promise.all(
-			tlsServers(members)
+			listTlsServers(members)
 				.slice(0, serversMax)
 				.map(async ({ name, host, port }) => {
 					const source = `the certificate at ${hostPort(host, port)}`;

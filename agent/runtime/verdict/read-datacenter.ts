@@ -1,5 +1,5 @@
 import { isMaintenanceCheck, type ProblemCode } from "../../../lib/api/index.ts";
-import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import { buildServerFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { CheckFact, Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { problemsPerCodeMax } from "../../../lib/api/verdict/finding.ts";
 import { inSlices } from "../../../lib/async/in-slices.ts";
@@ -88,17 +88,17 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 	};
 
 	const services = recordFailure(summaries, "services-unknown", "the list of services");
-	const failing = recordFailure(critical, "services-unknown", "the critical checks");
-	const warned = recordFailure(warning, "services-unknown", "the checks with warnings");
+	const criticalChecks = recordFailure(critical, "services-unknown", "the critical checks");
+	const warningChecks = recordFailure(warning, "services-unknown", "the checks with warnings");
 
 	// Consul servers do not track tools, which is not an error.
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
-	const announced = isUnsupported ? undefined : recordFailure(tools, "routes-unknown", "the tools and their routes");
+	const announcedTools = isUnsupported ? undefined : recordFailure(tools, "routes-unknown", "the tools and their routes");
 
 	// A client agent's token may lack permission to read the incidents. That is not reported as a failure, because the
 	// leader maintains them regardless.
 	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
-	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
+	const hasBalancer = announcedTools?.value.some(({ Routes }) => Routes !== undefined) === true;
 	const needsIncidents = hasBalancer && !isDenied && request.readIncidents !== undefined;
 	const incidents = needsIncidents
 		? recordFailure(incidentKeys, "routes-unknown", "the incidents of routes")
@@ -113,7 +113,7 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		servers:
 			configuration instanceof Error
 				? []
-				: serverFacts(
+				: buildServerFacts(
 						configuration.servers.map(({ id, node, address, voter }) => ({
 							ID: id,
 							Node: node,
@@ -131,14 +131,14 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		serversError: configuration instanceof Error ? configuration.message : undefined,
 		lostServers: autopilot instanceof Error ? { error: autopilot.message } : toLostServerFacts(autopilot),
 		summaries: services?.value,
-		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
-		tools: announced?.value ?? [],
+		unhealthy: await inSlices(limitChecksPerKind([criticalChecks?.value ?? [], warningChecks?.value ?? []]), clock),
+		tools: announcedTools?.value ?? [],
 		// Ignore an error here: most tokens that can read the status cannot read keys, and that must not turn the status
 		// into "unknown".
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
-		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
-		isFiltered: [services, failing, warned, announced].some((response) => response?.filteredByAcls === true),
+		knowsAllTools: announcedTools !== undefined && announcedTools.filteredByAcls !== true,
+		isFiltered: [services, criticalChecks, warningChecks, announcedTools].some((response) => response?.filteredByAcls === true),
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
 	} satisfies Partial<Facts> & { readonly incidents: unknown };
@@ -193,7 +193,7 @@ function toLostServerFacts({ lostServers = [] }: AutopilotHealth): Facts["lostSe
  * Returns at most `problemsPerCodeMax` checks of each kind from each list, so that many checks of one kind cannot crowd
  * out the others. The service summaries still count all checks.
  */
-function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonly CheckFact[]> {
+function* limitChecksPerKind(lists: readonly (readonly CheckRecord[])[]): Steps<readonly CheckFact[]> {
 	const facts: CheckFact[] = [];
 	for (const checks of lists) {
 		const counts = { agent: 0, maintenance: 0, node: 0, service: 0 };

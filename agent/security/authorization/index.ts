@@ -1,6 +1,6 @@
 /** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
 
-export { generatedPolicies } from "./acl/expanded.ts";
+export { generatePolicies } from "./acl/expanded.ts";
 export type { AclSettings, ResetFile } from "./acl/family.ts";
 export { withPolicyHashes } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
@@ -10,7 +10,7 @@ export { withReadableRoutes } from "./guard/consumer-rules.ts";
 export type { ServerPermissions } from "./guard/found-permissions.ts";
 export { requireEvent } from "./guard/gossip-rules.ts";
 export { guardEndpoints, guardEvents } from "./guard/guard-endpoints.ts";
-export { observeServerPermissions, orAnonymous } from "./guard/observed-permissions.ts";
+export { observeServerPermissions, permissionsOrAnonymous } from "./guard/observed-permissions.ts";
 export type { MethodName } from "./guard/rule.ts";
 export { createServerPermissions, type RemotePermissions } from "./guard/server-permissions.ts";
 export { switchEndpoints } from "./guard/switched-endpoints.ts";

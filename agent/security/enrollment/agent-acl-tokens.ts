@@ -27,13 +27,13 @@ export async function createAgentTokens(acl: AclEndpoints, node: string, datacen
 	};
 
 	const grants = await nodeGrants(acl, node, datacenter);
-	const dns = [{ template: "builtin/dns", name: "", datacenters: [] }];
+	const dnsTemplates = [{ template: "builtin/dns", name: "", datacenters: [] }];
 
 	const create = (token: AclTokenInput) => acl.setToken(token, /* isNew */ true, localWrite);
 
 	return {
 		agent: await create({ ...input, description: `Agent of node ${node}`, ...grants }),
-		dns: await create({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }),
+		dns: await create({ ...input, description: `DNS of node ${node}`, templatedPolicies: dnsTemplates }),
 	};
 }
 
@@ -57,15 +57,15 @@ export async function nodeGrants(
 	datacenter: string,
 ): Promise<Pick<AclTokenInput, "nodeIdentities" | "policies">> {
 	if (isIdentityName(node)) return { nodeIdentities: [{ node, datacenter }], policies: [] };
-	return { nodeIdentities: [], policies: [await nodePolicy(acl, node)] };
+	return { nodeIdentities: [], policies: [await ensureNodePolicy(acl, node)] };
 }
 
 /** Finds or creates a policy that is equivalent to a node identity. All of the node's tokens share it. */
-async function nodePolicy(acl: AclEndpoints, node: string): Promise<AclReference> {
+async function ensureNodePolicy(acl: AclEndpoints, node: string): Promise<AclReference> {
 	const name = `disco-node-${createHash("sha256").update(node).digest("hex").slice(0, 16)}`;
 	const read = { ...localWrite, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-	const known = (await acl.policy({ name }, read)).value;
-	if (known !== undefined) return { id: known.id };
+	const existing = (await acl.policy({ name }, read)).value;
+	if (existing !== undefined) return { id: existing.id };
 
 	const description = `Agent of node ${node}`;
 	const { id } = await acl.setPolicy(

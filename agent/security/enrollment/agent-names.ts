@@ -7,13 +7,13 @@ import { DiscoError } from "../../../lib/errors.ts";
  */
 export function rejectServerNames(dnsNames: readonly string[], domain: string): void {
 	const suffix = `.${domain.toLowerCase()}`;
-	for (const given of dnsNames) {
-		const name = given.toLowerCase().replace(/\.$/, "");
+	for (const requested of dnsNames) {
+		const name = requested.toLowerCase().replace(/\.$/, "");
 		const couldMatchServer = /(?:^|\.)server\./.test(name) || name.includes("*");
 		if (name.endsWith(suffix) && couldMatchServer)
 			throw new DiscoError(
 				"NAME_REFUSED",
-				`the name "${given}" is reserved for servers; remove it from this agent's auto_encrypt.dns_san`,
+				`the name "${requested}" is reserved for servers; remove it from this agent's auto_encrypt.dns_san`,
 			);
 	}
 }

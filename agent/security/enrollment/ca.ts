@@ -57,8 +57,8 @@ export function caEndpoints(
 	 * Returns the CA of a cluster that was not created by `disco cluster init`, and creates it if it does not exist yet.
 	 */
 	async function ensureCa(options: WriteOptions): Promise<CaRecord> {
-		const known = store.authority().value;
-		if (known !== undefined) return known;
+		const existing = store.authority().value;
+		if (existing !== undefined) return existing;
 
 		if (pool?.knowNewCommands?.() === false) {
 			throw new DiscoError(
@@ -97,7 +97,7 @@ export function caEndpoints(
 		try {
 			return signCertificate(ca, { publicKey, subject, days: leafDays, nowMs: clock.nowMs() }) + chain;
 		} catch (error) {
-			throw invalidKey(error);
+			throw invalidKeyError(error);
 		}
 	}
 
@@ -114,7 +114,7 @@ export function caEndpoints(
 
 		async signService({ service, publicKey }, options) {
 			await server.admit(options);
-			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+			if (publicKey.length > publicKeyLengthMax) throw invalidKeyError();
 
 			const issuer = await currentIssuer(options);
 			const uri = `spiffe://${issuer.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
@@ -125,7 +125,7 @@ export function caEndpoints(
 
 		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
 			await server.admit(options);
-			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+			if (publicKey.length > publicKeyLengthMax) throw invalidKeyError();
 
 			const record = store.enrollment.get().value;
 			const settings = enrollment();
@@ -145,29 +145,29 @@ export function caEndpoints(
 	};
 }
 
-const cache = new WeakMap<CaRecord | EnrollmentRecord, CaRoots>();
+const rootsCache = new WeakMap<CaRecord | EnrollmentRecord, CaRoots>();
 
 /**
  * Builds the roots for a record only once. Endpoints must return the same object while the data is unchanged (see
  * `Result.value`).
  */
-function cached<Key extends CaRecord | EnrollmentRecord>(record: Key, make: (record: Key) => CaRoots) {
-	const roots = cache.get(record) ?? Object.freeze(make(record));
-	cache.set(record, roots);
+function cachedRoots<Key extends CaRecord | EnrollmentRecord>(record: Key, build: (record: Key) => CaRoots) {
+	const roots = rootsCache.get(record) ?? Object.freeze(build(record));
+	rootsCache.set(record, roots);
 	return roots;
 }
 
 /** Returns the roots of a CA that the leader created on demand, without its private key. */
-function storedCaRoots(given: CaRecord): CaRoots {
-	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
+function storedCaRoots(source: CaRecord): CaRoots {
+	return cachedRoots(source, ({ privateKey: _, trustDomain, ...root }) => ({
 		trustDomain,
 		roots: [{ ...root, signingKeyId: signingKeyId(root.certificate) }],
 	}));
 }
 
 /** Returns the roots of a cluster created by `disco cluster init`, with the active one first. */
-function clusterRoots(given: EnrollmentRecord): CaRoots {
-	return cached(given, (record) => {
+function clusterRoots(source: EnrollmentRecord): CaRoots {
+	return cachedRoots(source, (record) => {
 		const { authorities, signer, createIndex, modifyIndex } = record;
 		const signerId = caId(signer.certificate);
 		const active = authorities.find((each) => caId(each) === signerId) ?? authorities[0];
@@ -186,7 +186,7 @@ function clusterRoots(given: EnrollmentRecord): CaRoots {
 	});
 }
 
-function invalidKey(cause?: unknown): DiscoError {
+function invalidKeyError(cause?: unknown): DiscoError {
 	return new DiscoError("PUBLIC_KEY_INVALID", "cannot parse the public key to sign; it must be in PEM format", {
 		cause,
 	});

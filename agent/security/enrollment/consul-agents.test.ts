@@ -28,8 +28,8 @@ async function startSecureServer() {
 		createGossipKey: async () => new Uint8Array(),
 		gossipKeyWithReference: () => undefined,
 		agents: () => [],
-		withoutKey: async () => new Set<string>(),
-		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
+		agentsWithoutGossipKey: async () => new Set<string>(),
+		datacenterLinks: { wanAddresses: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
 	const started = await startAclServer(aclTestSettings(), {}, { enrollment: () => enrollment });
 	const made = createCa({ commonName: "disco dc1" }, { days: 3650, nowMs: started.clock.nowMs() });

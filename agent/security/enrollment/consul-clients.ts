@@ -56,7 +56,7 @@ export async function admitConsul(
 	const { settings, acl, record, datacenter, logger } = deps;
 	// Node names are validated only in a cluster that was secure from the start, which has no `stage`. In a cluster that
 	// is secured later, existing nodes keep their names.
-	if (record.stage === undefined && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
+	if (record.stage === undefined && !isIdentityName(node)) throw joinRefusedError(invalidNodeNameMessage(node));
 
 	const previous = findConsulAdmission(server, node);
 	const existing = await existingTokens(acl, previous);
@@ -66,7 +66,7 @@ export async function admitConsul(
 	// Without a public key, no certificate is signed now: the agent requests one later through `auto_encrypt`.
 	const days = publicKey === "" ? autoEncryptDays : staticCertificateDays;
 	const agent = { node, publicKey, days, previous, accessorIds };
-	const { certificate } = await certify(server, deps, agent, options).catch(async (error: unknown) => {
+	const { certificate } = await recordAndSign(server, deps, agent, options).catch(async (error: unknown) => {
 		if (existing === undefined) await deleteTokens(acl, accessorIds);
 		throw error;
 	});
@@ -104,11 +104,11 @@ export async function certifyConsul(
 	// Without an active record, any record with this name belongs to a removed agent.
 	const hasRecord = server.store.enrollment.admissions().some((each) => each.node === node);
 	if (previous === undefined && hasRecord)
-		throw refused(
+		throw joinRefusedError(
 			`this agent was removed from the cluster; to add it again, run: disco cluster token create -consul -node=${node} client`,
 		);
 
-	return certify(
+	return recordAndSign(
 		server,
 		deps,
 		{ ...agent, days: autoEncryptDays, previous, accessorIds: previous?.accessorIds ?? [] },
@@ -123,14 +123,14 @@ export async function certifyConsul(
 function findConsulAdmission({ store }: Server, node: string): AdmissionRecord | undefined {
 	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
 	if (found === undefined || found.isConsul === true) return found;
-	throw refused(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
+	throw joinRefusedError(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
 }
 
 /**
  * Records a Consul agent's admission, and signs its certificate if it has sent a public key. The record has the same
  * form as for disco agents, so that the agent can be listed and removed in the same way.
  */
-async function certify(
+async function recordAndSign(
 	server: Server,
 	{ settings, record, datacenter, clock, random }: Dependencies,
 	agent: ConsulAgent & {
@@ -141,7 +141,7 @@ async function certify(
 	options: WriteOptions,
 ) {
 	const { node, publicKey, days, previous, accessorIds } = agent;
-	if (previous === undefined) requireRoom(server);
+	if (previous === undefined) requireAgentCapacity(server);
 
 	const keyHash = publicKey === "" ? "" : hashPublicKey(publicKey);
 	const nowMs = clock.nowMs();
@@ -172,14 +172,14 @@ async function certify(
 
 	const change = { kind: "admit", admission, usedToken: "" } as const;
 	const isStored = await server.write(options, { kind: "enrollment", change });
-	if (!isStored) throw refused("another agent took the name at the same time; try again");
+	if (!isStored) throw joinRefusedError("another agent took the name at the same time; try again");
 	return { certificate, uri };
 }
 
 /** Fails with `JOIN_REFUSED` if the cluster has reached its maximum number of agents. */
-export function requireRoom({ store }: Server): void {
+export function requireAgentCapacity({ store }: Server): void {
 	if (store.enrollment.admissions().length >= agentsMax)
-		throw refused(
+		throw joinRefusedError(
 			`the cluster has reached its limit of ${agentsMax} agents; remove those that no longer exist: disco cluster remove NODE`,
 		);
 }
@@ -210,6 +210,6 @@ export function clusterTrustDomain({
 	return `${id}.consul`;
 }
 
-function refused(why: string): DiscoError {
-	return new DiscoError("JOIN_REFUSED", why);
+function joinRefusedError(reason: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", reason);
 }

@@ -6,7 +6,7 @@ import {
 	type Admission,
 	type Applicant,
 	datacenterEntry,
-	datacenterOfEntry,
+	parseDatacenterEntry,
 	type IdentityTokens,
 	type PrimaryDatacenter,
 } from "../identity/index.ts";
@@ -19,7 +19,7 @@ export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
 /** A server's connections to the other datacenters of its cluster. */
 export interface DatacenterLinks {
 	/** Returns this datacenter's WAN addresses. They are empty if its servers are not in the WAN pool. */
-	readonly own: () => WanAddresses;
+	readonly wanAddresses: () => WanAddresses;
 	/** Returns the connection to the primary datacenter, or undefined if this is the primary. */
 	readonly primary: () => PrimaryConnection | undefined;
 }
@@ -55,7 +55,7 @@ const localWrite = { datacenter: "", token: "" };
  * Checks that a join token may be created for a new datacenter, and returns the node name (`*.NAME`) under which the
  * primary datacenter records it among its agents. Otherwise, fails with `JOIN_TOKEN_INVALID` and the reason.
  */
-export function newDatacenterEntry(
+export function validateNewDatacenter(
 	name: string,
 	local: DatacenterLinks & {
 		readonly datacenter: string;
@@ -68,24 +68,24 @@ export function newDatacenterEntry(
 	const node = datacenterEntry(name);
 
 	if (!/^[a-z0-9_-]{1,63}$/.test(name))
-		throw invalid(`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`);
+		throw invalidTokenError(`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`);
 
 	if (primary !== undefined)
-		throw invalid(
+		throw invalidTokenError(
 			`only the primary datacenter can admit other datacenters; run: disco cluster token create -datacenter=${primary} datacenter ${name}`,
 		);
-	if (name === datacenter) throw invalid(`this is datacenter ${name}; choose another name for the new one`);
+	if (name === datacenter) throw invalidTokenError(`this is datacenter ${name}; choose another name for the new one`);
 	if (isTaken(node))
-		throw invalid(
+		throw invalidTokenError(
 			`datacenter ${name} has already joined; to create it again, first run: disco cluster remove '${node}'`,
 		);
 
 	if (uses !== 1)
-		throw invalid(
+		throw invalidTokenError(
 			"a datacenter's join token can be used only once; its other agents join with tokens created in that datacenter",
 		);
-	if (local.own().join.length === 0)
-		throw invalid(
+	if (local.wanAddresses().join.length === 0)
+		throw invalidTokenError(
 			"this server cannot connect to other datacenters because it is not in the WAN gossip pool; set ports.serf_wan",
 		);
 
@@ -129,7 +129,7 @@ async function createReplicationToken(node: string, acl: AclEndpoints): Promise<
 		roles: [],
 		serviceIdentities: [],
 		nodeIdentities: [],
-		description: `Replication to datacenter ${datacenterOfEntry(node)}`,
+		description: `Replication to datacenter ${parseDatacenterEntry(node)}`,
 		templatedPolicies: [{ template: replicationTemplate, name: "", datacenters: [] }],
 		local: false,
 	};
@@ -146,29 +146,29 @@ export function datacenterAdmission(
 	tokens: CreatedTokens | undefined,
 ): Pick<Admission, "kind" | "datacenter" | "join" | "servers" | "primary" | "tokens"> {
 	const secrets = tokens === undefined ? {} : { tokens: tokens.secrets };
-	return { kind: "datacenter", datacenter: datacenterOfEntry(node), join: [], servers: [], primary, ...secrets };
+	return { kind: "datacenter", datacenter: parseDatacenterEntry(node), join: [], servers: [], primary, ...secrets };
 }
 
 /**
  * Returns the `tokens` and `primary` fields of an agent's join response. `tokens` is absent on a renewal, and `primary`
  * is absent in the primary datacenter.
  */
-export function primaryAdmission(
+export function tokensAndPrimary(
 	kind: AgentKind,
 	links: DatacenterLinks,
 	tokens: CreatedTokens | undefined,
 ): Pick<Admission, "primary" | "tokens"> {
-	const found = links.primary();
+	const connection = links.primary();
 	const secrets = tokens === undefined ? {} : { tokens: tokens.secrets };
-	if (found === undefined) return secrets;
+	if (connection === undefined) return secrets;
 
-	const { datacenter, token: replication } = found;
+	const { datacenter, token: replication } = connection;
 	// Only servers communicate with the primary datacenter, so only they receive its addresses and the replication token.
 	if (kind !== "server") return { ...secrets, primary: { ...datacenter, join: [], servers: [] } };
 	if (tokens === undefined) return { primary: datacenter };
 	return { primary: datacenter, tokens: { ...tokens.secrets, replication } };
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("JOIN_TOKEN_INVALID", why);
+function invalidTokenError(reason: string): DiscoError {
+	return new DiscoError("JOIN_TOKEN_INVALID", reason);
 }

@@ -38,8 +38,8 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		createGossipKey: async () => Uint8Array.of(1),
 		gossipKeyWithReference: (reference: Uint8Array) => (reference[0] === 1 ? Uint8Array.of(2) : undefined),
 		agents: () => [],
-		withoutKey: async () => new Set<string>(),
-		elsewhere: { own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }), primary: () => primary },
+		agentsWithoutGossipKey: async () => new Set<string>(),
+		datacenterLinks: { wanAddresses: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }), primary: () => primary },
 	};
 	const started = await startAclServer(aclTestSettings(), pool, {
 		enrollment: () => enrollment,

@@ -16,7 +16,7 @@ import {
 	type CertifiedAgent,
 	caId,
 	datacenterEntry,
-	datacenterOfEntry,
+	parseDatacenterEntry,
 	provenAddresses,
 	routesKeyId,
 	type SignerAccess,
@@ -27,13 +27,13 @@ import {
 	unsealRoutesKey,
 } from "../identity/index.ts";
 import { deleteTokens } from "./agent-acl-tokens.ts";
-import { type AdmissionSettings, admitConsul, requireRoom } from "./consul-clients.ts";
-import { createTokens, type DatacenterLinks, datacenterAdmission, primaryAdmission } from "./datacenter.ts";
+import { type AdmissionSettings, admitConsul, requireAgentCapacity } from "./consul-clients.ts";
+import { createTokens, type DatacenterLinks, datacenterAdmission, tokensAndPrimary } from "./datacenter.ts";
 import { createFollowers } from "./follow.ts";
-import { hashPublicKey, permitJoin } from "./join-permission.ts";
+import { hashPublicKey, authorizeJoin } from "./join-permission.ts";
 import { joinTokenEndpoints } from "./join-tokens.ts";
 import { followPrimary } from "./primary.ts";
-import { agentUnknown, goneAgents, removeAgent } from "./remove-agent.ts";
+import { unknownAgentError, findExpiredAgents, removeAgent } from "./remove-agent.ts";
 import { caRotation } from "./rotation.ts";
 import { replaceRoutesKey, runsBalancer } from "./routes-key.ts";
 import { type PoolAgent, stageEndpoints } from "./stages.ts";
@@ -43,14 +43,14 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	/** Returns all agents known to gossip, except those that have left. */
 	readonly agents: () => readonly PoolAgent[];
 	/** Returns the names of agents that do not have the gossip key. */
-	readonly withoutKey: () => Promise<ReadonlySet<string>>;
+	readonly agentsWithoutGossipKey: () => Promise<ReadonlySet<string>>;
 	/**
 	 * Adds a new key to this server's gossip keyring. Returns a reference, which identifies the key without revealing it.
 	 */
 	readonly createGossipKey: () => Promise<Uint8Array>;
 	/** Returns this server's gossip key with the given reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
-	readonly elsewhere: DatacenterLinks;
+	readonly datacenterLinks: DatacenterLinks;
 	/** The secret with which balancers encrypt private keys (`Identity.routesKey`). */
 	readonly routesKey?: string | undefined;
 	/** Identifies the backup restore that this server's data descends from (`Identity.incarnation`). */
@@ -80,7 +80,7 @@ interface Dependencies {
 export function enrollmentEndpoints(server: Server, deps: Dependencies): EnrollmentEndpoints {
 	const { datacenter, clock, logger, leadership } = deps;
 	const followers = createFollowers(server, { clock, leadership });
-	const open = (options: WriteOptions) => openCluster(server, deps, options);
+	const loadCluster = (options: WriteOptions) => requireSecureCluster(server, deps, options);
 	const rotation = caRotation(server, {
 		...deps,
 		followers,
@@ -88,40 +88,40 @@ export function enrollmentEndpoints(server: Server, deps: Dependencies): Enrollm
 		removeAgent: (node) => removeNode(server, deps, node),
 	});
 
-	followPrimary(server, { ...deps, followers, primary: () => deps.settings?.elsewhere.primary() });
+	followPrimary(server, { ...deps, followers, primary: () => deps.settings?.datacenterLinks.primary() });
 
 	return {
-		...joinTokenEndpoints(server, { open, datacenter, clock }),
+		...joinTokenEndpoints(server, { loadCluster, datacenter, clock }),
 
 		async agents(options) {
-			await open(options);
+			await loadCluster(options);
 			return server.store.enrollment.admissions();
 		},
 		admit: (applicant, options) => admit(server, { ...deps, rotation }, applicant, options),
 
 		async admitConsul(agent, options) {
-			const { settings, acl, record } = await open(options);
+			const { settings, acl, record } = await loadCluster(options);
 			return admitConsul(server, { ...deps, settings, acl, record }, agent, options);
 		},
 		follow: followers.follow,
-		...stageEndpoints(server, { open, followers, pool: deps.pool, leadership, clock, logger }),
+		...stageEndpoints(server, { loadCluster, followers, pool: deps.pool, leadership, clock, logger }),
 
 		async authority(options) {
-			return rotation.status((await open(options)).record);
+			return rotation.status((await loadCluster(options)).record);
 		},
 
 		async rotateAuthority(isUrgent, options) {
-			await rotation.begin((await open(options)).record, isUrgent);
-			return rotation.status((await open(options)).record);
+			await rotation.begin((await loadCluster(options)).record, isUrgent);
+			return rotation.status((await loadCluster(options)).record);
 		},
 
 		async replaceRoutesKey(key, options) {
-			await replaceRoutesKey(key, server, (await open(options)).record, followers);
+			await replaceRoutesKey(key, server, (await loadCluster(options)).record, followers);
 			logger.info("replaced the balancers' secret");
 		},
 
 		async remove(node, options) {
-			await open(options);
+			await loadCluster(options);
 			await removeNode(server, deps, node);
 			logger.info("removed an agent", { node });
 		},
@@ -146,7 +146,7 @@ async function removeNode(server: Server, deps: Dependencies, node: string): Pro
  * Returns the cluster's enrollment state. Fails if the cluster was not created by `disco cluster init`, or if this
  * server is not the leader.
  */
-async function openCluster(server: Server, deps: Dependencies, options: WriteOptions) {
+async function requireSecureCluster(server: Server, deps: Dependencies, options: WriteOptions) {
 	await server.admit(options);
 	const { settings, acl } = deps;
 	const record = server.store.enrollment.get().value;
@@ -159,19 +159,19 @@ async function openCluster(server: Server, deps: Dependencies, options: WriteOpt
 }
 
 /** Deletes the records and tokens of agents that can never rejoin. */
-async function forgetGoneAgents(
+async function deleteExpiredAgents(
 	server: Server,
 	deps: Dependencies,
 	acl: AclEndpoints,
 	options: WriteOptions,
 ): Promise<void> {
-	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
-	if (gone.length === 0) return;
+	const expired = findExpiredAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
+	if (expired.length === 0) return;
 	const dataFormat = deps.pool?.dataFormat?.() ?? forgetCommandFormat;
 	if (dataFormat < forgetCommandFormat) return;
 
-	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
-	await server.write(options, enrollmentCommand({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
+	for (const { accessorIds } of expired) await deleteTokens(acl, accessorIds);
+	await server.write(options, enrollmentCommand({ kind: "forget", nodeIds: expired.map(({ nodeId }) => nodeId) }));
 }
 
 /** Admits a new agent, or renews the certificate of one that was admitted before. */
@@ -182,13 +182,13 @@ async function admit(
 	options: WriteOptions,
 ): Promise<Admission> {
 	const { datacenter, rotation, clock, logger } = deps;
-	const { settings, acl, record } = await openCluster(server, deps, options);
+	const { settings, acl, record } = await requireSecureCluster(server, deps, options);
 
 	// A new agent authenticates with a join token, and a renewing agent with its own ACL token.
 	const isRenewal = applicant.agentToken !== "";
-	if (!isRenewal) await forgetGoneAgents(server, deps, acl, options);
-	const consumedToken = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
-	if (consumedToken !== undefined) requireRoom(server);
+	if (!isRenewal) await deleteExpiredAgents(server, deps, acl, options);
+	const consumedToken = await authorizeJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
+	if (consumedToken !== undefined) requireAgentCapacity(server);
 
 	const previous = server.store.enrollment.admission(applicant.nodeId);
 	const kind = consumedToken?.kind ?? previous?.kind ?? "client";
@@ -197,7 +197,7 @@ async function admit(
 
 	// Prefer the routes key from the last rotation, and fall back to the one in this server's identity file.
 	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
-	const isRotated = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
+	const hasRotatedRoutesKey = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
 
 	// Look up the join token by its ID, because `consumedToken` is undefined if the agent is retrying. The lookup finds
 	// nothing if the token has since been revoked.
@@ -226,11 +226,11 @@ async function admit(
 	const change = { kind: "admit", admission, usedToken: consumedToken?.id ?? "" } as const;
 	if (!(await server.write(options, enrollmentCommand(change)))) {
 		await deleteTokens(acl, admission.accessorIds);
-		throw refused("another agent used the join token or the name at the same time; try again");
+		throw joinRefusedError("another agent used the join token or the name at the same time; try again");
 	}
 
 	if (!isRenewal) await deleteTokens(acl, previousAccessorIds);
-	if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
+	if (!isRenewal && kind === "server") await rotation.shareSealKeys(admission, record.signer);
 	logger.info(isRenewal ? "renewed an agent's certificate" : "admitted an agent", {
 		node: applicant.node,
 		kind,
@@ -239,13 +239,13 @@ async function admit(
 	const { domain, authorities } = record;
 	const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
 	if (kind === "datacenter") {
-		const primary = { datacenter, ...settings.elsewhere.own() };
+		const primary = { datacenter, ...settings.datacenterLinks.wanAddresses() };
 		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
 	}
 
 	// An agent with a balancer receives the routes key when it joins, and with each renewal once the key has been
 	// rotated.
-	const receivesRoutesKey = (hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server));
+	const receivesRoutesKey = (hasBalancer && !isRenewal) || (hasRotatedRoutesKey && runsBalancer(admission, server));
 	const receivesCaKey = kind === "server" && !isRenewal;
 
 	return {
@@ -254,7 +254,7 @@ async function admit(
 		datacenter,
 		join: settings.joinAddresses(),
 		servers: settings.servers(),
-		...primaryAdmission(kind, settings.elsewhere, tokens),
+		...tokensAndPrimary(kind, settings.datacenterLinks, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
 		...(receivesRoutesKey ? { routesKey } : {}),
@@ -268,8 +268,8 @@ function gossipKeyEndpoints(
 ): Pick<EnrollmentEndpoints, "createGossipKey" | "gossipKey"> {
 	return {
 		async createGossipKey(options) {
-			const { settings } = await openCluster(server, deps, options);
-			const primary = settings.elsewhere.primary();
+			const { settings } = await requireSecureCluster(server, deps, options);
+			const primary = settings.datacenterLinks.primary();
 			// All datacenters share one key, so it is created in the primary, from which the others can fetch it.
 			if (primary !== undefined)
 				return primary.enrollment().createGossipKey({ ...options, datacenter: primary.datacenter.datacenter });
@@ -277,15 +277,15 @@ function gossipKeyEndpoints(
 		},
 
 		async gossipKey(node, reference, options) {
-			const { settings } = await openCluster(server, deps, options);
+			const { settings } = await requireSecureCluster(server, deps, options);
 			// Serve the key only for the name of an admitted agent. The guard has checked write permission on the node, but a
 			// token that may write every node passes that check for any name.
-			if (!server.store.enrollment.isNameTaken(node, "")) throw agentUnknown(node);
+			if (!server.store.enrollment.isNameTaken(node, "")) throw unknownAgentError(node);
 
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
 			if (key !== undefined) return Buffer.from(key).toString("base64");
 
-			const primary = settings.elsewhere.primary();
+			const primary = settings.datacenterLinks.primary();
 			if (primary === undefined)
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
 			// The key may have been created in the primary datacenter, so request it there. The primary lists this datacenter
@@ -304,13 +304,13 @@ function issueCertificate(
 ): string {
 	const { kind, node, nodeId: id, publicKey, nowMs } = agent;
 	if (kind !== "datacenter") return signAgentCertificate(record, { ...agent, kind }, access);
-	return signDatacenterCertificate(record, { datacenter: datacenterOfEntry(node), id, publicKey, nowMs }, access);
+	return signDatacenterCertificate(record, { datacenter: parseDatacenterEntry(node), id, publicKey, nowMs }, access);
 }
 
 function enrollmentCommand(change: EnrollmentChange) {
 	return { kind: "enrollment", change } as const;
 }
 
-function refused(why: string): DiscoError {
-	return new DiscoError("JOIN_REFUSED", why);
+function joinRefusedError(reason: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", reason);
 }

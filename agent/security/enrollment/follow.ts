@@ -8,16 +8,16 @@ import { caId } from "../identity/index.ts";
  * An agent still counts as reachable for this long after its last `follow` call has ended, because there is a short gap
  * between calls.
  */
-const pauseMsMax = 30_000;
+const callGapMsMax = 30_000;
 /**
  * Certificate renewals are spread over a time window, so that they do not all arrive together. Each agent in the
  * cluster lengthens the window by this much.
  */
-const spreadMsEach = 10;
+const renewalWindowPerAgentMs = 10;
 
 /** Returns the length of the window over which the cluster's agents renew their certificates. */
 export function renewalWindowMs({ store }: Server): number {
-	return store.enrollment.admissions().length * spreadMsEach;
+	return store.enrollment.admissions().length * renewalWindowPerAgentMs;
 }
 
 /**
@@ -49,21 +49,21 @@ export function createFollowers(
 ): Followers {
 	const { clock, leadership } = deps;
 	// By node ID: the agent's latest report, its number of open calls, and when its last call ended.
-	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
+	const agentsById = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
 	/** Functions that abort the waiting calls. */
 	const waiting = new Set<(error: DiscoError) => void>();
 	// The most recently built result, which is shared by all agents while the record is unchanged.
-	let last: { readonly record: EnrollmentRecord; readonly result: FollowResult } | undefined;
+	let cached: { readonly record: EnrollmentRecord; readonly result: FollowResult } | undefined;
 
 	leadership?.observe((isLeader) => {
 		if (isLeader) return;
-		known.clear();
+		agentsById.clear();
 		const error = new DiscoError("NO_LEADER", "this server is no longer the leader", { retryable: true });
 		for (const abort of waiting) abort(error);
 	});
 
 	function buildResult(record: EnrollmentRecord): FollowResult {
-		if (last?.record === record) return last.result;
+		if (cached?.record === record) return cached.result;
 
 		const result = Object.freeze({
 			authorities: record.authorities,
@@ -72,7 +72,7 @@ export function createFollowers(
 			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
 			...(record.stage === undefined ? {} : { stage: record.stage }),
 		});
-		last = { record, result };
+		cached = { record, result };
 		return result;
 	}
 
@@ -84,10 +84,10 @@ export function createFollowers(
 			if (admission === undefined || admission.isRemoved || admission.node !== report.node)
 				throw new DiscoError("AGENT_UNKNOWN", `no agent of this cluster has the name "${report.node}" and this ID`);
 
-			const follower = known.get(report.nodeId) ?? { report, calls: 0, endedMs: 0 };
+			const follower = agentsById.get(report.nodeId) ?? { report, calls: 0, endedMs: 0 };
 			follower.report = report;
 			follower.calls++;
-			known.set(report.nodeId, follower);
+			agentsById.set(report.nodeId, follower);
 
 			// Wait for a change, but fail immediately if this server loses its leadership, so that the agent reports to the
 			// new leader.
@@ -111,9 +111,9 @@ export function createFollowers(
 		},
 
 		all() {
-			const sinceMs = clock.monotonicMs() - pauseMsMax;
+			const sinceMs = clock.monotonicMs() - callGapMsMax;
 			return new Map(
-				[...known].map(([id, { report, calls, endedMs }]) => [
+				[...agentsById].map(([id, { report, calls, endedMs }]) => [
 					id,
 					{ report, isReachable: calls > 0 || endedMs >= sinceMs },
 				]),

@@ -3,7 +3,7 @@ import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";
-import { type BoundJoinRequest, caId, clockHint, invalidNodeNameMessage, isSigned } from "../identity/index.ts";
+import { type BoundJoinRequest, caId, clockHint, invalidNodeNameMessage, hasValidSignature } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashJoinSecret } from "./join-tokens.ts";
@@ -18,27 +18,27 @@ const nodeIdPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
  * Checks whether an agent may join or renew its certificate. Returns the join token that the request uses up, or
  * undefined if the agent was admitted before. Fails with `JOIN_REFUSED`.
  */
-export async function permitJoin(
+export async function authorizeJoin(
 	applicant: BoundJoinRequest,
 	{ table, acl, nowMs }: { readonly table: EnrollmentTable; readonly acl: AclEndpoints; readonly nowMs: number },
 ): Promise<JoinTokenRecord | undefined> {
 	const { nodeId, node, publicKey } = applicant;
 	// The server that the agent connected to has already verified the signature. Verify it again, because any agent could
 	// call this method directly over RPC.
-	if (!isSigned(applicant)) throw refused("the request was not signed for this connection");
+	if (!hasValidSignature(applicant)) throw joinRefusedError("the request was not signed for this connection");
 
-	const known = table.admission(nodeId);
+	const admission = table.admission(nodeId);
 	// A known agent must present the key that it was admitted with. The exception is a datacenter that renews its CA,
 	// which creates a new key each time; its token has every permission anyway.
-	const hasOwnKey =
-		known?.keyHash === hashPublicKey(publicKey) || (known?.kind === "datacenter" && applicant.agentToken !== "");
-	const isSameAgent = known !== undefined && !known.isRemoved && hasOwnKey;
+	const isKeyAccepted =
+		admission?.keyHash === hashPublicKey(publicKey) || (admission?.kind === "datacenter" && applicant.agentToken !== "");
+	const isSameAgent = admission !== undefined && !admission.isRemoved && isKeyAccepted;
 
 	// A renewal is authenticated with the agent's own ACL token.
 	if (applicant.agentToken !== "") {
-		const isOwn = await isOwnToken(applicant.agentToken, known, acl);
-		if (!isSameAgent || known.node !== node || !isOwn)
-			throw refused(
+		const ownsToken = await isTokenIssuedTo(applicant.agentToken, admission, acl);
+		if (!isSameAgent || admission.node !== node || !ownsToken)
+			throw joinRefusedError(
 				"this agent was removed from the cluster; to add it again, join with a new token and an empty data directory",
 			);
 		return undefined;
@@ -48,27 +48,27 @@ export async function permitJoin(
 	const token = table.token(applicant.tokenId);
 	const advice = (kind: string) => `create another one on a server: disco cluster token create ${kind}`;
 	if (token === undefined || !matchesSecret(applicant.secret, token))
-		throw refused(`the join token is unknown or was revoked; ${advice("client")}`);
+		throw joinRefusedError(`the join token is unknown or was revoked; ${advice("client")}`);
 	if (token.expiresMs <= nowMs) {
 		const hint = clockHint(applicant.clockMs, nowMs);
-		throw refused(
+		throw joinRefusedError(
 			`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`,
 		);
 	}
-	if (token.node !== "" && token.node !== node) throw refused(`the join token is valid only for node "${token.node}"`);
+	if (token.node !== "" && token.node !== node) throw joinRefusedError(`the join token is valid only for node "${token.node}"`);
 
-	if (!nodeIdPattern.test(nodeId)) throw refused(`the node ID "${nodeId}" is not a UUID`);
+	if (!nodeIdPattern.test(nodeId)) throw joinRefusedError(`the node ID "${nodeId}" is not a UUID`);
 	// Do not validate the name of a datacenter, or of a node in a cluster that started without security (one with a
 	// `stage`), where existing nodes keep their names.
-	const keepsName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
-	if (!keepsName && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
+	const allowsAnyName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
+	if (!allowsAnyName && !isIdentityName(node)) throw joinRefusedError(invalidNodeNameMessage(node));
 
-	if (known !== undefined && !isSameAgent)
-		throw refused(
+	if (admission !== undefined && !isSameAgent)
+		throw joinRefusedError(
 			`another agent has or had the node ID ${nodeId}; start with an empty data directory and without -node-id`,
 		);
 	if (table.isNameTaken(node, nodeId))
-		throw refused(
+		throw joinRefusedError(
 			token.kind === "datacenter"
 				? `this datacenter has already joined; to create it again, run: disco cluster remove '${node}'`
 				: `another agent has the name "${node}"; choose a different name with -node, or run: disco cluster remove ${node}`,
@@ -76,8 +76,8 @@ export async function permitJoin(
 
 	// The agent is already admitted, so it must have missed the response and is retrying. Do not use up the token a
 	// second time.
-	if (known?.kind === token.kind) return undefined;
-	if (token.usesLeft <= 0) throw refused(`the join token has already been used; ${advice(token.kind)}`);
+	if (admission?.kind === token.kind) return undefined;
+	if (token.usesLeft <= 0) throw joinRefusedError(`the join token has already been used; ${advice(token.kind)}`);
 	return token;
 }
 
@@ -86,16 +86,16 @@ export async function permitJoin(
  * contain the token, so it does not prove an identity by itself. For a datacenter, any replication token is accepted,
  * because an operator may have replaced the original after a theft.
  */
-async function isOwnToken(token: string, known: AdmissionRecord | undefined, acl: AclEndpoints): Promise<boolean> {
+async function isTokenIssuedTo(token: string, admission: AdmissionRecord | undefined, acl: AclEndpoints): Promise<boolean> {
 	const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const found = (await acl.ownToken(read)).value;
-	if (found === undefined || known === undefined) return false;
+	if (found === undefined || admission === undefined) return false;
 	const isReplication = found.templatedPolicies.some(({ template }) => template === replicationTemplate);
-	return known.accessorIds.includes(found.accessorId) || (known.kind === "datacenter" && isReplication);
+	return admission.accessorIds.includes(found.accessorId) || (admission.kind === "datacenter" && isReplication);
 }
 
-function matchesSecret(given: string, { secretHash }: JoinTokenRecord): boolean {
-	return timingSafeEqual(Buffer.from(hashJoinSecret(Buffer.from(given, "base64"))), Buffer.from(secretHash));
+function matchesSecret(secret: string, { secretHash }: JoinTokenRecord): boolean {
+	return timingSafeEqual(Buffer.from(hashJoinSecret(Buffer.from(secret, "base64"))), Buffer.from(secretHash));
 }
 
 /** Returns the hash of a public key (PEM) as in `AdmissionRecord.keyHash`. Fails with `JOIN_REFUSED`. */
@@ -103,10 +103,10 @@ export function hashPublicKey(publicKey: string): string {
 	try {
 		return caId(publicKey);
 	} catch {
-		throw refused("cannot parse the agent's public key; it must be in PEM format");
+		throw joinRefusedError("cannot parse the agent's public key; it must be in PEM format");
 	}
 }
 
-function refused(why: string): DiscoError {
-	return new DiscoError("JOIN_REFUSED", why);
+function joinRefusedError(reason: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", reason);
 }

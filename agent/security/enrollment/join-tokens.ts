@@ -5,11 +5,11 @@ import type { EnrollmentEndpoints, RedactedJoinToken, Server, WriteOptions } fro
 import type { EnrollmentRecord } from "../../state/index.ts";
 import { caHash, encodeJoinToken, invalidNodeNameMessage } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
-import { type DatacenterLinks, newDatacenterEntry } from "./datacenter.ts";
+import { type DatacenterLinks, validateNewDatacenter } from "./datacenter.ts";
 
 const dayMs = 86_400_000;
 /** Maximum lifetime of a join token. */
-const tokenMsMax = 30 * dayMs;
+const lifetimeMsMax = 30 * dayMs;
 /** Maximum number of times that one join token can be used. */
 const usesMax = 10_000;
 /** Maximum number of join tokens that can be stored. */
@@ -18,7 +18,7 @@ const tokensMax = 1_000;
 const addressesMax = 3;
 
 interface ClusterState {
-	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: DatacenterLinks };
+	readonly settings: { readonly servers: () => readonly string[]; readonly datacenterLinks: DatacenterLinks };
 	readonly record: EnrollmentRecord;
 }
 
@@ -29,28 +29,28 @@ interface ClusterState {
 export function joinTokenEndpoints(
 	server: Server,
 	deps: {
-		readonly open: (options: WriteOptions) => Promise<ClusterState>;
+		readonly loadCluster: (options: WriteOptions) => Promise<ClusterState>;
 		readonly datacenter: string;
 		readonly clock: Clock;
 	},
 ): Pick<EnrollmentEndpoints, "createToken" | "tokens" | "deleteToken"> {
-	const { open, datacenter, clock } = deps;
+	const { loadCluster, datacenter, clock } = deps;
 	const table = () => server.store.enrollment;
 
 	return {
 		async createToken({ kind, ttlMs, uses, node: name, noBalancer }, options) {
-			const { settings, record } = await open(options);
-			if (!(ttlMs > 0 && ttlMs <= tokenMsMax)) throw invalid("a join token can be valid for at most 30 days");
-			if (!(uses >= 1 && uses <= usesMax)) throw invalid(`a join token can be used 1 to ${usesMax} times`);
+			const { settings, record } = await loadCluster(options);
+			if (!(ttlMs > 0 && ttlMs <= lifetimeMsMax)) throw invalidTokenError("a join token can be valid for at most 30 days");
+			if (!(uses >= 1 && uses <= usesMax)) throw invalidTokenError(`a join token can be used 1 to ${usesMax} times`);
 			if (noBalancer && kind !== "client")
-				throw invalid(
+				throw invalidTokenError(
 					"-no-balancer is only for clients, because server and datacenter tokens give full control of the cluster",
 				);
 
 			const isDatacenter = kind === "datacenter";
 			const node = isDatacenter
-				? newDatacenterEntry(name, {
-						...settings.elsewhere,
+				? validateNewDatacenter(name, {
+						...settings.datacenterLinks,
 						datacenter,
 						uses,
 						isTaken: (each) => table().isNameTaken(each, ""),
@@ -60,7 +60,7 @@ export function joinTokenEndpoints(
 			// Reject an invalid node name now, because no agent could join with it. A cluster that started without security
 			// (one with a `stage`) accepts any name.
 			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
-				throw invalid(invalidNodeNameMessage(name));
+				throw invalidTokenError(invalidNodeNameMessage(name));
 
 			const nowMs = clock.nowMs();
 			// Delete the tokens that expired more than a day ago.
@@ -69,7 +69,7 @@ export function joinTokenEndpoints(
 					await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } });
 			}
 			if (table().tokens().length >= tokensMax)
-				throw invalid(`the limit of ${tokensMax} join tokens has been reached; revoke some first`);
+				throw invalidTokenError(`the limit of ${tokensMax} join tokens has been reached; revoke some first`);
 
 			const id = randomBytes(4).toString("hex");
 			const secret = randomBytes(16);
@@ -85,7 +85,7 @@ export function joinTokenEndpoints(
 			};
 			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
 
-			const servers = isDatacenter ? settings.elsewhere.own().servers : settings.servers();
+			const servers = isDatacenter ? settings.datacenterLinks.wanAddresses().servers : settings.servers();
 			const text = encodeJoinToken({
 				kind,
 				id,
@@ -100,14 +100,14 @@ export function joinTokenEndpoints(
 		},
 
 		async tokens(options) {
-			await open(options);
+			await loadCluster(options);
 			return table()
 				.tokens()
 				.map(({ secretHash: _, ...token }): RedactedJoinToken => token);
 		},
 
 		async deleteToken(id, options) {
-			await open(options);
+			await loadCluster(options);
 			if (!(await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } })))
 				throw new DiscoError(
 					"JOIN_TOKEN_UNKNOWN",
@@ -122,6 +122,6 @@ export function hashJoinSecret(bytes: Uint8Array): string {
 	return createHash("sha256").update(bytes).digest("hex");
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("JOIN_TOKEN_INVALID", why);
+function invalidTokenError(reason: string): DiscoError {
+	return new DiscoError("JOIN_TOKEN_INVALID", reason);
 }

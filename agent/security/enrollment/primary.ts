@@ -63,29 +63,29 @@ export function followPrimary(
 	 * until all local agents have renewed their certificates.
 	 */
 	function buildReport(record: EnrollmentRecord): FollowReport {
-		const known = followers.all();
+		const followersById = followers.all();
 		const agents = table()
 			.admissions()
 			.filter(({ isRemoved }) => !isRemoved);
 
-		const isTrusted = (id: string) =>
+		const isTrustedByAll = (id: string) =>
 			agents.every(({ nodeId }) => {
-				const follower = known.get(nodeId);
+				const follower = followersById.get(nodeId);
 				return follower?.isReachable !== true || follower.report.trusts.includes(id);
 			});
 
 		// `pendingAgentNeed` checks certificates only during a rotation, so pass it a record that has one.
 		const renewing = { ...record, rotation: { startedMs: 0, isUrgent: false } };
-		const isRenewed = agents.every(
-			(each) => pendingAgentNeed(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
+		const haveAllRenewed = agents.every(
+			(each) => pendingAgentNeed(renewing, each, followersById.get(each.nodeId), clock.nowMs()) === undefined,
 		);
 
 		return {
 			nodeId: parseDatacenterId(record.signer.certificate),
 			node,
 			publicKey: "",
-			trusts: record.authorities.map(caId).filter(isTrusted),
-			signerId: isRenewed ? findIssuerId(record) : "",
+			trusts: record.authorities.map(caId).filter(isTrustedByAll),
+			signerId: haveAllRenewed ? findIssuerId(record) : "",
 		};
 	}
 
@@ -106,7 +106,7 @@ export function followPrimary(
 	}
 
 	/** Applies the primary datacenter's list of CAs, and renews this datacenter's CA if the primary has a new signer. */
-	async function adopt(record: EnrollmentRecord, result: FollowResult, connection: PrimaryConnection): Promise<void> {
+	async function applyPrimaryCas(record: EnrollmentRecord, result: FollowResult, connection: PrimaryConnection): Promise<void> {
 		const { modifyIndex: index, createIndex: _, ...content } = record;
 		const { authorities, signerId } = result;
 
@@ -146,7 +146,7 @@ export function followPrimary(
 					const maxWaitMs = isCatchingUp ? backoffMs(catchUpWait, catchUpRounds) : waitMs;
 					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
 
-					await adopt(record, result.value, connection);
+					await applyPrimaryCas(record, result.value, connection);
 					catchUpRounds = isCatchingUp && result.index === index ? catchUpRounds + 1 : 1;
 					// A restored snapshot can lower the primary's index. Start over at 0 then, so that the next query does not
 					// block.
@@ -168,15 +168,15 @@ export function followPrimary(
 	}
 
 	// Stops any running loop, and starts a new one if this server leads a secondary datacenter.
-	function begin(): void {
+	function restart(): void {
 		cancellation?.abort();
 		if (leadership?.leads() === false || primary() === undefined) return;
 		cancellation = new AbortController();
 		void run(cancellation.signal);
 	}
 
-	leadership?.observe(begin);
-	begin();
+	leadership?.observe(restart);
+	restart();
 }
 
 /** Returns the `caId` of the key that signed this datacenter's CA. */

@@ -21,17 +21,17 @@ export async function removeAgent(
 	deps: {
 		readonly admissions: readonly AdmissionRecord[];
 		readonly pool: ServerPool | undefined;
-		readonly markRemoved: (found: AdmissionRecord) => Promise<unknown>;
+		readonly markRemoved: (admission: AdmissionRecord) => Promise<unknown>;
 	},
 ): Promise<void> {
 	const { admissions, pool, markRemoved } = deps;
-	const named = admissions.filter((each) => each.node === node);
+	const withName = admissions.filter((each) => each.node === node);
 	// Fall back to a record that is already marked as removed, so that an interrupted removal can be completed.
-	const found = named.find(({ isRemoved }) => !isRemoved) ?? named.at(-1);
-	if (found === undefined) throw agentUnknown(node);
+	const admission = withName.find(({ isRemoved }) => !isRemoved) ?? withName.at(-1);
+	if (admission === undefined) throw unknownAgentError(node);
 
 	const servers = pool?.servers() ?? [];
-	const server = servers.find(({ id }) => id === found.nodeId);
+	const server = servers.find(({ id }) => id === admission.nodeId);
 	const isOnlyVoter = server?.voter === true && !servers.some(({ id, voter }) => voter && id !== server.id);
 	if (isOnlyVoter)
 		throw new DiscoError(
@@ -46,11 +46,11 @@ export async function removeAgent(
 		});
 	}
 
-	if (!found.isRemoved) await markRemoved(found);
+	if (!admission.isRemoved) await markRemoved(admission);
 	if (server !== undefined) await pool?.remove(server.id);
 }
 
-export function agentUnknown(node: string): DiscoError {
+export function unknownAgentError(node: string): DiscoError {
 	return new DiscoError(
 		"AGENT_UNKNOWN",
 		`no agent of this cluster has the name "${node}"; to list the agents, run: disco cluster status`,
@@ -61,7 +61,7 @@ export function agentUnknown(node: string): DiscoError {
  * Returns the agents that can never rejoin: removed agents whose certificates have expired, and agents that have been
  * offline for too long.
  */
-export function goneAgents(admissions: readonly AdmissionRecord[], nowMs: number): readonly AdmissionRecord[] {
+export function findExpiredAgents(admissions: readonly AdmissionRecord[], nowMs: number): readonly AdmissionRecord[] {
 	// If most agents seem to have expired, this server's clock is probably wrong, so do not report any.
 	const active = admissions.filter(({ isRemoved }) => !isRemoved);
 	const expiredCount = active.filter(({ expiresMs }) => expiresMs < nowMs).length;

@@ -80,7 +80,7 @@ function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly 
 }
 
 /** Returns the `revoked` field of the enrollment record, with the subjects of these CAs added to it. */
-function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readonly string[]) {
+function withRevokedCas({ revoked = [], signer }: EnrollmentContent, caCerts: readonly string[]) {
 	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
 	// Never revoke the signer's own subject, or the servers would reject every agent.
 	const subjects = caCerts.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
@@ -91,9 +91,9 @@ function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readon
  * Returns the public keys of all servers by node ID, so that a new secret can be encrypted for each of them. Fails with
  * `ROTATION_REFUSED` if a server's key is unknown, unless `isUrgent` is set, in which case that server is skipped.
  */
-export function serverKeys(
+export function collectServerPublicKeys(
 	admissions: readonly AdmissionRecord[],
-	known: ReadonlyMap<string, Follower>,
+	followersById: ReadonlyMap<string, Follower>,
 	isUrgent: boolean,
 ): Readonly<Record<string, string>> {
 	const keys: Record<string, string> = {};
@@ -101,7 +101,7 @@ export function serverKeys(
 		if (kind !== "server" || isRemoved) continue;
 
 		// Older versions of disco did not store the public key, so fall back to the one that the server reports.
-		const key = publicKey ?? known.get(nodeId)?.report.publicKey;
+		const key = publicKey ?? followersById.get(nodeId)?.report.publicKey;
 		if (key !== undefined && caId(key) === keyHash) keys[nodeId] = key;
 		else if (!isUrgent)
 			throw new DiscoError(
@@ -129,7 +129,7 @@ interface RotationDependencies {
 /**
  * Rotates the cluster's CA in three steps:
  *
- * 1. `begin` creates the new CA (`rotation.next`), and agents start to trust it.
+ * 1. `beginRotation` creates the new CA (`rotation.next`), and agents start to trust it.
  * 2. Once they do, the new CA becomes the signer, and agents renew their certificates.
  * 3. Once they have, the old CA is removed.
  *
@@ -144,7 +144,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	let timer: Timer | undefined;
 
 	/** Schedules the next check of the agents' progress, if a rotation is in progress and this server is the leader. */
-	function watch(): void {
+	function scheduleCheck(): void {
 		timer?.cancel();
 		const startedMs = table().get().value?.rotation?.startedMs;
 		if (startedMs === undefined || !isLeader()) return;
@@ -153,27 +153,27 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 		timer = clock.after(pauseMs, () => {
 			const record = table().get().value;
 			if (record === undefined || !isLeader()) return;
-			step(server, deps, record, leaderSinceMs)
+			advanceRotation(server, deps, record, leaderSinceMs)
 				.catch((error: unknown) =>
 					logger.warn("failed to rotate the cluster's CA; retrying", { error: errorMessage(error) }),
 				)
-				.finally(watch);
+				.finally(scheduleCheck);
 		});
 	}
 
 	leadership?.observe((isLeading) => {
 		leaderSinceMs = clock.monotonicMs();
-		if (isLeading) watch();
+		if (isLeading) scheduleCheck();
 	});
-	server.store.observe({ restored: watch });
-	watch();
+	server.store.observe({ restored: scheduleCheck });
+	scheduleCheck();
 
 	return {
-		share: (admission: AdmissionRecord, signer: SignerContent) => share(server, deps, admission, signer),
+		shareSealKeys: (admission: AdmissionRecord, signer: SignerContent) => shareSealKeys(server, deps, admission, signer),
 		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
-			if (await begin(server, deps, record, isUrgent)) watch();
+			if (await beginRotation(server, deps, record, isUrgent)) scheduleCheck();
 		},
-		status: (record: EnrollmentRecord) => status(server, deps, record),
+		status: (record: EnrollmentRecord) => buildStatus(server, deps, record),
 	};
 }
 
@@ -189,16 +189,16 @@ export function updateEnrollment(
 
 /** Returns the agents that are holding up the rotation, and what each of them must do. */
 function pendingAgents(server: Server, { followers, clock }: RotationDependencies, record: EnrollmentRecord) {
-	const known = followers.all();
+	const followersById = followers.all();
 	return server.store.enrollment.admissions().flatMap((admission) => {
-		const follower = known.get(admission.nodeId);
+		const follower = followersById.get(admission.nodeId);
 		const need = pendingAgentNeed(record, admission, follower, clock.nowMs());
 		return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
 	});
 }
 
 /** Takes the next step of a rotation if the agents are ready for it. */
-async function step(
+async function advanceRotation(
 	server: Server,
 	deps: RotationDependencies,
 	record: EnrollmentRecord,
@@ -235,11 +235,11 @@ async function step(
 
 	const { rotation: _, ...others } = record;
 	const { certificate } = record.signer;
-	const removed = record.authorities.filter((each) => each !== certificate);
+	const oldCas = record.authorities.filter((each) => each !== certificate);
 	const content = {
 		...others,
 		authorities: [certificate],
-		...(rotation.isUrgent ? revocation(record, removed) : {}),
+		...(rotation.isUrgent ? withRevokedCas(record, oldCas) : {}),
 	};
 
 	const change = { kind: "set", content } as const;
@@ -252,7 +252,7 @@ async function step(
  * the key of `admittedWith`. These are the key of the next CA, if a rotation is in progress, and the key of the current
  * signer, if that has changed in the meantime. Retries if the record is changed concurrently.
  */
-async function share(
+async function shareSealKeys(
 	server: Server,
 	{ signerAccess }: RotationDependencies,
 	{ nodeId, publicKey = "" }: AdmissionRecord,
@@ -283,7 +283,7 @@ async function share(
  * Starts a rotation, and returns whether it did. If one is already in progress, it is left alone, unless it is being
  * replaced by an urgent one.
  */
-async function begin(
+async function beginRotation(
 	server: Server,
 	deps: RotationDependencies,
 	record: EnrollmentRecord,
@@ -306,7 +306,7 @@ async function begin(
 	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
 	const { sealKey: _, ...next } = createSigner(commonName, {
 		nowMs,
-		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
+		servers: collectServerPublicKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
 		// Have the current CA cross-sign the new one, unless its key was stolen.
 		...(isUrgent ? {} : { previous: { signer, access: signerAccess() } }),
 	});
@@ -333,7 +333,7 @@ async function begin(
 	return true;
 }
 
-function status(server: Server, deps: RotationDependencies, record: EnrollmentRecord): CaStatus {
+function buildStatus(server: Server, deps: RotationDependencies, record: EnrollmentRecord): CaStatus {
 	const { signer, rotation } = record;
 	const activeStep = rotation?.next === undefined ? "renew" : "trust";
 

@@ -1,9 +1,9 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Server } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
-import { routesKeyAbility, routesKeyId, sealFor } from "../identity/index.ts";
+import { routesKeyCapability, routesKeyId, sealFor } from "../identity/index.ts";
 import type { Followers } from "./follow.ts";
-import { serverKeys, updateEnrollment } from "./rotation.ts";
+import { collectServerPublicKeys, updateEnrollment } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
 
 /**
@@ -17,22 +17,22 @@ export async function replaceRoutesKey(
 	record: EnrollmentRecord,
 	followers: Followers,
 ): Promise<void> {
-	if (!/^[A-Za-z\d+/]{43}=$/.test(key)) throw refused("the key must be 32 bytes in base64");
+	if (!/^[A-Za-z\d+/]{43}=$/.test(key)) throw rotationRefusedError("the key must be 32 bytes in base64");
 
 	const admissions = server.store.enrollment.admissions();
-	const known = followers.all();
+	const followersById = followers.all();
 	// An agent that runs an older version of disco cannot fetch the new key, so its balancer would stop working.
 	const outdated = admissions.find(
-		(each) => known.get(each.nodeId)?.report.trusts.includes(routesKeyAbility) === false && runsBalancer(each, server),
+		(each) => followersById.get(each.nodeId)?.report.trusts.includes(routesKeyCapability) === false && runsBalancer(each, server),
 	);
 	if (outdated !== undefined)
-		throw refused(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);
+		throw rotationRefusedError(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);
 
-	const publicKeys = Object.entries(serverKeys(admissions, known, /* isUrgent */ false));
+	const publicKeys = Object.entries(collectServerPublicKeys(admissions, followersById, /* isUrgent */ false));
 	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
 
 	const isStored = await updateEnrollment(server, record, { routesKey: { id: routesKeyId(key), sealed } });
-	if (!isStored) throw refused("another change was made at the same time; try again");
+	if (!isStored) throw rotationRefusedError("another change was made at the same time; try again");
 }
 
 /** Returns whether an agent was admitted with a balancer token, and may therefore have the balancers' secret. */
@@ -40,6 +40,6 @@ export function runsBalancer({ accessorIds }: AdmissionRecord, { store }: Server
 	return accessorIds.some((id) => isToolToken("balancer", store.acl.tokens.get(id).value));
 }
 
-function refused(why: string): DiscoError {
-	return new DiscoError("ROTATION_REFUSED", why);
+function rotationRefusedError(reason: string): DiscoError {
+	return new DiscoError("ROTATION_REFUSED", reason);
 }

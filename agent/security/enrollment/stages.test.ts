@@ -4,7 +4,7 @@ import { createCa } from "../../../lib/x509/index.ts";
 import { read, write } from "../../datacenter/testing/test-server.ts";
 import type { ServerPool } from "../../endpoints/server-pool.ts";
 import { aclTestSettings, startAclServer } from "../authorization/acl/testing/acl-server.ts";
-import { type AgentFacts, type PoolAgent, readiness } from "./stages.ts";
+import { type AgentFacts, type PoolAgent, assessReadiness } from "./stages.ts";
 
 const agent = { nodeId: "id-1", node: "n1", address: "10.0.0.1", isServer: false, isDisco: true, isAlive: true };
 const server = { ...agent, isServer: true };
@@ -38,7 +38,7 @@ describe("an agent is ready for the next stage", () => {
 		["Consul's without TLS", "used", consul, { isPlain: true }, "it connects without TLS"],
 		["Consul's that was changed", "used", consul, {}, ""],
 	])("%s", (_, stage, who, facts, lacks) => {
-		const found = readiness(stage, who, { ...nothing, ...facts });
+		const found = assessReadiness(stage, who, { ...nothing, ...facts });
 		expect(found.lacks).toContain(lacks);
 		expect(found.lacks === "").toBe(lacks === "");
 	});
@@ -58,8 +58,8 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 		createGossipKey: async () => new Uint8Array(),
 		gossipKeyWithReference: () => undefined,
 		agents: () => agents,
-		withoutKey: async () => new Set<string>(),
-		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
+		agentsWithoutGossipKey: async () => new Set<string>(),
+		datacenterLinks: { wanAddresses: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
 	const started = await startAclServer(aclTestSettings(), pool, { enrollment: () => settings });
 	const { store, endpoints, clock } = started;

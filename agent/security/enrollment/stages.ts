@@ -48,7 +48,7 @@ const countedMsMin = 6 * 60_000;
 interface ClusterState {
 	readonly settings: {
 		readonly agents: () => readonly PoolAgent[];
-		readonly withoutKey: () => Promise<ReadonlySet<string>>;
+		readonly agentsWithoutGossipKey: () => Promise<ReadonlySet<string>>;
 	};
 	readonly record: EnrollmentRecord;
 }
@@ -60,14 +60,14 @@ interface ClusterState {
 export function stageEndpoints(
 	server: Server,
 	{
-		open,
+		loadCluster,
 		followers,
 		pool,
 		leadership,
 		clock,
 		logger,
 	}: {
-		readonly open: (options: WriteOptions) => Promise<ClusterState>;
+		readonly loadCluster: (options: WriteOptions) => Promise<ClusterState>;
 		readonly followers: Pick<Followers, "all">;
 		readonly pool: ServerPool | undefined;
 		readonly leadership: Leadership | undefined;
@@ -88,20 +88,20 @@ export function stageEndpoints(
 		const stage = requireStage(record);
 		const { enrollment } = server.store;
 		const reports = followers.all();
-		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
+		const plaintextAddresses = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
 
 		// Finding the agents without the gossip key queries every member of the pool, so do it only in the `joined` stage,
 		// which is the last one before gossip is encrypted.
-		const withoutKey = stage === "joined" ? await settings.withoutKey() : new Set<string>();
+		const withoutKey = stage === "joined" ? await settings.agentsWithoutGossipKey() : new Set<string>();
 
 		const agents = settings.agents().map((agent) => {
 			const facts: AgentFacts = {
 				admission: enrollment.admission(agent.nodeId),
 				follower: reports.get(agent.nodeId),
 				hasKey: !withoutKey.has(agent.node),
-				isPlain: plain.has(agent.address),
+				isPlain: plaintextAddresses.has(agent.address),
 			};
-			return { node: agent.node, isMoving: false, ...readiness(stage, agent, facts) };
+			return { node: agent.node, isMoving: false, ...assessReadiness(stage, agent, facts) };
 		});
 
 		return {
@@ -112,16 +112,16 @@ export function stageEndpoints(
 	}
 
 	return {
-		stage: async (options) => report(await open(options)),
+		stage: async (options) => report(await loadCluster(options)),
 
 		async changeStage({ direction, isForced }, options) {
-			const opened = await open(options);
-			const { record } = opened;
-			const before = await report(opened);
+			const cluster = await loadCluster(options);
+			const { record } = cluster;
+			const before = await report(cluster);
 
 			const stage = clusterStages[clusterStages.indexOf(before.stage) + (direction === "next" ? 1 : -1)];
 			if (stage === undefined)
-				throw refused(
+				throw stageRefusedError(
 					direction === "next"
 						? "the cluster is already secure: this is the last stage"
 						: "this is the first stage: nothing is required from any agent yet",
@@ -131,8 +131,8 @@ export function stageEndpoints(
 			// Returning to the previous stage needs no ready agents, with one exception: agents may leave the `used` stage,
 			// and so stop using TLS, only once all servers accept plaintext traffic again.
 			const needsReadyAgents = direction === "next" || before.stage === "used";
-			if (needsReadyAgents && !isForced && unready.length > 0) throw refused(notReadyMessage(unready, stage));
-			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
+			if (needsReadyAgents && !isForced && unready.length > 0) throw stageRefusedError(notReadyMessage(unready, stage));
+			if (stage === "enforced" && !isForced) requireCountedLongEnough(clock.monotonicMs() - stageSinceMs);
 			requireDataFormat(pool, 4, "securing an open cluster");
 
 			const { createIndex: _, modifyIndex: index, ...content } = record;
@@ -144,16 +144,16 @@ export function stageEndpoints(
 
 			stageSinceMs = clock.monotonicMs();
 			logger.info("the cluster entered a new stage", { stage });
-			return report({ ...opened, record: server.store.enrollment.get().value ?? record });
+			return report({ ...cluster, record: server.store.enrollment.get().value ?? record });
 		},
 	};
 }
 
 /** Fails if the `counted` stage has not lasted long enough to show which requests would be denied. */
-function requireCounted(countedMs: number): void {
+function requireCountedLongEnough(countedMs: number): void {
 	if (countedMs >= countedMsMin) return;
 	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
-	throw refused(
+	throw stageRefusedError(
 		`access control has counted requests for only ${counted} s, but a client that uses blocking queries may send a request only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
 	);
 }
@@ -172,7 +172,7 @@ type Readiness = Pick<StagedAgent, "lacks"> & Partial<StagedAgent>;
  * Returns whether an agent is ready for the stage after `stage`. `lacks` gives the reason why it is not, or is empty if
  * it is ready. `isMoving` is set if the agent will become ready without an operator's help.
  */
-export function readiness(
+export function assessReadiness(
 	stage: ClusterStage,
 	{ isServer, isDisco, isAlive }: PoolAgent,
 	{ admission, follower, hasKey, isPlain }: AgentFacts,
@@ -191,8 +191,8 @@ export function readiness(
 	}
 
 	if (follower?.isReachable !== true) return { lacks: "it has not reported to the leader yet", isMoving: true };
-	const { stage: present = "none" } = follower.report;
-	if (present !== stage) return { lacks: `it is still in stage "${present}"`, isMoving: true };
+	const { stage: agentStage = "none" } = follower.report;
+	if (agentStage !== stage) return { lacks: `it is still in stage "${agentStage}"`, isMoving: true };
 	return hasKey ? { lacks: "" } : { lacks: "it does not have the gossip key yet", isMoving: true };
 }
 
@@ -208,11 +208,11 @@ function consulAgentProblem(stage: ClusterStage, { hasKey, isPlain }: Pick<Agent
 }
 
 function notReadyMessage(agents: StageReport["agents"], stage: ClusterStage): string {
-	const named = agents.slice(0, namesMax).map(({ node, lacks }) => `\n  ${node}: ${lacks}`);
+	const lines = agents.slice(0, namesMax).map(({ node, lacks }) => `\n  ${node}: ${lacks}`);
 	const more = agents.length > namesMax ? `\n  and ${agents.length - namesMax} more` : "";
-	return `some agents are not ready for stage "${stage}":${named.join("")}${more}`;
+	return `some agents are not ready for stage "${stage}":${lines.join("")}${more}`;
 }
 
-function refused(why: string): DiscoError {
-	return new DiscoError("STAGE_REFUSED", why);
+function stageRefusedError(reason: string): DiscoError {
+	return new DiscoError("STAGE_REFUSED", reason);
 }

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { afterEach, expect, it } from "vitest";
 import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { askToJoin, caHash, createAgentKey } from "./ask-to-join.ts";
+import { requestJoin, caHash, createAgentKey } from "./ask-to-join.ts";
 import type { JoinToken } from "./join-token.ts";
 import { bindingBytes, bindingLabel, decodeJoinRequest, type JoinResponse, joinProtocol } from "./messages.ts";
 
@@ -67,7 +67,7 @@ const applicant = () => ({ node: "n2", nodeId: "id-2", privateKey: createAgentKe
 it("gets a certificate for its own key, also if the first server is gone", async () => {
 	const { address, received } = await startServer();
 	const asking = applicant();
-	const admission = await askToJoin(tokenFor("127.0.0.1:1", address), asking);
+	const admission = await requestJoin(tokenFor("127.0.0.1:1", address), asking);
 	expect(admission.kind).toBe("client");
 	expect(createPublicKey(admission.certificate).equals(createPublicKey(asking.privateKey))).toBe(true);
 	expect(received).toHaveLength(1);
@@ -75,26 +75,26 @@ it("gets a certificate for its own key, also if the first server is gone", async
 
 it("sends nothing to a server of another cluster, or to a client that poses as a server", async () => {
 	const other = await startServer({ issuer: foreign });
-	await expect(askToJoin(tokenFor(other.address), applicant())).rejects.toThrow(
+	await expect(requestJoin(tokenFor(other.address), applicant())).rejects.toThrow(
 		/it has a different CA.*nothing was sent/,
 	);
 	const client = await startServer({ name: "client.dc1.consul" });
-	await expect(askToJoin(tokenFor(client.address), applicant())).rejects.toThrow(/server\.dc1\.consul/);
+	await expect(requestJoin(tokenFor(client.address), applicant())).rejects.toThrow(/server\.dc1\.consul/);
 	expect([...other.received, ...client.received]).toEqual([]);
 });
 
 it("asks the next server if one cannot decide, but not if it has refused", async () => {
 	const good = await startServer();
 	const leaderless = await startServer({ refusal: { error: "no leader", mayChange: true } });
-	expect((await askToJoin(tokenFor(leaderless.address, good.address), applicant())).kind).toBe("client");
+	expect((await requestJoin(tokenFor(leaderless.address, good.address), applicant())).kind).toBe("client");
 	const refusing = await startServer({ refusal: { error: "the join token was used already" } });
-	await expect(askToJoin(tokenFor(refusing.address, good.address), applicant())).rejects.toThrow(/^the join token was/);
+	await expect(requestJoin(tokenFor(refusing.address, good.address), applicant())).rejects.toThrow(/^the join token was/);
 	expect(good.received).toHaveLength(1);
 });
 
 it("names this machine's clock if a certificate has expired by it", async () => {
 	const { address, received } = await startServer({ nowMs: validity.nowMs - 100 * 86_400_000 });
-	await expect(askToJoin(tokenFor(address), applicant())).rejects.toThrow(
+	await expect(requestJoin(tokenFor(address), applicant())).rejects.toThrow(
 		/expired according to this machine's clock \(\d{4}-/,
 	);
 	expect(received).toEqual([]);
@@ -102,20 +102,20 @@ it("names this machine's clock if a certificate has expired by it", async () => 
 
 it("rejects a tampered response, and one meant for another agent", async () => {
 	const cut = await startServer({ alter: (text) => text.slice(0, -10) });
-	await expect(askToJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its response is incomplete");
+	await expect(requestJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its response is incomplete");
 	const empty = await startServer({ alter: () => "" });
-	await expect(askToJoin(tokenFor(empty.address), applicant())).rejects.toThrow("without responding");
+	await expect(requestJoin(tokenFor(empty.address), applicant())).rejects.toThrow("without responding");
 	const other = await startServer({ signedKey: createKeyPair().publicKey });
-	await expect(askToJoin(tokenFor(other.address), applicant())).rejects.toThrow("for a different key");
+	await expect(requestJoin(tokenFor(other.address), applicant())).rejects.toThrow("for a different key");
 });
 
 it("says which clock is wrong", async () => {
 	const days = (count: number) => validity.nowMs + count * 86_400_000;
 	const ahead = await startServer({ signedMs: days(3) });
-	await expect(askToJoin(tokenFor(ahead.address), applicant())).rejects.toThrow(/its clock is at least 3 days ahead/);
+	await expect(requestJoin(tokenFor(ahead.address), applicant())).rejects.toThrow(/its clock is at least 3 days ahead/);
 	const later = createCa({ commonName: "disco dc1" }, { days: 90, nowMs: days(5) });
 	const future = await startServer({ issuer: later, nowMs: days(5) });
 	const token = { ...tokenFor(future.address), authorityHash: caHash(later.certificate) };
-	await expect(askToJoin(token, applicant())).rejects.toThrow(/this machine's clock is at least 5 days behind/);
+	await expect(requestJoin(token, applicant())).rejects.toThrow(/this machine's clock is at least 5 days behind/);
 	expect(future.received).toEqual([]);
 });

@@ -16,7 +16,7 @@ import {
 } from "./messages.ts";
 
 /** Timeout for connecting to a server, and again for its response. */
-const attemptMsMax = 10_000;
+const timeoutMs = 10_000;
 /** Errors mention a clock difference only if it is larger than this. */
 const clockDifferenceMsMax = 60_000;
 /** Error codes that a wrong clock can cause. */
@@ -58,7 +58,7 @@ export function caHash(certificate: string): Uint8Array {
  * has proved its membership with a certificate from the token's CA. Fails with `JOIN_FAILED`, whose message lists each
  * server's error.
  */
-export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admission> {
+export function requestJoin(token: JoinToken, applicant: Applicant): Promise<Admission> {
 	const credentials = { tokenId: token.id, secret: Buffer.from(token.secret).toString("base64"), agentToken: "" };
 	return tryServers(token.servers, async (address) => {
 		const ca = await findCa(address, token);
@@ -104,12 +104,12 @@ async function tryServers(
 		} catch (error) {
 			// A rejection is final, because the other servers would decide the same.
 			if (error instanceof DiscoError && error.code === "JOIN_REFUSED") throw error;
-			const why = errorMessage(error);
-			failures.set(why, [...(failures.get(why) ?? []), address]);
+			const reason = errorMessage(error);
+			failures.set(reason, [...(failures.get(reason) ?? []), address]);
 		}
 	}
 
-	const text = [...failures].map(([why, addresses]) => `${addresses.join(", ")}: ${why}`).join("; ");
+	const text = [...failures].map(([reason, addresses]) => `${addresses.join(", ")}: ${reason}`).join("; ");
 	throw new DiscoError("JOIN_FAILED", `no server admitted this agent: ${text}`, { retryable: true });
 }
 
@@ -122,8 +122,8 @@ async function findCa(address: string, token: JoinToken): Promise<string> {
 	const presented = collectChain(socket.getPeerCertificate(true));
 	socket.end();
 
-	const wanted = Buffer.from(token.authorityHash);
-	const ca = presented.find((certificate) => wanted.equals(caHash(certificate.toString())));
+	const expectedHash = Buffer.from(token.authorityHash);
+	const ca = presented.find((certificate) => expectedHash.equals(caHash(certificate.toString())));
 	if (ca === undefined)
 		throw new Error(
 			"it does not belong to the cluster that issued this token (it has a different CA); nothing was sent",
@@ -209,7 +209,7 @@ async function connectTls(address: string, options: ConnectionOptions): Promise<
 		...options,
 	});
 
-	const timeout = AbortSignal.timeout(attemptMsMax);
+	const timeout = AbortSignal.timeout(timeoutMs);
 	try {
 		await once(socket, "secureConnect", { signal: timeout });
 	} catch (error) {
@@ -217,7 +217,7 @@ async function connectTls(address: string, options: ConnectionOptions): Promise<
 		socket.destroy();
 
 		if (timeout.aborted)
-			throw new Error(`it did not respond within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
+			throw new Error(`it did not respond within ${timeoutMs / 1_000} s; ${unreachableAdvice(port)}`);
 
 		const code = errorCode(error) ?? "";
 		if (unreachableCodes.has(code)) throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
@@ -243,7 +243,7 @@ function unreachableAdvice(port: string): string {
 }
 
 async function readResponse(socket: TLSSocket): Promise<string> {
-	const timer = setTimeout(() => socket.destroy(new Error("it did not respond")), attemptMsMax);
+	const timer = setTimeout(() => socket.destroy(new Error("it did not respond")), timeoutMs);
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 

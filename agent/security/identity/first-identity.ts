@@ -29,13 +29,13 @@ export interface FirstServer
 }
 
 /** An existing CA that the operator provides because agents already use it. Both fields are in PEM format. */
-export interface GivenCa {
+export interface ExistingCa {
 	readonly certificate: string;
 	readonly privateKey: string;
 }
 
 /** Returns the identity of the first server of a datacenter, with new keys and tokens. */
-export function firstIdentity({ signer, addresses, nowMs, replication, ...shared }: FirstServer): Identity {
+export function createFirstIdentity({ signer, addresses, nowMs, replication, ...shared }: FirstServer): Identity {
 	const { datacenter, domain, node, nodeId } = shared;
 	const { publicKey, privateKey } = createKeyPair();
 	const access = { nodeId, privateKey, sealKey: signer.sealKey };
@@ -62,22 +62,22 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 }
 
 /** Returns a signer that uses an existing CA. Fails with `AUTHORITY_INVALID` if the CA cannot sign certificates. */
-export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer & { readonly sealKey: string } {
+export function signerFromExistingCa({ certificate: text, privateKey }: ExistingCa): Signer & { readonly sealKey: string } {
 	let certificate: X509Certificate;
-	let isOwnKey: boolean;
+	let keyMatches: boolean;
 	try {
 		certificate = new X509Certificate(text);
-		isOwnKey = certificate.checkPrivateKey(createPrivateKey(privateKey));
+		keyMatches = certificate.checkPrivateKey(createPrivateKey(privateKey));
 	} catch (error) {
-		throw invalid(
+		throw invalidCaError(
 			"its certificate or key cannot be read; provide both in PEM format, and the key without a passphrase",
 			error,
 		);
 	}
 
-	if (!isOwnKey) throw invalid("the key belongs to a different certificate");
+	if (!keyMatches) throw invalidCaError("the key belongs to a different certificate");
 	if (!certificate.ca)
-		throw invalid("the certificate is not allowed to sign other certificates; provide the CA's own certificate");
+		throw invalidCaError("the certificate is not allowed to sign other certificates; provide the CA's own certificate");
 
 	const sealKey = createSealKey();
 	return {
@@ -89,6 +89,6 @@ export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer 
 	};
 }
 
-function invalid(why: string, cause?: unknown): DiscoError {
-	return new DiscoError("AUTHORITY_INVALID", `this CA cannot be used: ${why}`, { cause });
+function invalidCaError(reason: string, cause?: unknown): DiscoError {
+	return new DiscoError("AUTHORITY_INVALID", `this CA cannot be used: ${reason}`, { cause });
 }

@@ -51,20 +51,20 @@ export function followIncarnations(
 		readonly isServer: boolean;
 		readonly members: () => readonly TaggedMember[];
 		/** Stores the new choice, and then applies it to the agent. */
-		readonly keep: (choice: Required<IncarnationChoice>) => Promise<void>;
+		readonly persist: (choice: Required<IncarnationChoice>) => Promise<void>;
 		readonly clock: Clock;
 		readonly logger: Logger;
 	},
 ): IncarnationFollower {
-	const { isServer, members, keep, clock, logger } = deps;
-	let own: Required<IncarnationChoice> = { incarnation: start.incarnation ?? 0, copies: start.copies ?? [] };
+	const { isServer, members, persist, clock, logger } = deps;
+	let current: Required<IncarnationChoice> = { incarnation: start.incarnation ?? 0, copies: start.copies ?? [] };
 	/**
 	 * For each other incarnation, the time since which it has been running. The times restart whenever the agent's own
 	 * incarnation appears or disappears.
 	 */
-	let since = new Map<number, number>();
-	let hadOwn = true;
-	let reported = { names: "", atMs: 0 };
+	let aliveSinceMs = new Map<number, number>();
+	let hadOwnServers = true;
+	let lastReport = { names: "", atMs: 0 };
 	let timer: Timer | undefined;
 	let isChecking = false;
 	let hasChanged = false;
@@ -74,50 +74,50 @@ export function followIncarnations(
 	async function check(): Promise<boolean> {
 		const nowMs = clock.monotonicMs();
 		const alive = aliveServersByIncarnation(members());
-		const hasOwn = alive.has(own.incarnation);
-		const others = [...alive.keys()].filter((each) => each !== own.incarnation);
+		const hasOwnServers = alive.has(current.incarnation);
+		const others = [...alive.keys()].filter((each) => each !== current.incarnation);
 
-		const sinceMs = (incarnation: number) => (hasOwn === hadOwn ? since.get(incarnation) : undefined) ?? nowMs;
-		since = new Map(others.map((each) => [each, sinceMs(each)]));
-		hadOwn = hasOwn;
+		const sinceMs = (incarnation: number) => (hasOwnServers === hadOwnServers ? aliveSinceMs.get(incarnation) : undefined) ?? nowMs;
+		aliveSinceMs = new Map(others.map((each) => [each, sinceMs(each)]));
+		hadOwnServers = hasOwnServers;
 
-		const aliveForAtLeast = (ms: number) => others.filter((each) => nowMs - (since.get(each) ?? nowMs) >= ms);
-		const isSuccessor = (each: number) => !isServer && each > own.incarnation && !own.copies.includes(each);
-		const newer = aliveForAtLeast(hasOwn ? copyAfterMs : absentMs).filter(isSuccessor);
+		const aliveForAtLeast = (ms: number) => others.filter((each) => nowMs - (aliveSinceMs.get(each) ?? nowMs) >= ms);
+		const isSuccessor = (each: number) => !isServer && each > current.incarnation && !current.copies.includes(each);
+		const newer = aliveForAtLeast(hasOwnServers ? copyAfterMs : absentMs).filter(isSuccessor);
 
 		if (newer.length === 0) {
-			report(aliveForAtLeast(absentMs).flatMap((each) => alive.get(each) ?? []));
-		} else if (hasOwn) {
+			logOtherServers(aliveForAtLeast(absentMs).flatMap((each) => alive.get(each) ?? []));
+		} else if (hasOwnServers) {
 			// The agent's own servers are still running, so the newer incarnations are copies.
-			await change({ ...own, copies: [...own.copies, ...newer].slice(-copiesMax) });
+			await applyChoice({ ...current, copies: [...current.copies, ...newer].slice(-copiesMax) });
 		} else {
-			await change({ ...own, incarnation: Math.max(...newer) });
-			logger.warn(`this agent's servers are gone; from now on it uses only ${describeIncarnation(own.incarnation)}`);
+			await applyChoice({ ...current, incarnation: Math.max(...newer) });
+			logger.warn(`this agent's servers are gone; from now on it uses only ${describeIncarnation(current.incarnation)}`);
 		}
 
 		return others.length > 0;
 	}
 
-	async function change(next: Required<IncarnationChoice>): Promise<void> {
-		await keep(next);
-		own = next;
+	async function applyChoice(next: Required<IncarnationChoice>): Promise<void> {
+		await persist(next);
+		current = next;
 	}
 
 	// Logs the servers of other incarnations, unless the same ones were logged recently.
-	function report(servers: readonly string[]): void {
+	function logOtherServers(servers: readonly string[]): void {
 		const names = servers.toSorted().join(", ");
 		const atMs = clock.monotonicMs();
-		if (names === reported.names && atMs - reported.atMs < reportMs) return;
+		if (names === lastReport.names && atMs - lastReport.atMs < reportMs) return;
 
-		reported = { names, atMs };
+		lastReport = { names, atMs };
 		if (names === "") return;
 		logger.error(
 			"servers of another incarnation of this cluster are in the pool, because a backup was restored; they have different data, and this agent does not use them; run disco status for advice",
-			{ servers: names, uses: describeIncarnation(own.incarnation) },
+			{ servers: names, uses: describeIncarnation(current.incarnation) },
 		);
 	}
 
-	function run(): void {
+	function runCheck(): void {
 		timer = undefined;
 		isChecking = true;
 		hasChanged = false;
@@ -125,7 +125,7 @@ export function followIncarnations(
 		void check()
 			.catch((error: unknown) => {
 				logger.error("failed to store the cluster's incarnation; retrying", { error: errorMessage(error) });
-				since.clear();
+				aliveSinceMs.clear();
 				return true;
 			})
 			.then((seesOthers) => {
@@ -137,7 +137,7 @@ export function followIncarnations(
 	// Schedules a check. If one is running, another follows it.
 	function changed(): void {
 		if (isChecking) hasChanged = true;
-		else if (!isClosed) timer ??= clock.after(checkDelayMs, run);
+		else if (!isClosed) timer ??= clock.after(checkDelayMs, runCheck);
 	}
 
 	return {

@@ -142,7 +142,7 @@ export function readIdentity(dataDir: string): Identity | undefined {
 		text = readFileSync(path, "utf8");
 	} catch (error) {
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
-		throw invalid(path, `it cannot be read: ${errorMessage(error)}`, error);
+		throw invalidIdentityError(path, `it cannot be read: ${errorMessage(error)}`, error);
 	}
 
 	return parseIdentity(path, text);
@@ -154,11 +154,11 @@ export function parseIdentity(path: string, text: string): Identity {
 	try {
 		identity = JSON.parse(text) as Partial<Identity>;
 	} catch (error) {
-		throw invalid(path, "it is damaged; remove it, and join the cluster again with a new token", error);
+		throw invalidIdentityError(path, "it is damaged; remove it, and join the cluster again with a new token", error);
 	}
 
 	if (identity.format !== 1)
-		throw invalid(path, "a newer version of disco wrote it; use that version with this data directory");
+		throw invalidIdentityError(path, "a newer version of disco wrote it; use that version with this data directory");
 	return identity as Identity;
 }
 
@@ -182,7 +182,7 @@ function writeIdentityFile(dataDir: string, identity: Identity): Promise<void> {
 	return writeFileAtomic(identityPath(dataDir), `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
 }
 
-const changes = new InOrder();
+const updateQueue = new InOrder();
 
 /**
  * Updates the stored identity. Several parts of an agent can do this at any time, so updates are serialized and
@@ -192,7 +192,7 @@ export function changeIdentity(
 	dataDir: string,
 	change: (identity: Identity) => Identity,
 ): Promise<Identity | undefined> {
-	return changes.run(async () => {
+	return updateQueue.run(async () => {
 		const identity = readIdentity(dataDir);
 		if (identity === undefined) return undefined;
 
@@ -204,6 +204,6 @@ export function changeIdentity(
 	});
 }
 
-function invalid(path: string, why: string, cause: unknown = undefined): DiscoError {
-	return new DiscoError("IDENTITY_INVALID", `${path}: ${why}`, { cause });
+function invalidIdentityError(path: string, reason: string, cause: unknown = undefined): DiscoError {
+	return new DiscoError("IDENTITY_INVALID", `${path}: ${reason}`, { cause });
 }

@@ -11,13 +11,13 @@ export {
 } from "../../../lib/api/incarnation.ts";
 export {
 	type Applicant,
-	askToJoin,
+	requestJoin,
 	askToRenew,
 	caHash,
 	clockHint,
 	createAgentKey,
 } from "./ask-to-join.ts";
-export { type FirstServer, firstIdentity, type GivenCa, givenSigner } from "./first-identity.ts";
+export { type FirstServer, createFirstIdentity, type ExistingCa, signerFromExistingCa } from "./first-identity.ts";
 export { followIncarnations, type IncarnationChoice, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
 	type CaKey,
@@ -46,16 +46,16 @@ export {
 	bindingLabel,
 	decodeBoundJoinRequest,
 	decodeJoinRequest,
-	isSigned,
+	hasValidSignature,
 	type JoinRequest,
 	type JoinResponse,
 	joinProtocol,
 	provenAddresses,
 	requestBytesMax,
 } from "./messages.ts";
-export { datacenterEntry, datacenterOfEntry, invalidNodeNameMessage } from "./names.ts";
+export { datacenterEntry, parseDatacenterEntry, invalidNodeNameMessage } from "./names.ts";
 export { forgetNewAgent, loadOrCreateNewAgent } from "./new-agent.ts";
-export { routesKeyAbility, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
+export { routesKeyCapability, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
 	type CertifiedAgent,
@@ -63,7 +63,7 @@ export {
 	createSigner,
 	datacenterSigner,
 	findSignerId,
-	ownSigner,
+	signerFromIdentity,
 	parseDatacenterId,
 	type Signer,
 	type SignerAccess,

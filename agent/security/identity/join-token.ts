@@ -49,32 +49,32 @@ export function encodeJoinToken(token: JoinToken): string {
 
 /** Decodes a token. Fails with `JOIN_TOKEN_INVALID` and a message that explains what is wrong. */
 export function decodeJoinToken(text: string): JoinToken {
-	const given = text.trim();
-	if (!given.startsWith("disco-join-"))
-		throw invalid("it does not begin with disco-join-; paste the whole token that a server printed");
-	if (!given.startsWith(prefix)) throw invalid("a newer version of disco created it; upgrade disco on this machine");
+	const trimmed = text.trim();
+	if (!trimmed.startsWith("disco-join-"))
+		throw invalidTokenError("it does not begin with disco-join-; paste the whole token that a server printed");
+	if (!trimmed.startsWith(prefix)) throw invalidTokenError("a newer version of disco created it; upgrade disco on this machine");
 
-	const encoded = given.slice(prefix.length);
-	if (given.length > lengthMax || !/^[\w-]+$/.test(encoded))
-		throw invalid("it contains characters other than letters, digits, hyphens and underscores; copy it again");
+	const encoded = trimmed.slice(prefix.length);
+	if (trimmed.length > lengthMax || !/^[\w-]+$/.test(encoded))
+		throw invalidTokenError("it contains characters other than letters, digits, hyphens and underscores; copy it again");
 
 	const bytes = Buffer.from(encoded, "base64url");
 	const body = bytes.subarray(0, -sizes.checksum);
 	if (body.length < fixedBytes || !timingSafeEqual(bytes.subarray(-sizes.checksum), checksum(body)))
-		throw invalid("it is incomplete or was changed; copy it again");
+		throw invalidTokenError("it is incomplete or was changed; copy it again");
 
-	const part = (start: number, size: number) => body.subarray(start, start + size);
+	const readField = (start: number, size: number) => body.subarray(start, start + size);
 	const kind = kinds[body[0] ?? 0];
-	if (kind === undefined) throw invalid("a newer version of disco created it; upgrade disco on this machine");
+	if (kind === undefined) throw invalidTokenError("a newer version of disco created it; upgrade disco on this machine");
 
 	const [datacenter = "", domain = "", ...others] = body.subarray(fixedBytes).toString().split("\n");
 	const [newDatacenter = "", ...servers] = kind === "datacenter" ? others : ["", ...others];
 
 	return {
 		kind,
-		id: part(1, sizes.id).toString("hex"),
-		secret: part(1 + sizes.id, sizes.secret),
-		authorityHash: part(1 + sizes.id + sizes.secret, sizes.hash),
+		id: readField(1, sizes.id).toString("hex"),
+		secret: readField(1 + sizes.id, sizes.secret),
+		authorityHash: readField(1 + sizes.id + sizes.secret, sizes.hash),
 		datacenter,
 		...(kind === "datacenter" ? { newDatacenter } : {}),
 		domain,
@@ -86,6 +86,6 @@ function checksum(body: Uint8Array): Uint8Array {
 	return createHash("sha256").update(body).digest().subarray(0, sizes.checksum);
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("JOIN_TOKEN_INVALID", `this is not a valid join token: ${why}`);
+function invalidTokenError(reason: string): DiscoError {
+	return new DiscoError("JOIN_TOKEN_INVALID", `this is not a valid join token: ${reason}`);
 }

@@ -108,7 +108,7 @@ export function decodeBoundJoinRequest(line: string): BoundJoinRequest {
  * value must have the size of a channel binding, so that an attacker cannot substitute other data that was signed with
  * the key, such as a TLS handshake.
  */
-export function isSigned({ publicKey, signature, binding }: BoundJoinRequest): boolean {
+export function hasValidSignature({ publicKey, signature, binding }: BoundJoinRequest): boolean {
 	const signed = Buffer.from(binding, "base64");
 	try {
 		return signed.length === bindingBytes && verify("sha256", signed, publicKey, Buffer.from(signature, "base64"));

@@ -7,7 +7,7 @@ export function datacenterEntry(datacenter: string): string {
 }
 
 /** Returns the datacenter in a name built by `datacenterEntry`. */
-export function datacenterOfEntry(node: string): string {
+export function parseDatacenterEntry(node: string): string {
 	return node.replace(/^\*\./, "");
 }
 

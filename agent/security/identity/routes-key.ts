@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
-import { unsealOwn } from "./seal.ts";
+import { unsealWithPrivateKey } from "./seal.ts";
 import type { SignerAccess } from "./signer.ts";
 
 /**
  * An agent adds this marker to `FollowReport.trusts` to announce that it can fetch a new routes key (the balancers'
  * secret). It is not a separate field because servers up to 0.4.0 reject unknown fields.
  */
-export const routesKeyAbility = "routes-key";
+export const routesKeyCapability = "routes-key";
 
 /** Returns an ID for `Identity.routesKey` that does not reveal the key. */
 export function routesKeyId(key: string): string {
@@ -22,5 +22,5 @@ export function unsealRoutesKey(
 	{ nodeId, privateKey }: SignerAccess,
 ): string | undefined {
 	const sealed = rotated?.sealed[nodeId];
-	return sealed === undefined ? undefined : unsealOwn(sealed, privateKey);
+	return sealed === undefined ? undefined : unsealWithPrivateKey(sealed, privateKey);
 }

@@ -39,7 +39,7 @@ export function unseal(sealed: string, key: string): string {
 		decipher.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
 		return decipher.update(bytes.subarray(nonceBytes + tagBytes), undefined, "utf8") + decipher.final("utf8");
 	} catch (error) {
-		throw broken(error);
+		throw sealBrokenError(error);
 	}
 }
 
@@ -56,14 +56,14 @@ export function sealFor(publicKey: string, text: string): string {
 }
 
 /** Decrypts the output of `sealFor` with the agent's private key (PEM). Fails with `SEAL_BROKEN`. */
-export function unsealOwn(sealed: string, privateKey: string): string {
+export function unsealWithPrivateKey(sealed: string, privateKey: string): string {
 	const [ephemeralPublicKey = "", text = ""] = sealed.split(".");
 	const bytes = Buffer.from(ephemeralPublicKey, "base64");
 	try {
-		const theirs = createPublicKey({ key: bytes, type: "spki", format: "der" });
-		return unseal(text, deriveSharedKey(createPrivateKey(privateKey), theirs, bytes));
+		const senderKey = createPublicKey({ key: bytes, type: "spki", format: "der" });
+		return unseal(text, deriveSharedKey(createPrivateKey(privateKey), senderKey, bytes));
 	} catch (error) {
-		throw broken(error);
+		throw sealBrokenError(error);
 	}
 }
 
@@ -72,7 +72,7 @@ function deriveSharedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint
 	return Buffer.from(hkdfSync("sha256", secret, salt, "disco seal", 32)).toString("base64");
 }
 
-function broken(cause: unknown): DiscoError {
+function sealBrokenError(cause: unknown): DiscoError {
 	return new DiscoError(
 		"SEAL_BROKEN",
 		"this server cannot decrypt the key of the cluster's CA: its identity file belongs to another cluster; join this server to the cluster again",

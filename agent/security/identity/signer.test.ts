@@ -4,12 +4,12 @@ import { connect, createServer } from "node:tls";
 import { expect, it } from "vitest";
 import { createAgentKey } from "./ask-to-join.ts";
 import type { Identity } from "./identity.ts";
-import { sealFor, unsealOwn } from "./seal.ts";
+import { sealFor, unsealWithPrivateKey } from "./seal.ts";
 import {
 	caId,
 	createSigner,
 	datacenterSigner,
-	ownSigner,
+	signerFromIdentity,
 	type Signer,
 	type SignerAccess,
 	signAgentCertificate,
@@ -112,7 +112,7 @@ it("finds the certificate of a key that was stored before the first CA rotation"
 	const { sealKey, ...first } = createSigner("first", { nowMs, servers: {} });
 	const { certificate: next } = createSigner("second", { nowMs, servers });
 	const identity = { authorities: [next, first.certificate], authorityKey: { sealed: first.sealedKey, sealKey } };
-	const signer = ownSigner(identity as unknown as Identity) ?? first;
+	const signer = signerFromIdentity(identity as unknown as Identity) ?? first;
 	const { cert } = certified(signer, { own: { ...access, sealKey } });
 	expect(new X509Certificate(cert).verify(new X509Certificate(first.certificate).publicKey)).toBe(true);
 	expect(signer.certificate).toBe(first.certificate);
@@ -120,7 +120,7 @@ it("finds the certificate of a key that was stored before the first CA rotation"
 
 it("detects changes of a text that was encrypted for an agent", () => {
 	const sealed = sealFor(publicOf(server), "secret");
-	expect(unsealOwn(sealed, server)).toBe("secret");
-	expect(() => unsealOwn(`A${sealed.slice(1)}`, server)).toThrow(/cannot decrypt/);
-	expect(() => unsealOwn(sealed.replace(/.{4}$/, "AAAA"), server)).toThrow(/cannot decrypt/);
+	expect(unsealWithPrivateKey(sealed, server)).toBe("secret");
+	expect(() => unsealWithPrivateKey(`A${sealed.slice(1)}`, server)).toThrow(/cannot decrypt/);
+	expect(() => unsealWithPrivateKey(sealed.replace(/.{4}$/, "AAAA"), server)).toThrow(/cannot decrypt/);
 });

@@ -3,7 +3,7 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Ca, createCa, createCertificate, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { caHash } from "./ask-to-join.ts";
 import type { CaKey, Identity } from "./identity.ts";
-import { createSealKey, seal, sealFor, unseal, unsealOwn } from "./seal.ts";
+import { createSealKey, seal, sealFor, unseal, unsealWithPrivateKey } from "./seal.ts";
 
 /** Validity in days of an agent's certificate. Agents renew it after a third of this time. */
 const certificateDays = 90;
@@ -68,21 +68,21 @@ export function caId(certificate: string): string {
  * Caches each signer's seal key with the credentials that unlocked it, because thousands of agents may renew their
  * certificates at the same time.
  */
-const sealKeyCache = new WeakMap<Signer, SignerAccess & { readonly found: string }>();
+const sealKeyCache = new WeakMap<Signer, SignerAccess & { readonly unlocked: string }>();
 
 /** Returns the seal key of a signer. Fails with `SEAL_BROKEN` if this server does not have it. */
 export function unlockSealKey(signer: Signer, { nodeId, privateKey, sealKey }: SignerAccess): string {
-	const last = sealKeyCache.get(signer);
-	if (last?.nodeId === nodeId && last.privateKey === privateKey && last.sealKey === sealKey) return last.found;
+	const cached = sealKeyCache.get(signer);
+	if (cached?.nodeId === nodeId && cached.privateKey === privateKey && cached.sealKey === sealKey) return cached.unlocked;
 
 	const { sealedKey, sealKeys } = signer;
 	const encrypted = Object.hasOwn(sealKeys, nodeId) ? sealKeys[nodeId] : undefined;
-	const found = encrypted === undefined ? sealKey : unsealOwn(encrypted, privateKey);
+	const unlocked = encrypted === undefined ? sealKey : unsealWithPrivateKey(encrypted, privateKey);
 	// Throws if this is the wrong seal key.
-	unseal(sealedKey, found);
+	unseal(sealedKey, unlocked);
 
-	sealKeyCache.set(signer, { nodeId, privateKey, sealKey, found });
-	return found;
+	sealKeyCache.set(signer, { nodeId, privateKey, sealKey, unlocked });
+	return unlocked;
 }
 
 /** Returns the signer's data in the form that a server's identity file stores. Fails with `SEAL_BROKEN`. */
@@ -92,7 +92,7 @@ export function toCaKey(signer: Signer, access: SignerAccess): CaKey {
 }
 
 /** Returns the signer that is stored in a server's identity, or undefined on a client. */
-export function ownSigner({ authorities, authorityKey }: Identity): Signer | undefined {
+export function signerFromIdentity({ authorities, authorityKey }: Identity): Signer | undefined {
 	if (authorityKey === undefined) return undefined;
 	const { sealed: sealedKey, certificate = authorities.at(-1) ?? "", chain = [] } = authorityKey;
 	return { certificate, chain, sealedKey, sealKeys: {} };
@@ -134,7 +134,7 @@ export function createSigner(
 
 	return {
 		certificate,
-		chain: previous === undefined ? [] : chainFrom(previous, { certificate, commonName, nowMs: fromMs }),
+		chain: previous === undefined ? [] : buildCrossSignedChain(previous, { certificate, commonName, nowMs: fromMs }),
 		sealedKey: seal(privateKey, sealKey),
 		sealKeys: Object.fromEntries(Object.entries(servers).map(([id, key]) => [id, sealFor(key, sealKey)])),
 		sealKey,
@@ -145,7 +145,7 @@ export function createSigner(
  * Cross-signs a new CA with the current signer, and returns the certificates that link it to the previous CAs, newest
  * first. The last one is self-signed, unless the chain has been cut at `chainMax`.
  */
-function chainFrom(
+function buildCrossSignedChain(
 	{ signer, access }: { readonly signer: Signer; readonly access: SignerAccess },
 	next: { readonly certificate: string; readonly commonName: string; readonly nowMs: number },
 ): readonly string[] {
@@ -156,7 +156,7 @@ function chainFrom(
 			publicKey: createPublicKey(next.certificate),
 			days: caDays,
 			nowMs: next.nowMs,
-			authority: { permittedDomains: [] },
+			caConstraints: { permittedDomains: [] },
 		},
 		createPrivateKey(unseal(signer.sealedKey, unlockSealKey(signer, access))),
 	);

@@ -10,7 +10,7 @@ import {
 	isRoleName,
 	namedResources,
 	parsePolicy,
-	wholeResources,
+	unnamedResources,
 } from "./index.ts";
 
 interface Scenario {
@@ -43,7 +43,7 @@ describe("built-in policies and tokens", () => {
 	});
 
 	it("allow everything, or reading everything", () => {
-		const resources = [...namedResources, ...wholeResources];
+		const resources = [...namedResources, ...unnamedResources];
 		const allowed = ({ rules, name }: BuiltinPolicy, access: "read" | "write") => {
 			const policy = parsePolicy(rules, name);
 			expect(policy.warnings).toEqual([]);

@@ -71,16 +71,16 @@ const policyHashes = new WeakMap<HashedPolicy, () => Steps<Uint8Array>>();
 
 /** Works like `policyHash`, for a role. */
 export function roleHash(role: HashedRole): Uint8Array {
-	return hashStrings([role.name, role.description, ...role.policies, ...identityTexts(role)]);
+	return hashStrings([role.name, role.description, ...role.policies, ...identityStrings(role)]);
 }
 
 /** Works like `policyHash`, for a token. The hash does not cover the secret. */
 export function tokenHash(token: HashedToken): Uint8Array {
 	const scope = token.local ? "local" : "global";
-	return hashStrings([token.description, scope, ...token.policies, ...token.roles, ...identityTexts(token)]);
+	return hashStrings([token.description, scope, ...token.policies, ...token.roles, ...identityStrings(token)]);
 }
 
-function identityTexts(grants: HashedGrants): readonly string[] {
+function identityStrings(grants: HashedGrants): readonly string[] {
 	return [
 		...grants.serviceIdentities.flatMap(({ service, datacenters }) => [service, ...datacenters]),
 		...grants.nodeIdentities.flatMap(({ node, datacenter }) => [node, datacenter]),

@@ -1,17 +1,17 @@
 import type { Permission } from "./authorizer.ts";
 import { defaultAllows, levelGrants, type Permissions } from "./permissions.ts";
-import { type Rule, type RuleWords, wholeResources } from "./rule.ts";
+import { type Rule, type RuleContent, unnamedResources } from "./rule.ts";
 import type { Decision } from "./rule-table.ts";
 
 /** The reasons why a request is allowed or denied. */
 export interface Explanation {
 	readonly allowed: boolean;
 	/** The deciding rule, or undefined if the default policy decided. */
-	readonly decided: Rule | undefined;
+	readonly decidingRule: Rule | undefined;
 	/** Rules that also match but do not apply, strongest first. */
 	readonly overruled: readonly Overruled[];
 	/** The smallest policy that would allow a denied request if it were added. Empty if no policy can allow it. */
-	readonly missing: readonly RuleWords[];
+	readonly missing: readonly RuleContent[];
 	/** Rules that no other policy can override. They have to be changed before the request can be allowed. */
 	readonly blocking: readonly Rule[];
 	/**
@@ -34,14 +34,14 @@ export function explain(permissions: Permissions, permission: Permission, name: 
 	const allowed = permissions.allows(permission, name);
 
 	// A denied request is fixed by an exact rule for its name, or by the single rule of a resource without names.
-	const match = wholeResources.includes(resource) ? "whole" : "exact";
+	const match = unnamedResources.includes(resource) ? "whole" : "exact";
 	// Only keys have the level `list`. For other resources, the lowest level that includes it is `write`.
 	const level = access === "list" && resource !== "key" ? "write" : access;
-	const needed = allowed ? [] : [{ wanted: { resource, match, name, level } as const, present: decision }];
+	const needed = allowed ? [] : [{ required: { resource, match, name, level } as const, current: decision }];
 
-	const narrow = allowed ? undefined : permissions.findNarrow(resource, name);
-	const tooNarrow = narrow !== undefined && levelGrants(narrow.level, access) ? narrow.rules[0] : undefined;
-	return { allowed, ...decidedBy(decision), ...remedy(needed), tooNarrow };
+	const narrower = allowed ? undefined : permissions.findTooNarrow(resource, name);
+	const tooNarrow = narrower !== undefined && levelGrants(narrower.level, access) ? narrower.rules[0] : undefined;
+	return { allowed, ...splitDecision(decision), ...findRemedy(needed), tooNarrow };
 }
 
 /**
@@ -50,40 +50,40 @@ export function explain(permissions: Permissions, permission: Permission, name: 
  */
 export function explainTree(permissions: Permissions, prefix: string): Explanation {
 	const { base, weaker } = permissions.findTree(prefix);
-	const tree: RuleWords = { resource: "key", match: "prefix", name: prefix, level: "write" };
+	const treeRule: RuleContent = { resource: "key", match: "prefix", name: prefix, level: "write" };
 	const isCovered =
 		base === undefined ? defaultAllows(permissions.defaultPolicy, "key") : levelGrants(base.level, "write");
 
-	const within = weaker.filter((decision) => decision !== base);
+	const weakerInside = weaker.filter((decision) => decision !== base);
 	const needed = [
-		...(isCovered ? [] : [{ wanted: tree, present: base }]),
-		...within.map((decision) => {
+		...(isCovered ? [] : [{ required: treeRule, current: base }]),
+		...weakerInside.map((decision) => {
 			const [{ resource, match, name }] = decision.rules;
-			return { wanted: { resource, match, name, level: "write" } as const, present: decision };
+			return { required: { resource, match, name, level: "write" } as const, current: decision };
 		}),
 	];
 
 	// If the tree as a whole is writable, the first weaker rule inside it is what denies the request.
-	const [first] = within;
-	const { decided, overruled } = decidedBy(isCovered && first !== undefined ? first : base);
-	return { allowed: permissions.allowsTree(prefix), decided, overruled, ...remedy(needed), tooNarrow: undefined };
+	const [first] = weakerInside;
+	const { decidingRule, overruled } = splitDecision(isCovered && first !== undefined ? first : base);
+	return { allowed: permissions.allowsTree(prefix), decidingRule, overruled, ...findRemedy(needed), tooNarrow: undefined };
 }
 
 /** Returns the deciding rule, and the other rules that match the same name. */
-function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" | "overruled"> {
-	if (decision === undefined) return { decided: undefined, overruled: [] };
+function splitDecision(decision: Decision | undefined): Pick<Explanation, "decidingRule" | "overruled"> {
+	if (decision === undefined) return { decidingRule: undefined, overruled: [] };
 
-	const [decided, ...same] = decision.rules;
-	const overruled: Overruled[] = same.map((rule) => ({
+	const [decidingRule, ...sameName] = decision.rules;
+	const overruled: Overruled[] = sameName.map((rule) => ({
 		rule,
-		because: rule.level === decided.level ? "it grants the same access" : `${decided.level} takes precedence`,
+		because: rule.level === decidingRule.level ? "it grants the same access" : `${decidingRule.level} takes precedence`,
 	}));
 
-	const because = decided.match === "exact" ? "the exact name takes precedence" : "a longer prefix takes precedence";
-	for (let { wider } = decision; wider !== undefined; wider = wider.wider) {
-		overruled.push(...wider.rules.map((rule) => ({ rule, because })));
+	const because = decidingRule.match === "exact" ? "the exact name takes precedence" : "a longer prefix takes precedence";
+	for (let { parent } = decision; parent !== undefined; parent = parent.parent) {
+		overruled.push(...parent.rules.map((rule) => ({ rule, because })));
 	}
-	return { decided, overruled };
+	return { decidingRule, overruled };
 }
 
 /**
@@ -91,13 +91,13 @@ function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" 
  * names. If an existing `deny` rule has the same name and match type, it takes precedence over any added rule, so it is
  * returned as `blocking` instead.
  */
-function remedy(
-	needed: readonly { readonly wanted: RuleWords; readonly present: Decision | undefined }[],
+function findRemedy(
+	needed: readonly { readonly required: RuleContent; readonly current: Decision | undefined }[],
 ): Pick<Explanation, "missing" | "blocking"> {
-	const blocking = needed.flatMap(({ wanted, present }) => {
-		const [rule] = present?.rules ?? [];
-		const isSame = rule?.match === wanted.match && rule.name === wanted.name;
-		return isSame ? (present?.rules ?? []).filter(({ level }) => level === "deny") : [];
+	const blocking = needed.flatMap(({ required, current }) => {
+		const [rule] = current?.rules ?? [];
+		const hasSameScope = rule?.match === required.match && rule.name === required.name;
+		return hasSameScope ? (current?.rules ?? []).filter(({ level }) => level === "deny") : [];
 	});
-	return { missing: blocking.length > 0 ? [] : needed.map(({ wanted }) => wanted), blocking };
+	return { missing: blocking.length > 0 ? [] : needed.map(({ required }) => required), blocking };
 }

@@ -1,6 +1,6 @@
 import type { DefaultPolicy } from "./permissions.ts";
 import { compilePermissions } from "./permissions.ts";
-import { namedResources, type Policy, type Rule, ruleText, wholeResources } from "./rule.ts";
+import { namedResources, type Policy, type Rule, formatRule, unnamedResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 
 /** A permission that a request needs, together with its display name, such as `key:write`. */
@@ -9,27 +9,27 @@ export interface NamedNeed extends Need {
 }
 
 /** Consul's name for the permission to delete a tree of keys. */
-const tree = "key:write-prefix";
+const treePermissionName = "key:write-prefix";
 
 /** All permissions, keyed by the names that users type. */
 export const permissionNames: ReadonlyMap<string, Need["permission"]> = new Map<string, Need["permission"]>([
-	...[...namedResources, ...wholeResources].flatMap((resource) =>
+	...[...namedResources, ...unnamedResources].flatMap((resource) =>
 		(["read", "write"] as const).map((access) => [`${resource}:${access}`, { resource, access }] as const),
 	),
 	["key:list", { resource: "key", access: "list" }],
-	[tree, "tree"],
+	[treePermissionName, "tree"],
 ]);
 
 /** Returns the name of a permission, as in `permissionNames`. */
-export function nameOfPermission(permission: Need["permission"]): string {
-	return permission === "tree" ? tree : `${permission.resource}:${permission.access}`;
+export function formatPermission(permission: Need["permission"]): string {
+	return permission === "tree" ? treePermissionName : `${permission.resource}:${permission.access}`;
 }
 
 /**
  * Returns whether a permission applies to named objects, such as keys, rather than to a whole resource such as
  * `operator`.
  */
-export function hasName(permission: Need["permission"]): boolean {
+export function isNamedPermission(permission: Need["permission"]): boolean {
 	return permission === "tree" || namedResources.includes(permission.resource);
 }
 
@@ -40,15 +40,15 @@ export function hasName(permission: Need["permission"]): boolean {
 export function explainNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
 	const permissions = compilePermissions(policies, defaultPolicy);
 	const explained = needs.map((need) => {
-		const { allowed, decided, overruled, blocking, missing, tooNarrow } = explainNeed(permissions, need);
+		const { allowed, decidingRule, overruled, blocking, missing, tooNarrow } = explainNeed(permissions, need);
 		return {
 			Permission: need.permissionName,
 			Name: need.name,
 			Allowed: allowed,
-			Rule: decided === undefined ? null : ruleJson(decided),
+			Rule: decidingRule === undefined ? null : ruleJson(decidingRule),
 			Overruled: overruled.map(({ rule, because }) => ({ ...ruleJson(rule), Reason: because })),
 			Blocking: blocking.map(ruleJson),
-			Missing: missing.map((rule) => ruleText(rule)).join("\n"),
+			Missing: missing.map((rule) => formatRule(rule)).join("\n"),
 			TooNarrow: tooNarrow === undefined ? null : ruleJson(tooNarrow),
 		};
 	});
@@ -56,7 +56,7 @@ export function explainNeeds(policies: readonly Policy[], defaultPolicy: Default
 	return {
 		Allowed: explained.every(({ Allowed }) => Allowed),
 		Smallest: smallestPolicy(policies, defaultPolicy, needs)
-			.map((rule) => ruleText(rule))
+			.map((rule) => formatRule(rule))
 			.join("\n"),
 		DefaultPolicy: defaultPolicy,
 		Needs: explained,
@@ -64,5 +64,5 @@ export function explainNeeds(policies: readonly Policy[], defaultPolicy: Default
 }
 
 function ruleJson(rule: Rule): { readonly Policy: string; readonly Line: number; readonly Text: string } {
-	return { Policy: rule.policy, Line: rule.line, Text: ruleText(rule) };
+	return { Policy: rule.policy, Line: rule.line, Text: formatRule(rule) };
 }

@@ -27,18 +27,18 @@ export interface PolicyText {
  * templates, for example from newer versions, grant nothing.
  */
 export function grantedPolicies(granted: Granted, datacenter: string): readonly PolicyText[] {
-	const isValid = ({ datacenters }: { readonly datacenters: readonly string[] }) =>
+	const appliesHere = ({ datacenters }: { readonly datacenters: readonly string[] }) =>
 		datacenters.length === 0 || datacenters.includes(datacenter);
 
 	return [
-		...granted.policies.filter(isValid).map(({ name, rules }) => ({ name, rules })),
+		...granted.policies.filter(appliesHere).map(({ name, rules }) => ({ name, rules })),
 		...granted.serviceIdentities
-			.filter(isValid)
+			.filter(appliesHere)
 			.map(({ service }) => ({ name: `service identity ${service}`, rules: serviceIdentityRules(service) })),
 		...granted.nodeIdentities
 			.filter((identity) => identity.datacenter === datacenter)
 			.map(({ node }) => ({ name: `node identity ${node}`, rules: nodeIdentityRules(node) })),
-		...granted.templatedPolicies.filter(isValid).flatMap(({ template, name }) => {
+		...granted.templatedPolicies.filter(appliesHere).flatMap(({ template, name }) => {
 			const found = policyTemplates.find((each) => each.name === template);
 			return found === undefined ? [] : [{ name: `${template} ${name}`.trimEnd(), rules: found.rules(name) }];
 		}),

@@ -14,10 +14,10 @@ export {
 } from "./builtin.ts";
 export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
-export { explainNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
+export { explainNeeds, isNamedPermission, type NamedNeed, formatPermission, permissionNames } from "./explained.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
 export { createPermissionsObserver } from "./observed-permissions.ts";
-export { parsePolicy, readPolicy } from "./parse-policy.ts";
+export { parsePolicy, parsePolicyInSteps } from "./parse-policy.ts";
 export { compileInSteps, compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
 export { PermissionsCache } from "./permissions-cache.ts";
 export type { PermissionsSource, TokenPermissions } from "./permissions-source.ts";
@@ -27,9 +27,9 @@ export {
 	namedResources,
 	type Policy,
 	type Rule,
-	type RuleWords,
-	ruleText,
-	wholeResources,
+	type RuleContent,
+	formatRule,
+	unnamedResources,
 } from "./rule.ts";
 export { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 export { suggestedPolicy } from "./suggested-policy.ts";

@@ -21,13 +21,13 @@ export function createPermissionsObserver(
 	// The wrapped lookup results, by original result and then by client address.
 	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
 	// The wrappers, by the permissions that they wrap and then by token and client address.
-	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
+	let wrappers = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
 
 	return <Found extends TokenPermissions>(found: Found): Found => {
 		if (uses.minute !== minute) {
 			cache = new WeakMap();
-			byToken = new WeakMap();
+			wrappers = new WeakMap();
 			({ minute } = uses);
 		}
 
@@ -37,13 +37,13 @@ export function createPermissionsObserver(
 		if (cached !== undefined) return cached as Found;
 
 		const { permissions, accessorId } = found;
-		if (!isExplainable(permissions)) return found;
+		if (!isCompiled(permissions)) return found;
 
-		const observed = byToken.get(permissions) ?? new Map<string, Authorizer>();
-		byToken.set(permissions, observed);
+		const byTokenAndAddress = wrappers.get(permissions) ?? new Map<string, Authorizer>();
+		wrappers.set(permissions, byTokenAndAddress);
 		const key = `${accessorId} ${address}`;
-		const wrapper = observed.get(key) ?? new Wrapper(permissions, accessorId, uses);
-		observed.set(key, wrapper);
+		const wrapper = byTokenAndAddress.get(key) ?? new Wrapper(permissions, accessorId, uses);
+		byTokenAndAddress.set(key, wrapper);
 
 		const result = { ...found, permissions: wrapper };
 		cache.set(found, (cache.get(found) ?? new Map()).set(address, result));
@@ -52,7 +52,7 @@ export function createPermissionsObserver(
 }
 
 /** Returns whether these are compiled policies, which can tell whether a rule or the default policy decided. */
-function isExplainable(permissions: Authorizer): permissions is Permissions {
+function isCompiled(permissions: Authorizer): permissions is Permissions {
 	return "findTree" in permissions;
 }
 
@@ -75,7 +75,7 @@ class ObservedPermissions implements Permissions {
 	allows(permission: Permission, name: string): boolean {
 		if (!this.#permissions.allows(permission, name)) return false;
 		if (this.#permissions.find(permission.resource, name) === undefined) {
-			this.note({ permission, name });
+			this.record({ permission, name });
 		}
 		return true;
 	}
@@ -83,7 +83,7 @@ class ObservedPermissions implements Permissions {
 	allowsTree(prefix: string): boolean {
 		if (!this.#permissions.allowsTree(prefix)) return false;
 		if (this.#permissions.findTree(prefix).base === undefined) {
-			this.note({ permission: "tree", name: prefix });
+			this.record({ permission: "tree", name: prefix });
 		}
 		return true;
 	}
@@ -92,16 +92,16 @@ class ObservedPermissions implements Permissions {
 		return this.#permissions.allowsEvery(permission) && this.allows(permission, "");
 	}
 
-	protected note(need: Need): void {
-		this.#uses.note(this.#accessorId, need);
+	protected record(need: Need): void {
+		this.#uses.record(this.#accessorId, need);
 	}
 
 	find(resource: Resource, name: string): Decision | undefined {
 		return this.#permissions.find(resource, name);
 	}
 
-	findNarrow(resource: Resource, name: string): Decision | undefined {
-		return this.#permissions.findNarrow(resource, name);
+	findTooNarrow(resource: Resource, name: string): Decision | undefined {
+		return this.#permissions.findTooNarrow(resource, name);
 	}
 
 	findTree(prefix: string): TreeDecisions {
@@ -117,12 +117,12 @@ class CountedPermissions extends ObservedPermissions {
 	override allows(permission: Permission, name: string): boolean {
 		if (super.allows(permission, name)) return true;
 		if (permission.resource === "acl") return false;
-		this.note({ permission, name });
+		this.record({ permission, name });
 		return true;
 	}
 
 	override allowsTree(prefix: string): boolean {
-		if (!super.allowsTree(prefix)) this.note({ permission: "tree", name: prefix });
+		if (!super.allowsTree(prefix)) this.record({ permission: "tree", name: prefix });
 		return true;
 	}
 

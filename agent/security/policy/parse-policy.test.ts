@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parsePolicy, ruleText } from "./index.ts";
-import { hclText } from "./rule.ts";
+import { parsePolicy, formatRule } from "./index.ts";
+import { quoteHcl } from "./rule.ts";
 
 function rulesOf(text: string): string[] {
-	return parsePolicy(text, "web").rules.map((rule) => `${rule.line} ${ruleText(rule)}`);
+	return parsePolicy(text, "web").rules.map((rule) => `${rule.line} ${formatRule(rule)}`);
 }
 
 describe("parsePolicy", () => {
@@ -127,8 +127,8 @@ describe("parsePolicy", () => {
 		fc.assert(
 			fc.property(fc.array(part, { maxLength: 5 }), (parts) => {
 				const name = parts.join("");
-				expect(hclText(name)).toMatch(/^[^\n\r]*$/);
-				const [rule] = parsePolicy(`key ${hclText(name)} { policy = "read" }`, "web").rules;
+				expect(quoteHcl(name)).toMatch(/^[^\n\r]*$/);
+				const [rule] = parsePolicy(`key ${quoteHcl(name)} { policy = "read" }`, "web").rules;
 				expect(rule?.name).toBe(name);
 			}),
 			{ numRuns: 500 },

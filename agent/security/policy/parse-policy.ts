@@ -10,7 +10,7 @@ import {
 import { quoteShort } from "../../../lib/text/index.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Resource } from "./authorizer.ts";
-import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
+import { type Level, namedResources, type Policy, type Rule, unnamedResources } from "./rule.ts";
 
 /**
  * Resources that are accepted but ignored. Policies from Consul clusters with a service mesh contain them, but disco
@@ -18,11 +18,11 @@ import { type Level, namedResources, type Policy, type Rule, wholeResources } fr
  */
 const ignoredResources: readonly string[] = ["mesh", "peering"];
 /** The keys of resources without names, whose rules have the form `operator = "read"`. */
-const wholeKeys: readonly string[] = [...wholeResources, ...ignoredResources];
+const unnamedKeys: readonly string[] = [...unnamedResources, ...ignoredResources];
 const knownKeys: readonly string[] = [
 	...namedResources,
 	...namedResources.map((each) => `${each}_prefix`),
-	...wholeKeys,
+	...unnamedKeys,
 ];
 
 /** Maximum number of problems that one error lists. */
@@ -40,11 +40,11 @@ const itemsPerStep = 512;
  * `NAME:LINE:COLUMN: `.
  */
 export function parsePolicy(text: string, name: string): Policy {
-	return withoutPause(readPolicy(text, name));
+	return withoutPause(parsePolicyInSteps(text, name));
 }
 
 /** Works like `parsePolicy`, but yields regularly so that a large policy does not block other work. */
-export function* readPolicy(text: string, name: string): Steps<Policy> {
+export function* parsePolicyInSteps(text: string, name: string): Steps<Policy> {
 	const reader = new RuleReader(name);
 	if (/\S/.test(text)) yield* reader.readAll(yield* readLenientConfig(text, name));
 
@@ -62,41 +62,41 @@ class RuleReader {
 	readonly rules: Rule[] = [];
 	readonly errors: string[] = [];
 	readonly warnings: string[] = [];
-	readonly #policy: string;
-	#count = 0;
+	readonly #policyName: string;
+	#itemCount = 0;
 
 	constructor(policy: string) {
-		this.#policy = policy;
+		this.#policyName = policy;
 	}
 
 	*readAll(top: ConfigObject): Steps<void> {
-		const wholes: ConfigEntry[] = [];
+		const unnamedEntries: ConfigEntry[] = [];
 		for (const entry of top.entries) {
 			if (this.#isPauseDue()) yield;
 
 			const key = entry.key.toLowerCase();
 			const resource = namedResources.find((each) => key === each || key === `${each}_prefix`);
 			if (resource !== undefined) yield* this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
-			else if (wholeKeys.includes(key)) wholes.push(entry);
+			else if (unnamedKeys.includes(key)) unnamedEntries.push(entry);
 			else this.#warnUnknown(entry, "resource", knownKeys);
 		}
 
-		for (const key of wholeKeys) this.#readWhole(findLastEntry(wholes, key, this.#warnOverridden), key);
+		for (const key of unnamedKeys) this.#readUnnamed(findLastEntry(unnamedEntries, key, this.#warnOverridden), key);
 	}
 
 	#isPauseDue(): boolean {
-		return ++this.#count % itemsPerStep === 0;
+		return ++this.#itemCount % itemsPerStep === 0;
 	}
 
 	/** Reads a rule without a name, such as `operator = "read"`. An empty string is the same as no rule. */
-	#readWhole(entry: ConfigEntry | undefined, key: string): void {
+	#readUnnamed(entry: ConfigEntry | undefined, key: string): void {
 		if (entry === undefined || entry.value.kind === "null") return;
 		if (entry.value.kind === "string" && entry.value.value === "") return;
 
 		const level = this.#readLevel(entry.value, key, /* allowsList */ false);
-		const resource = wholeResources.find((each) => each === key);
+		const resource = unnamedResources.find((each) => each === key);
 		if (level === undefined || resource === undefined) return;
-		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policy, line: entry.at.line });
+		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policyName, line: entry.at.line });
 	}
 
 	/**
@@ -138,7 +138,7 @@ class RuleReader {
 	}
 
 	// Reads one block, such as `{ policy = "read" }`. `path` describes the rule in messages, for example `key "a"`.
-	*#readBlock(block: ConfigObject, path: string, rule: RulePlace): Steps<void> {
+	*#readBlock(block: ConfigObject, path: string, rule: RuleHeader): Steps<void> {
 		const fields = rule.resource === "service" ? ["policy", "intentions"] : ["policy"];
 		for (const entry of block.entries) {
 			if (this.#isPauseDue()) yield;
@@ -158,18 +158,18 @@ class RuleReader {
 		if (!isEmpty) this.#readLevel(intentions.value, `intentions of ${path}`, /* allowsList */ false);
 	}
 
-	#add(level: Level | undefined, { resource, match, name, at }: RulePlace): void {
+	#add(level: Level | undefined, { resource, match, name, at }: RuleHeader): void {
 		if (level === undefined) return;
-		this.rules.push({ resource, match, name, level, policy: this.#policy, line: at.line });
+		this.rules.push({ resource, match, name, level, policy: this.#policyName, line: at.line });
 	}
 
 	/** Reads a level case-insensitively, as Consul does. `list` is valid only if `allowsList` is true. */
-	#readLevel(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
+	#readLevel(node: ConfigNode, path: string, allowsList: boolean): Level | undefined {
 		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
-		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
+		if (level === "deny" || level === "read" || level === "write" || (allowsList && level === "list")) return level;
 
 		const found = describeNode(node);
-		const expected = hasList ? "deny, read, list or write" : "deny, read or write";
+		const expected = allowsList ? "deny, read, list or write" : "deny, read or write";
 		this.#error(node.at, `${path}: expected ${expected}, but got ${found}`);
 		return undefined;
 	}
@@ -197,15 +197,15 @@ class RuleReader {
 	}
 }
 
-const kinds = { bool: "a boolean", null: "null", list: "a list", object: "a block" } as const;
+const kindDescriptions = { bool: "a boolean", null: "null", list: "a list", object: "a block" } as const;
 
 function describeNode(node: ConfigNode): string {
 	if (node.kind === "string") return quoteShort(node.value);
-	return node.kind === "number" ? node.text : kinds[node.kind];
+	return node.kind === "number" ? node.text : kindDescriptions[node.kind];
 }
 
 /** The part of a rule that comes before its block, and its position in the text. */
-type RulePlace = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
+type RuleHeader = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
 
 function formatPosition({ file, line, column }: Position): string {
 	return `${file}:${line}:${column}`;

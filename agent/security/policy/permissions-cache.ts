@@ -1,7 +1,7 @@
 import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
-import { readPolicy } from "./parse-policy.ts";
+import { parsePolicyInSteps } from "./parse-policy.ts";
 import { compileInSteps, type DefaultPolicy, type Permissions } from "./permissions.ts";
 import type { Policy } from "./rule.ts";
 
@@ -44,14 +44,14 @@ export class PermissionsCache {
 		// The order of policies does not affect any decision, so sort them to get one cache key for each set.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [cacheKey(text), text]));
 		const keys = [...texts.keys()].sort();
-		return cached(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
+		return getOrCompute(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
 	}
 
 	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Permissions> {
 		const policies: Policy[] = [];
 		for (const key of keys) {
 			const { name, rules } = texts.get(key) as PolicyText;
-			policies.push(yield* cached(this.#policies, key, () => readPolicy(rules, name)));
+			policies.push(yield* getOrCompute(this.#policies, key, () => parsePolicyInSteps(rules, name)));
 			if (policies.length % policiesPerStep === 0) yield;
 		}
 		return yield* compileInSteps(policies, this.#defaultPolicy);
@@ -61,12 +61,12 @@ export class PermissionsCache {
 /**
  * Returns the cached computation for a key, and starts it if there is none. The computation may still be in progress.
  */
-function cached<Value>(
+function getOrCompute<Value>(
 	cache: BoundedMap<string, () => Steps<Value>>,
 	key: string,
-	make: () => Steps<Value>,
+	compute: () => Steps<Value>,
 ): Steps<Value> {
-	const steps = cache.peek(key) ?? sharedSteps(make());
+	const steps = cache.peek(key) ?? sharedSteps(compute());
 	cache.set(key, steps);
 	return steps();
 }

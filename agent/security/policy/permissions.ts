@@ -1,6 +1,6 @@
 import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
-import { type Level, namedResources, type Policy, wholeResources } from "./rule.ts";
+import { type Level, namedResources, type Policy, unnamedResources } from "./rule.ts";
 import { type Decision, RuleTable } from "./rule-table.ts";
 
 /** The decision for names that no rule matches (`acl.default_policy`). */
@@ -18,7 +18,7 @@ export interface Permissions extends Authorizer {
 	 * Returns the decision of the longest exact rule whose name is a proper prefix of `name`, such as `key "app/"` for
 	 * `app/db`. That rule does not apply to `name`, but its author probably meant it to, so it helps to explain a denial.
 	 */
-	findNarrow(resource: Resource, name: string): Decision | undefined;
+	findTooNarrow(resource: Resource, name: string): Decision | undefined;
 	/** Returns whether the permission applies to all names, including those that do not exist yet. */
 	allowsEvery(permission: Permission): boolean;
 	/** Returns the decisions that apply to deleting a tree of keys. */
@@ -48,7 +48,7 @@ type Tables = Readonly<Record<Resource, RuleTable>>;
 export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Permissions> {
 	const rules = policies.flatMap((policy) => policy.rules);
 	const tables: Partial<Record<Resource, RuleTable>> = {};
-	for (const resource of [...namedResources, ...wholeResources])
+	for (const resource of [...namedResources, ...unnamedResources])
 		tables[resource] = yield* RuleTable.of(rules.filter((rule) => rule.resource === resource));
 	return new CompiledPermissions(tables as Tables, defaultPolicy);
 }
@@ -96,8 +96,8 @@ class CompiledPermissions implements Permissions {
 		return this.#tables[resource].find(name);
 	}
 
-	findNarrow(resource: Resource, name: string): Decision | undefined {
-		return this.#tables[resource].narrow(name);
+	findTooNarrow(resource: Resource, name: string): Decision | undefined {
+		return this.#tables[resource].findTooNarrow(name);
 	}
 
 	findTree(prefix: string): TreeDecisions {

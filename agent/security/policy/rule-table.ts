@@ -8,7 +8,7 @@ export interface Decision {
 	/** The rules, with the deciding one first. */
 	readonly rules: readonly [Rule, ...Rule[]];
 	/** The decision of the next shorter matching prefix, which would apply if this one did not exist. */
-	readonly wider: Decision | undefined;
+	readonly parent: Decision | undefined;
 }
 
 /** If several policies have a rule for the same name, the level that comes first in this list wins. */
@@ -42,8 +42,8 @@ export class RuleTable {
 			if (++count % rulesPerStep === 0) yield;
 		}
 
-		for (const [name, same] of exact) {
-			table.#exact.set(name, mergeRules(same, table.longestPrefix(name)));
+		for (const [name, group] of exact) {
+			table.#exact.set(name, mergeRules(group, table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
 
@@ -64,16 +64,16 @@ export class RuleTable {
 		// Start at the last prefix that sorts at or before the name. It is either the longest match or begins with that
 		// match, so following its `parent` links leads to the match.
 		let found = this.#decisions[this.#firstAfter(name) - 1];
-		while (found !== undefined && !name.startsWith(found.name)) found = found.wider;
+		while (found !== undefined && !name.startsWith(found.name)) found = found.parent;
 		return found;
 	}
 
 	/** Returns the decision of the longest exact rule whose name is a proper prefix of `name`. */
-	narrow(name: string): Decision | undefined {
+	findTooNarrow(name: string): Decision | undefined {
 		let longest: Decision | undefined;
-		for (const [start, decision] of this.#exact) {
-			const isLonger = start.length > (longest?.name.length ?? 0) && start.length < name.length;
-			if (isLonger && name.startsWith(start)) longest = decision;
+		for (const [ruleName, decision] of this.#exact) {
+			const isLonger = ruleName.length > (longest?.name.length ?? 0) && ruleName.length < name.length;
+			if (isLonger && name.startsWith(ruleName)) longest = decision;
 		}
 		return longest;
 	}
@@ -111,14 +111,14 @@ export class RuleTable {
 	}
 }
 
-function mergeRules(rules: readonly Rule[], wider: Decision | undefined): Decision {
+function mergeRules(rules: readonly Rule[], parent: Decision | undefined): Decision {
 	const ordered = [...rules].sort((a, b) => precedence.indexOf(a.level) - precedence.indexOf(b.level));
 	const [first, ...others] = ordered as [Rule, ...Rule[]];
-	return { name: first.name, level: first.level, rules: [first, ...others], wider };
+	return { name: first.name, level: first.level, rules: [first, ...others], parent };
 }
 
 function addByName(groups: Map<string, Rule[]>, rule: Rule): void {
-	const same = groups.get(rule.name);
-	if (same === undefined) groups.set(rule.name, [rule]);
-	else same.push(rule);
+	const group = groups.get(rule.name);
+	if (group === undefined) groups.set(rule.name, [rule]);
+	else group.push(rule);
 }

@@ -24,7 +24,7 @@ export interface Rule {
 }
 
 /** The fields of a rule that appear in its text. */
-export type RuleWords = Pick<Rule, "resource" | "match" | "name" | "level">;
+export type RuleContent = Pick<Rule, "resource" | "match" | "name" | "level">;
 
 /** The rules of one policy. */
 export interface Policy {
@@ -38,23 +38,23 @@ export interface Policy {
 export const namedResources: readonly Resource[] = ["agent", "event", "key", "node", "query", "service", "session"];
 
 /** Resources without names. */
-export const wholeResources: readonly Resource[] = ["acl", "keyring", "operator"];
+export const unnamedResources: readonly Resource[] = ["acl", "keyring", "operator"];
 
 /** Returns the text of a rule in HCL: `key_prefix "app/" { policy = "read" }`. */
-export function ruleText({ resource, match, name, level }: RuleWords): string {
+export function formatRule({ resource, match, name, level }: RuleContent): string {
 	if (match === "whole") return `${resource} = "${level}"`;
-	return `${resource}${match === "prefix" ? "_prefix" : ""} ${hclText(name)} { policy = "${level}" }`;
+	return `${resource}${match === "prefix" ? "_prefix" : ""} ${quoteHcl(name)} { policy = "${level}" }`;
 }
 
 /**
  * Matches the characters that must be escaped: quotes, backslashes, characters that are invisible in a terminal, and
  * the `$` of `${`, which begins a template in HCL.
  */
-const special = /["\\]|\$(?=\{)|(?! )[\p{C}\p{Z}\u115f\u1160\u3164\uffa0]/gu;
+const escapePattern = /["\\]|\$(?=\{)|(?! )[\p{C}\p{Z}\u115f\u1160\u3164\uffa0]/gu;
 
 /** Quotes a string as an HCL string literal. */
-export function hclText(text: string): string {
-	return `"${text.replace(special, (character) => {
+export function quoteHcl(text: string): string {
+	return `"${text.replace(escapePattern, (character) => {
 		if (character === '"' || character === "\\") return `\\${character}`;
 		const code = character.codePointAt(0) ?? 0;
 		return code > 0xffff ? `\\U${code.toString(16).padStart(8, "0")}` : `\\u${code.toString(16).padStart(4, "0")}`;

@@ -1,7 +1,7 @@
 import type { Permission } from "./authorizer.ts";
 import { type Explanation, explain, explainTree } from "./explain.ts";
 import { compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
-import type { Policy, RuleWords } from "./rule.ts";
+import type { Policy, RuleContent } from "./rule.ts";
 
 /**
  * A permission that a request needs for one name. `tree` is the permission to delete all keys that begin with the name.
@@ -25,8 +25,8 @@ export function smallestPolicy(
 	policies: readonly Policy[],
 	defaultPolicy: DefaultPolicy,
 	needs: readonly Need[],
-): readonly RuleWords[] {
-	const rules = new Map<string, RuleWords>();
+): readonly RuleContent[] {
+	const rules = new Map<string, RuleContent>();
 
 	// Handle the broadest needs first, so that the rules added for them may already satisfy the later ones.
 	for (const need of [...needs].sort((a, b) => rank(a) - rank(b))) {

@@ -5,13 +5,13 @@ import { permissionNames } from "./explained.ts";
 import { createPermissionsObserver } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { compilePermissions } from "./permissions.ts";
-import { ruleText } from "./rule.ts";
+import { formatRule } from "./rule.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import { suggestedPolicy } from "./suggested-policy.ts";
 import { UseLog } from "./use-log.ts";
 
 const suggested = (...uses: readonly (readonly [permission: string, ...names: string[]])[]) =>
-	suggestedPolicy(uses.map(([permission, ...names]) => ({ permission, names, hasMore: false }))).map(ruleText);
+	suggestedPolicy(uses.map(([permission, ...names]) => ({ permission, names, hasMore: false }))).map(formatRule);
 
 describe("the suggested policy", () => {
 	it("has one rule for each of a few names, and one for many", () => {
@@ -59,7 +59,7 @@ describe("the suggested policy", () => {
 		});
 		fc.assert(
 			fc.property(fc.uniqueArray(use, { selector: ({ permission }) => permission }), (uses) => {
-				const text = suggestedPolicy(uses).map(ruleText).join("\n");
+				const text = suggestedPolicy(uses).map(formatRule).join("\n");
 				const permissions = compilePermissions([parsePolicy(text, "")], "deny");
 				for (const { permission: word, names } of uses) {
 					const permission = permissionNames.get(word) as Permission;
@@ -100,8 +100,8 @@ it("notes only what the default policy alone allows, for each token", () => {
 
 it("remembers a limited number of names", () => {
 	const log = new UseLog();
-	for (let at = 0; at < 2_000; at++) log.note("1", { permission: { resource: "key", access: "read" }, name: `k${at}` });
+	for (let at = 0; at < 2_000; at++) log.record("1", { permission: { resource: "key", access: "read" }, name: `k${at}` });
 	const [use] = log.list()[0]?.uses ?? [];
 	expect([use?.names.length, use?.names.at(-1), use?.hasMore]).toEqual([1_000, "k1999", true]);
-	expect(suggestedPolicy(use === undefined ? [] : [use]).map(ruleText)).toEqual(['key_prefix "" { policy = "read" }']);
+	expect(suggestedPolicy(use === undefined ? [] : [use]).map(formatRule)).toEqual(['key_prefix "" { policy = "read" }']);
 });

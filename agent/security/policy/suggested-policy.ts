@@ -1,6 +1,6 @@
 import type { Access, Resource } from "./authorizer.ts";
 import { permissionNames } from "./explained.ts";
-import { namedResources, type RuleWords } from "./rule.ts";
+import { namedResources, type RuleContent } from "./rule.ts";
 import type { PermissionUse } from "./use-log.ts";
 
 /** Up to this many names get one rule each. More names get a single rule for all names. */
@@ -15,15 +15,15 @@ const accesses: readonly Access[] = ["write", "list", "read"];
  * Returns a small policy that allows the observed uses and similar ones: other keys in the same directory, and all
  * services or nodes if many were used. Read access to nodes is always granted for all nodes, because nodes come and go.
  */
-export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): readonly RuleWords[] {
-	const rules: RuleWords[] = [];
+export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): readonly RuleContent[] {
+	const rules: RuleContent[] = [];
 	for (const access of accesses) {
 		for (const { permission: permissionName, names, hasMore } of uses) {
 			const permission = permissionNames.get(permissionName);
 			// Deleting a tree requires write permission on everything in it.
-			const [resource, wanted] =
+			const [resource, usedAccess] =
 				permission === "tree" ? (["key", "write"] as const) : [permission?.resource, permission?.access];
-			if (resource === undefined || wanted !== access) continue;
+			if (resource === undefined || usedAccess !== access) continue;
 
 			if (!namedResources.includes(resource)) {
 				if (!isCovered(rules, resource, "")) rules.push({ resource, match: "whole", name: "", level: access });
@@ -51,7 +51,7 @@ interface Scope {
  * Returns whether one of the rules matches the name. The level need not be compared, because rules are added from the
  * strongest level to the weakest.
  */
-function isCovered(rules: readonly RuleWords[], resource: Resource, name: string): boolean {
+function isCovered(rules: readonly RuleContent[], resource: Resource, name: string): boolean {
 	return rules.some(
 		(rule) => rule.resource === resource && (rule.match === "prefix" ? name.startsWith(rule.name) : rule.name === name),
 	);
@@ -76,20 +76,20 @@ function collapseToDirs(keys: readonly string[]): readonly Scope[] {
 	let scopes: readonly Scope[] = keys.map((name) => ({ match: "exact", name }));
 	for (;;) {
 		const counts = new Map<string, number>();
-		for (const { name } of scopes) counts.set(parent(name), (counts.get(parent(name)) ?? 0) + 1);
-		const [full] = [...counts].filter(([dir, count]) => dir !== "" && count >= dirMin).map(([dir]) => dir);
-		if (full === undefined) return scopes;
-		scopes = [...scopes.filter(({ name }) => !name.startsWith(full)), { match: "prefix", name: full }];
+		for (const { name } of scopes) counts.set(parentDir(name), (counts.get(parentDir(name)) ?? 0) + 1);
+		const [crowdedDir] = [...counts].filter(([dir, count]) => dir !== "" && count >= dirMin).map(([dir]) => dir);
+		if (crowdedDir === undefined) return scopes;
+		scopes = [...scopes.filter(({ name }) => !name.startsWith(crowdedDir)), { match: "prefix", name: crowdedDir }];
 	}
 }
 
 /** Returns the parent directory of a key or directory: `a/` for both `a/b` and `a/b/`. */
-function parent(name: string): string {
+function parentDir(name: string): string {
 	return name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
 }
 
-function deduplicate(rules: readonly RuleWords[]): readonly RuleWords[] {
-	const unique = new Map<string, RuleWords>();
+function deduplicate(rules: readonly RuleContent[]): readonly RuleContent[] {
+	const unique = new Map<string, RuleContent>();
 	for (const rule of rules) {
 		const key = JSON.stringify([rule.resource, rule.match, rule.name]);
 		// Keep the first rule for each name, because it has the highest level.

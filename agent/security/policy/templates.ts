@@ -1,4 +1,4 @@
-import { type RuleWords, ruleText } from "./rule.ts";
+import { type RuleContent, formatRule } from "./rule.ts";
 
 /** Rules that many tokens need, with at most one variable: the name of a service or node. */
 export interface PolicyTemplate {
@@ -22,11 +22,11 @@ export function isIdentityName(name: string): boolean {
  * services.
  */
 export function serviceIdentityRules(service: string): string {
-	return identityText([
-		exact("service", service, "write"),
-		exact("service", `${service}-sidecar-proxy`, "write"),
-		all("service", "read"),
-		all("node", "read"),
+	return formatIdentityRules([
+		exactRule("service", service, "write"),
+		exactRule("service", `${service}-sidecar-proxy`, "write"),
+		ruleForAll("service", "read"),
+		ruleForAll("node", "read"),
 	]);
 }
 
@@ -34,79 +34,79 @@ export function serviceIdentityRules(service: string): string {
  * Returns the rules of a node identity, whose agent may register the node and compare its services with the catalog.
  */
 export function nodeIdentityRules(node: string): string {
-	return identityText([exact("node", node, "write"), all("service", "read")]);
+	return formatIdentityRules([exactRule("node", node, "write"), ruleForAll("service", "read")]);
 }
 
 /** All templates, sorted by name. */
 export const policyTemplates: readonly PolicyTemplate[] = [
-	template("builtin/dns", "Answer DNS queries", [all("node", "read"), all("service", "read"), all("query", "read")]),
+	fixedTemplate("builtin/dns", "Answer DNS queries", [ruleForAll("node", "read"), ruleForAll("service", "read"), ruleForAll("query", "read")]),
 	{ name: "builtin/node", about: "Run an agent on a node", needsName: true, rules: nodeIdentityRules },
-	template("builtin/nomad-client", "Run a Nomad client", [
-		all("agent", "read"),
-		all("node", "read"),
-		all("service", "write"),
-		all("key", "read"),
+	fixedTemplate("builtin/nomad-client", "Run a Nomad client", [
+		ruleForAll("agent", "read"),
+		ruleForAll("node", "read"),
+		ruleForAll("service", "write"),
+		ruleForAll("key", "read"),
 	]),
-	template("builtin/nomad-server", "Run a Nomad server", [
+	fixedTemplate("builtin/nomad-server", "Run a Nomad server", [
 		{ resource: "acl", match: "whole", name: "", level: "write" },
-		all("agent", "read"),
-		all("node", "read"),
-		all("service", "write"),
+		ruleForAll("agent", "read"),
+		ruleForAll("node", "read"),
+		ruleForAll("service", "write"),
 	]),
 	{ name: "builtin/service", about: "Register a service", needsName: true, rules: serviceIdentityRules },
-	template("disco/balancer", "Serve routes with disco-template balancer", [
-		all("service", "read"),
-		all("node", "read"),
+	fixedTemplate("disco/balancer", "Serve routes with disco-template balancer", [
+		ruleForAll("service", "read"),
+		ruleForAll("node", "read"),
 		// Needed to read the name of the agent's node, and the reports of the other balancers.
-		all("agent", "read"),
-		all("session", "write"),
+		ruleForAll("agent", "read"),
+		ruleForAll("session", "write"),
 		{ resource: "key", match: "prefix", name: "disco/routes/", level: "read" },
 		{ resource: "key", match: "prefix", name: "disco/routes/state/", level: "write" },
 	]),
-	template("disco/exec", "Run commands on agents with disco exec", [
-		all("agent", "read"),
-		all("session", "write"),
+	fixedTemplate("disco/exec", "Run commands on agents with disco exec", [
+		ruleForAll("agent", "read"),
+		ruleForAll("session", "write"),
 		{ resource: "key", match: "prefix", name: "_rexec/", level: "write" },
-		exact("event", "_rexec", "write"),
+		exactRule("event", "_rexec", "write"),
 	]),
-	template("disco/metrics", "Read the metrics of agents", [all("agent", "read")]),
-	template("disco/registrator", "Register containers with disco-registrator", [all("service", "write")]),
-	template("disco/replication", "Replicate policies, roles and tokens to another datacenter", [
+	fixedTemplate("disco/metrics", "Read the metrics of agents", [ruleForAll("agent", "read")]),
+	fixedTemplate("disco/registrator", "Register containers with disco-registrator", [ruleForAll("service", "write")]),
+	fixedTemplate("disco/replication", "Replicate policies, roles and tokens to another datacenter", [
 		{ resource: "acl", match: "whole", name: "", level: "write" },
 		// The other datacenter follows changes to the cluster's CAs as if it were a node named `*.DATACENTER`. No real node
 		// can have such a name.
 		{ resource: "node", match: "prefix", name: "*.", level: "write" },
 	]),
-	template("disco/template", "Render files from services, nodes and keys with disco-template", [
-		all("service", "read"),
-		all("node", "read"),
-		all("key", "read"),
+	fixedTemplate("disco/template", "Render files from services, nodes and keys with disco-template", [
+		ruleForAll("service", "read"),
+		ruleForAll("node", "read"),
+		ruleForAll("key", "read"),
 		// Needed for `{{ node }}` without a name, which reads the agent's own node.
-		all("agent", "read"),
+		ruleForAll("agent", "read"),
 	]),
 ];
 
 /** Returns a template that takes no name. */
-function template(name: string, about: string, rules: readonly RuleWords[]): PolicyTemplate {
+function fixedTemplate(name: string, about: string, rules: readonly RuleContent[]): PolicyTemplate {
 	return { name, about, needsName: false, rules: () => formatRules(rules) };
 }
 
-function formatRules(rules: readonly RuleWords[]): string {
-	return rules.map((rule) => `${ruleText(rule)}\n`).join("");
+function formatRules(rules: readonly RuleContent[]): string {
+	return rules.map((rule) => `${formatRule(rule)}\n`).join("");
 }
 
 /**
  * Formats the rules of an identity exactly as Consul does, because clients see the text in expanded tokens, and the
  * generated policy's ID is derived from it.
  */
-function identityText(rules: readonly RuleWords[]): string {
-	return rules.map((rule) => `\n${ruleText(rule).replace(/ \{ (.*) \}$/, " {\n\t$1\n}")}`).join("");
+function formatIdentityRules(rules: readonly RuleContent[]): string {
+	return rules.map((rule) => `\n${formatRule(rule).replace(/ \{ (.*) \}$/, " {\n\t$1\n}")}`).join("");
 }
 
-function exact(resource: RuleWords["resource"], name: string, level: RuleWords["level"]): RuleWords {
+function exactRule(resource: RuleContent["resource"], name: string, level: RuleContent["level"]): RuleContent {
 	return { resource, match: "exact", name, level };
 }
 
-function all(resource: RuleWords["resource"], level: RuleWords["level"]): RuleWords {
+function ruleForAll(resource: RuleContent["resource"], level: RuleContent["level"]): RuleContent {
 	return { resource, match: "prefix", name: "", level };
 }

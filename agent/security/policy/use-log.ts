@@ -1,4 +1,4 @@
-import { nameOfPermission } from "./explained.ts";
+import { formatPermission } from "./explained.ts";
 import type { Need } from "./smallest-policy.ts";
 
 /** The permissions that a token has used although no rule grants them, because the default policy allowed them. */
@@ -39,21 +39,21 @@ interface Entry extends Pick<TokenUses, "accessorId" | "address"> {
 export class UseLog {
 	/** Keyed by accessor ID and address. */
 	readonly #tokens = new Map<string, Entry>();
-	readonly #source: () => string;
+	readonly #getAddress: () => string;
 	readonly #nowMs: () => number;
 	#nameCount = 0;
 	#version = 0;
-	#noted = 0;
+	#recordedCount = 0;
 
 	/** `getAddress` returns the client address of the current request, and `nowMs` reads a monotonic clock. */
-	constructor(source: () => string = () => "", nowMs: () => number = () => 0) {
-		this.#source = source;
+	constructor(getAddress: () => string = () => "", nowMs: () => number = () => 0) {
+		this.#getAddress = getAddress;
 		this.#nowMs = nowMs;
 	}
 
 	/** The address of the current request, or an empty string if it is not recorded. */
 	get address(): string {
-		return this.#source();
+		return this.#getAddress();
 	}
 
 	/**
@@ -70,19 +70,19 @@ export class UseLog {
 	}
 
 	/** The number of uses that this agent has observed itself, as opposed to those merged from other agents. */
-	get noted(): number {
-		return this.#noted;
+	get recordedCount(): number {
+		return this.#recordedCount;
 	}
 
-	note(accessorId: string, { permission, name }: Need): void {
-		this.#noted++;
-		this.#add({ accessorId, address: this.#source() }, nameOfPermission(permission), name, this.#nowMs());
+	record(accessorId: string, { permission, name }: Need): void {
+		this.#recordedCount++;
+		this.#add({ accessorId, address: this.#getAddress() }, formatPermission(permission), name, this.#nowMs());
 	}
 
 	/** Adds the uses that another agent has observed. */
-	merge(seen: readonly TokenUses[]): void {
+	merge(reported: readonly TokenUses[]): void {
 		const nowMs = this.#nowMs();
-		for (const { uses, ...origin } of seen) {
+		for (const { uses, ...origin } of reported) {
 			for (const { permission, names, hasMore, ages } of uses) {
 				for (const [at, name] of names.entries()) this.#add(origin, permission, name, nowMs - (ages[at] ?? 0) * 1_000);
 				const use = this.#tokens.get(entryKey(origin))?.permissions.get(permission);

@@ -13,10 +13,10 @@ export function usesWithoutRule(uses: readonly PermissionUse[], permissions: Per
 		// Keep unknown permissions, because a newer agent may have reported them.
 		if (permission === undefined) return [use];
 
-		const missing = [...use.names.keys()].filter(
+		const deniedPositions = [...use.names.keys()].filter(
 			(at) => !explainNeed(permissions, { permission, name: use.names[at] ?? "" }).allowed,
 		);
-		if (missing.length === 0) return [];
-		return [{ ...use, names: missing.map((at) => use.names[at] ?? ""), ages: missing.map((at) => use.ages[at] ?? 0) }];
+		if (deniedPositions.length === 0) return [];
+		return [{ ...use, names: deniedPositions.map((at) => use.names[at] ?? ""), ages: deniedPositions.map((at) => use.ages[at] ?? 0) }];
 	});
 }

@@ -16,7 +16,7 @@ const adminReads: ReadOptions = { ...adminWrites, consistency: "consistent", min
 const noIdentities = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 const userCount = 2;
 /** Number of requests that `#retryRevoked` sends. */
-const triesMax = 30;
+const revokedRetryCount = 30;
 /** Maximum wait of a blocking query. */
 const waitMs = 700;
 
@@ -83,7 +83,7 @@ type GuardedRequest = (
 	endpoints: GuardedEndpoints,
 	account: Account,
 	server: TargetServer,
-) => Promise<boolean | { readonly decided: Period | undefined }>;
+) => Promise<boolean | { readonly decidedDuring: Period | undefined }>;
 
 /**
  * Creates a workload that grants and revokes permissions through policies, roles and tokens while other clients use
@@ -128,7 +128,7 @@ class AccessWorkload implements Workload {
 			// The permission must be valid when the query returns. Check this only on the latest leader, because a deposed
 			// leader may serve reads from its stale state for a while.
 			const nowMs = this.#world.clock.monotonicMs();
-			return { decided: this.#isLatestLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
+			return { decidedDuring: this.#isLatestLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
 		},
 	];
 
@@ -137,7 +137,7 @@ class AccessWorkload implements Workload {
 		this.#sabotage = sabotage;
 	}
 
-	readonly started = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
+	readonly onServerStarted = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const { store, clock, endpoints, leadership, log, server } = startedServer;
 		const realPermissions = createServerPermissions({
 			tables: () => store.acl,
@@ -180,12 +180,12 @@ class AccessWorkload implements Workload {
 		await Promise.all([this.#runAdmin(new Client(this.#world, "admin"), shouldStop), ...users]);
 	};
 
-	readonly judge = async (): Promise<void> => {
+	readonly verify = async (): Promise<void> => {
 		const { invariants } = this.#world;
 		const tables = [...this.#stores.values()].map(({ acl }) =>
 			toCanonicalJson([acl.tokens.list().value, acl.policies.list().value, acl.roles.list().value]),
 		);
-		if (new Set(tables).size > 1) invariants.broken("access: the servers have different policies, roles or tokens");
+		if (new Set(tables).size > 1) invariants.reportViolation("access: the servers have different policies, roles or tokens");
 
 		// Now that the faults are over, every change must take effect immediately for every kind of request.
 		const client = new Client(this.#world, "judge");
@@ -195,20 +195,20 @@ class AccessWorkload implements Workload {
 			for (const state of [granted, revoked] as const) {
 				for (let tries = 0; !(await this.#change(client, account, state)); tries++) {
 					if (tries < 50) continue;
-					invariants.broken(`access: the permission of ${account.name} could not be ${state}`);
+					invariants.reportViolation(`access: the permission of ${account.name} could not be ${state}`);
 					return;
 				}
 
 				for (const request of this.#requests) {
 					const isAllowed = await this.#tryRequest(client, account, request);
 					if (isAllowed === undefined || isAllowed === (state === granted)) continue;
-					invariants.broken(
+					invariants.reportViolation(
 						`access: ${account.name} was ${isAllowed === true ? "allowed without" : "denied despite having"} permission`,
 					);
 				}
 			}
 
-			if (!account.history.isPossible()) invariants.broken(`access: ${account.name} was allowed without permission`);
+			if (!account.history.wereAllUsesPermitted()) invariants.reportViolation(`access: ${account.name} was allowed without permission`);
 		}
 	};
 
@@ -246,7 +246,7 @@ class AccessWorkload implements Workload {
 	async #retryRevoked(account: Account): Promise<void> {
 		const client = new Client(this.#world, "retrying");
 		const [write] = this.#requests;
-		for (let tries = 0; tries < triesMax && write !== undefined; tries++) {
+		for (let tries = 0; tries < revokedRetryCount && write !== undefined; tries++) {
 			await this.#tryRequest(client, account, write);
 			await this.#world.sleep(this.#world.between(20, 150));
 		}
@@ -258,7 +258,7 @@ class AccessWorkload implements Workload {
 		const { name, kind, key } = account;
 
 		try {
-			await client.ask(async () => {
+			await client.send(async () => {
 				const { acl, kv } = this.#endpointsFor(client);
 				await kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, adminWrites);
 				account.policyId = (await acl.policy({ name }, adminReads)).value?.id ?? "";
@@ -269,18 +269,18 @@ class AccessWorkload implements Workload {
 				account.roleId = (await acl.setRole(buildRole(account, granted), adminWrites)).id;
 			});
 
-			const existing = await client.ask(async () =>
+			const existing = await client.send(async () =>
 				this.#endpointsFor(client).acl.token(account.accessorId, adminReads),
 			);
 			if (existing.value === undefined)
-				await client.ask(async () =>
+				await client.send(async () =>
 					this.#endpointsFor(client).acl.setToken(buildToken(account, granted), /* isNew */ true, adminWrites),
 				);
 
-			account.history.changed(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
+			account.history.recordChange(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
 			return true;
 		} catch {
-			account.history.changed(granted, { beganMs: invokedMs, endedMs: undefined });
+			account.history.recordChange(granted, { beganMs: invokedMs, endedMs: undefined });
 			return false;
 		}
 	}
@@ -291,13 +291,13 @@ class AccessWorkload implements Workload {
 		const invokedMs = clock.monotonicMs();
 
 		try {
-			const rejection = await client.ask(async () => changePermission(this.#endpointsFor(client), account, state));
+			const rejection = await client.send(async () => changePermission(this.#endpointsFor(client), account, state));
 			this.#world.trace(`${account.name} ${state}${rejection === undefined ? "" : `: ${rejection}`}`);
-			if (rejection === undefined) account.history.changed(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
+			if (rejection === undefined) account.history.recordChange(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
 			// "already in use" means that the token already exists, so the permission is granted, as requested.
 			return rejection === undefined || rejection.includes("already in use");
 		} catch {
-			account.history.changed(state, { beganMs: invokedMs, endedMs: undefined });
+			account.history.recordChange(state, { beganMs: invokedMs, endedMs: undefined });
 			return false;
 		}
 	}
@@ -316,14 +316,14 @@ class AccessWorkload implements Workload {
 		const invokedMs = clock.monotonicMs();
 
 		try {
-			const allowed = await client.ask(async () =>
+			const allowed = await client.send(async () =>
 				falseIfDenied(request(this.#endpointsFor(client), account, client.server)),
 			);
 			if (allowed === false) return false;
 
 			const period: Period | undefined =
-				allowed === true ? { beganMs: invokedMs, endedMs: clock.monotonicMs() } : allowed.decided;
-			if (period !== undefined) account.history.allowed(period);
+				allowed === true ? { beganMs: invokedMs, endedMs: clock.monotonicMs() } : allowed.decidedDuring;
+			if (period !== undefined) account.history.recordUse(period);
 			return true;
 		} catch {
 			return undefined;

@@ -53,7 +53,7 @@ class CachedResponsesWorkload implements Workload {
 	readonly #sabotage: CacheSabotage;
 	readonly #serverApis = new WeakMap<TargetServer, ServerApi>();
 	/** For each URL, the time and index of each leader's response that had a higher index than all earlier ones. */
-	readonly #seen = new Map<string, { readonly atMs: number; readonly index: number }[]>();
+	readonly #newestResponses = new Map<string, { readonly atMs: number; readonly index: number }[]>();
 	/** Number of responses that came from a cache. */
 	cacheHits = 0;
 
@@ -62,7 +62,7 @@ class CachedResponsesWorkload implements Workload {
 		this.#sabotage = sabotage;
 	}
 
-	readonly started = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
+	readonly onServerStarted = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const endpoints = openToAll(startedServer.endpoints);
 		const api = new HttpApi(this.#world, {
 			...startedServer,
@@ -78,11 +78,11 @@ class CachedResponsesWorkload implements Workload {
 		const writers = ["e1", "e2"].map((name) =>
 			runKeyClient(new Client(this.#world, name), histories, keys, shouldStop),
 		);
-		const readers = Array.from({ length: readerCount }, () => this.#read(shouldStop));
+		const readers = Array.from({ length: readerCount }, () => this.#runReader(shouldStop));
 		await Promise.all([...writers, ...readers]);
 	};
 
-	async #read(shouldStop: () => boolean): Promise<void> {
+	async #runReader(shouldStop: () => boolean): Promise<void> {
 		const world = this.#world;
 		while (!shouldStop()) {
 			await world.sleep(world.between(50, 400));
@@ -94,7 +94,7 @@ class CachedResponsesWorkload implements Workload {
 			const key = world.pick(keys);
 			const url = world.pick([`/v1/kv/${key}`, `/v1/kv/${key}`, `${dir}?recurse`, `${dir}?keys`]);
 			if (world.chance(0.3)) {
-				await this.#waitTogether(server, serverApi, key);
+				await this.#sendSharedQueries(server, serverApi, key);
 				continue;
 			}
 
@@ -111,7 +111,7 @@ class CachedResponsesWorkload implements Workload {
 	 * Sends the same blocking query on several connections, interleaved with plain reads, which may already see newer
 	 * data.
 	 */
-	async #waitTogether(server: TargetServer, serverApi: ServerApi, key: string): Promise<void> {
+	async #sendSharedQueries(server: TargetServer, serverApi: ServerApi, key: string): Promise<void> {
 		const world = this.#world;
 		const url = `/v1/kv/${key}`;
 		const index = serverApi.seen.get(url)?.previous ?? 0;
@@ -136,12 +136,12 @@ class CachedResponsesWorkload implements Workload {
 		{ index, invokedMs }: { readonly index: number; readonly invokedMs: number },
 	): void {
 		const { clock, invariants } = this.#world;
-		const seen = this.#seen.get(url) ?? [];
-		this.#seen.set(url, seen);
+		const seen = this.#newestResponses.get(url) ?? [];
+		this.#newestResponses.set(url, seen);
 
 		const indexMin = seen.findLast(({ atMs }) => atMs < invokedMs - staleMsMax)?.index ?? 0;
 		if (index < indexMin)
-			invariants.broken(
+			invariants.reportViolation(
 				`cached responses: ${server.id} returned index ${index} for ${url} after clients had seen ${indexMin}`,
 			);
 
@@ -166,7 +166,7 @@ class CachedResponsesWorkload implements Workload {
 		if (response.status !== 200 && response.status !== 404) return;
 
 		if (response.index < seenBefore)
-			world.invariants.broken(
+			world.invariants.reportViolation(
 				`cached responses: ${server.id} went back from ${seenBefore} to ${response.index} for ${url}`,
 			);
 		const { last } = seen.get(url) ?? { last: 0 };
@@ -184,6 +184,6 @@ class CachedResponsesWorkload implements Workload {
 		const state = await api.readState(url);
 		if (store.changes !== changes || !server.isUp) return;
 		if (state?.head !== response.head || state.body !== response.body)
-			world.invariants.broken(`cached responses: ${server.id} served a stale response for ${url}`);
+			world.invariants.reportViolation(`cached responses: ${server.id} served a stale response for ${url}`);
 	}
 }

@@ -75,10 +75,10 @@ export class Client {
 	 * Sends a request, and retries it on other servers until one accepts it. Throws `UnknownOutcomeError` if the request
 	 * may or may not have taken effect, and `NotExecutedError` if all attempts were rejected.
 	 */
-	async ask<Value>(request: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
+	async send<Value>(request: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
 		for (let tries = 0; tries < triesMax; tries++) {
 			try {
-				return await this.#askOnce(request);
+				return await this.#sendOnce(request);
 			} catch (error) {
 				if (!rejectionCodes.has(errorCode(error) ?? "")) {
 					// A server that does not respond may be partitioned, so switch to another server half of the time.
@@ -95,7 +95,7 @@ export class Client {
 	}
 
 	/** Sends a request to the current server, with a short random delay in each direction. */
-	#askOnce<Value>(request: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
+	#sendOnce<Value>(request: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
 		const { world, server } = this;
 		return new Promise((resolve, reject) => {
 			const timeout = world.clock.after(requestTimeoutMs, () =>
@@ -166,7 +166,7 @@ export async function runKeyClient(
 ): Promise<void> {
 	const { world, name } = client;
 	// The result of the last read of each key, which the next check-and-set expects.
-	const seen = new Map<string, { readonly value: string | undefined; readonly index: number }>();
+	const lastReads = new Map<string, { readonly value: string | undefined; readonly index: number }>();
 
 	for (let count = 1; !shouldStop(); count++) {
 		await world.sleep(world.between(20, 600));
@@ -174,10 +174,10 @@ export async function runKeyClient(
 		const key = world.pick(keys);
 		const value = `${name}.${count}`;
 		const roll = world.random.next();
-		const lastRead = seen.get(key);
+		const lastRead = lastReads.get(key);
 
 		// 40% reads, 30% writes, 5% deletes and 25% check-and-sets. The last two become writes if there is no earlier read.
-		if (roll < 0.4) seen.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
+		if (roll < 0.4) lastReads.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
 		else if (roll < 0.7 || lastRead === undefined)
 			await writeKey(client, histories, key, { kind: "write", value }, (endpoints) =>
 				endpoints.kv.write({ operation: "set", key, value: encoder.encode(value), flags: 0n }, write),
@@ -188,7 +188,7 @@ export async function runKeyClient(
 			);
 		else {
 			const { value: expected, index } = lastRead;
-			seen.delete(key);
+			lastReads.delete(key);
 			await writeKey(client, histories, key, { kind: "cas", expected, value, success: undefined }, (endpoints) =>
 				endpoints.kv.write({ operation: "cas", key, value: encoder.encode(value), flags: 0n, index }, write),
 			);
@@ -208,7 +208,7 @@ export async function readKey(
 	const consistency = world.trustsLeader === true && world.chance(0.5) ? "default" : "consistent";
 
 	try {
-		const { value: record } = await client.ask(
+		const { value: record } = await client.send(
 			(endpoints) => endpoints.kv.get(key, { ...nonBlockingRead, consistency }),
 			triesMax,
 		);
@@ -241,14 +241,14 @@ async function writeKey(
 	const invokedMs = world.clock.monotonicMs();
 
 	try {
-		const success = await client.ask(request);
+		const success = await client.send(request);
 		const returnedMs = world.clock.monotonicMs();
-		const known = operation.kind === "cas" ? { ...operation, success } : operation;
-		histories.add(key, { client: name, operation: known, invokedMs, returnedMs });
+		const completed = operation.kind === "cas" ? { ...operation, success } : operation;
+		histories.add(key, { client: name, operation: completed, invokedMs, returnedMs });
 		world.trace(`${name} ${operation.kind} ${key} ${operation.value} ${success}`);
 	} catch (error) {
 		if (error instanceof NotExecutedError) return;
-		const unknown = operation.kind === "cas" ? { ...operation, success: undefined } : operation;
-		histories.add(key, { client: name, operation: unknown, invokedMs, returnedMs: Number.POSITIVE_INFINITY });
+		const uncertain = operation.kind === "cas" ? { ...operation, success: undefined } : operation;
+		histories.add(key, { client: name, operation: uncertain, invokedMs, returnedMs: Number.POSITIVE_INFINITY });
 	}
 }

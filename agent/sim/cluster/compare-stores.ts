@@ -6,10 +6,10 @@ import type { World } from "./world.ts";
 export function checkStoresEqual(
 	world: World & { readonly servers: readonly { readonly store: StateStore | undefined }[] },
 ): void {
-	const snapshots = world.servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
+	const keyLists = world.servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
 	const sessions = world.servers.map(({ store }) => toCanonicalJson(store?.sessions().value));
-	for (const serialized of [snapshots, sessions])
-		if (new Set(serialized).size > 1) world.invariants.broken("state machines differ after everything was applied");
+	for (const serialized of [keyLists, sessions])
+		if (new Set(serialized).size > 1) world.invariants.reportViolation("state machines differ after everything was applied");
 }
 
 /** Serializes records so that equal records produce the same text, regardless of field order. */

@@ -13,7 +13,7 @@ export async function damageFile(world: Cluster, server: SimulatedServer): Promi
 	server.damageDisk();
 
 	await world.sleep(world.between(50, 3_000));
-	if (!server.isOn) server.boot();
+	if (!server.isPoweredOn) server.boot();
 }
 
 /** Fills the disks of some servers for a while. */

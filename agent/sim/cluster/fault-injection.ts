@@ -60,7 +60,7 @@ function repairSome(world: Cluster): void {
 	for (const server of world.servers) {
 		if (server.refusesToStart && world.chance(0.5)) void replaceDisk(world, server);
 		else if (server.failedWith !== undefined && world.chance(0.5)) server.crash();
-		if (!server.isOn && world.chance(0.3)) server.boot();
+		if (!server.isPoweredOn && world.chance(0.3)) server.boot();
 	}
 }
 
@@ -79,7 +79,7 @@ export function clearFaults(world: Cluster): void {
 		}
 
 		if (server.failedWith !== undefined) server.crash();
-		if (!server.isOn) server.boot();
+		if (!server.isPoweredOn) server.boot();
 	}
 }
 
@@ -92,7 +92,7 @@ async function restart(world: Cluster, servers: readonly SimulatedServer[]): Pro
 	for (const server of servers) server.crash();
 	for (const server of servers) {
 		await world.sleep(world.between(50, 3_000));
-		if (!server.isOn) server.boot();
+		if (!server.isPoweredOn) server.boot();
 	}
 }
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { seedsTimeoutMs } from "../timeout.ts";
 import type { Cluster } from "./cluster.ts";
-import { changeAtLeader, mustStay } from "./raft-configuration.ts";
+import { changeAtLeader, mustNotBeRemoved } from "./raft-configuration.ts";
 import { runCluster } from "./run.ts";
 
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? 2 : 2_000;
@@ -22,7 +22,7 @@ async function growAndShrink(world: Cluster, sizes: Set<number>, shouldStop: () 
 			if (voters.length === 0) await world.sleep(300);
 			else if (voters.length > wanted) {
 				const id = world.pick(voters);
-				if (mustStay(world, id)) await world.leader?.log?.transferLeadership().catch(() => undefined);
+				if (mustNotBeRemoved(world, id)) await world.leader?.log?.transferLeadership().catch(() => undefined);
 				else await changeAtLeader(world, { kind: "remove", id });
 			} else {
 				const { id, address } = world.pick(others).peer;

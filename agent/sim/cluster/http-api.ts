@@ -1,9 +1,9 @@
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { GuardedEndpoints } from "../../endpoints/index.ts";
-import { createReadCache, type ReadCache, type Take, Versions } from "../../http/cache/index.ts";
+import { createReadCache, type ReadCache, type QuickRequestHandler, Versions } from "../../http/cache/index.ts";
 import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
 import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-connection.ts";
-import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
+import { createDispatcher, createQuickDispatch } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { ClientWorld } from "./clients.ts";
@@ -13,7 +13,7 @@ import type { StartedServer } from "./workloads.ts";
 /** Bugs that a test can plant in the caches, to check that the simulation finds them. */
 export interface CacheSabotage {
 	/** Replaces the change counter by which the cache decides whether a response may be outdated. */
-	readonly versions?: Partial<Pick<Versions, "changesNow">>;
+	readonly versions?: Partial<Pick<Versions, "changeCount">>;
 	/** Delay before a change invalidates the responses that depend on it. */
 	readonly invalidationDelayMs?: number;
 }
@@ -27,18 +27,18 @@ interface ApiResponse extends HttpResponse {
  * Maximum delay before the response to a blocking query is sent. For each response, the server is randomly treated as
  * idle or busy.
  */
-const turnMsMax = { idle: 2, busy: 200 };
+const sendDelayMsMax = { idle: 2, busy: 200 };
 const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 
 /**
  * Callbacks that simulated connections do not need, because they are never handed over to node:http, and are never
  * throttled.
  */
-const connectionStubs: Omit<QuickDependencies, "take"> = {
+const connectionStubs: Omit<QuickDependencies, "tryHandle"> = {
 	handOver: () => undefined,
-	gone: () => undefined,
+	onClosed: () => undefined,
 	headEnd: SimulatedSocket.headEnd,
-	rest: () => undefined,
+	afterCooldown: () => undefined,
 };
 
 interface HttpApiDependencies extends StartedServer {
@@ -50,7 +50,7 @@ interface HttpApiDependencies extends StartedServer {
 /** The HTTP API of a simulated server. It uses the agent's real cache; only the sockets are simulated. */
 export class HttpApi {
 	readonly #world: ClientWorld;
-	readonly #take: Take;
+	readonly #take: QuickRequestHandler;
 	readonly #cache: ReadCache;
 
 	constructor(world: ClientWorld, deps: HttpApiDependencies) {
@@ -58,22 +58,22 @@ export class HttpApi {
 		const { clock, sabotage } = deps;
 		const versions = Object.assign(new Versions(sabotagedStore(deps)), sabotage.versions);
 		const options = buildServerOptions(deps);
-		options.cache.onLeadership(() => versions.rulesChanged());
+		options.cache.onLeadership(() => versions.startNewEpoch());
 
 		// The real scheduler for responses (`Turns`) uses the event loop, so replace it with a random delay on the
 		// simulated clock.
 		const next = () =>
 			new Promise<void>((resolve) => {
-				clock.after(world.between(0, world.chance(0.5) ? turnMsMax.busy : turnMsMax.idle), resolve);
+				clock.after(world.between(0, world.chance(0.5) ? sendDelayMsMax.busy : sendDelayMsMax.idle), resolve);
 			});
-		this.#take = createQuickTake(options, { ...createSimulatedDispatcher(options), turns: { next } });
+		this.#take = createQuickDispatch(options, { ...createSimulatedDispatcher(options), throttle: { next } });
 
 		this.#cache = createReadCache({
-			take: this.#take,
+			tryHandle: this.#take,
 			versions,
 			mayShare: options.cache.mayServeReads,
 			findDurationRecorder: () => () => undefined,
-			waits,
+			waitLimits: waits,
 			clock,
 			random: () => world.random.next(),
 		});
@@ -85,9 +85,9 @@ export class HttpApi {
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, {
 			...connectionStubs,
-			take: this.#cache.take,
-			repeat: (question, connection) => {
-				isCached = this.#cache.repeat?.(question, connection) === true;
+			tryHandle: this.#cache.tryHandle,
+			tryReplay: (question, connection) => {
+				isCached = this.#cache.tryReplay?.(question, connection) === true;
 				return isCached;
 			},
 		});
@@ -111,7 +111,7 @@ export class HttpApi {
 	/** Reads directly from the state, bypassing the cache. */
 	readState(url: string): Promise<HttpResponse | undefined> {
 		const socket = new SimulatedSocket();
-		new QuickConnection(socket.socket, { ...connectionStubs, take: this.#take });
+		new QuickConnection(socket.socket, { ...connectionStubs, tryHandle: this.#take });
 		return new Promise((resolve) => {
 			socket.onResponse = resolve;
 			socket.request(url, "");

@@ -21,7 +21,7 @@ export class Invariants {
 	}
 
 	/** Reports a violated invariant. Only the first violation is kept. */
-	broken(description: string): void {
+	reportViolation(description: string): void {
 		this.violation ??= description;
 		this.#trace(`BROKEN ${description}`);
 	}
@@ -32,7 +32,7 @@ export class Invariants {
 		this.#trace(`${id} leads term ${term}`);
 		const other = this.#leaders.get(term);
 		if (other !== undefined && other !== id)
-			this.broken(`election safety: ${other} and ${id} are both leaders in term ${term}`);
+			this.reportViolation(`election safety: ${other} and ${id} are both leaders in term ${term}`);
 		this.#leaders.set(term, id);
 	}
 
@@ -45,11 +45,11 @@ export class Invariants {
 	 * Records that a server applied a command, and checks state machine safety: all servers apply the same command at an
 	 * index.
 	 */
-	applied(id: string, index: number, command: Uint8Array): void {
+	recordApplied(id: string, index: number, command: Uint8Array): void {
 		const first = this.#applied.get(index);
 		if (first === undefined) this.#applied.set(index, command.slice());
 		else if (!sameBytes(first, command))
-			this.broken(`state machine safety: ${id} applied a different command at index ${index}`);
+			this.reportViolation(`state machine safety: ${id} applied a different command at index ${index}`);
 	}
 
 	get appliedCount(): number {

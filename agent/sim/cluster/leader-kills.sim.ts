@@ -15,7 +15,7 @@ it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, as
 		for (const server of world.servers) server.boot(true);
 		const client = new Client(world, "w");
 		const set = (key: string) =>
-			client.ask(
+			client.send(
 				(endpoints) => endpoints.kv.write({ operation: "set", key, value: new Uint8Array(), flags: 0n }, write),
 				1e3,
 			);

@@ -49,7 +49,7 @@ const stepsMax = 5_000_000;
  */
 export function isLinearizable(history: readonly TimedOperation[]): boolean {
 	const head = buildEventList(history);
-	const tried = new Set<string>();
+	const visitedStates = new Set<string>();
 	const linearized = new Set<number>();
 	const stack: { readonly event: Event; readonly value: string | undefined }[] = [];
 	let value: string | undefined;
@@ -66,11 +66,11 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 			if (after !== undefined) {
 				linearized.add(event.id);
 				const key = cacheKey(linearized, after.value);
-				if (!tried.has(key)) {
-					tried.add(key);
+				if (!visitedStates.has(key)) {
+					visitedStates.add(key);
 					stack.push({ event, value });
 					value = after.value;
-					lift(event);
+					unlink(event);
 					event = head.next;
 					continue;
 				}
@@ -86,7 +86,7 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 		if (last === undefined) return false;
 		value = last.value;
 		linearized.delete(last.event.id);
-		unlift(last.event);
+		relink(last.event);
 		event = last.event.next;
 	}
 
@@ -155,7 +155,7 @@ function buildEventList(history: readonly TimedOperation[]): Event {
 }
 
 /** Unlinks an operation's invocation and return events from the list. */
-function lift(event: Event): void {
+function unlink(event: Event): void {
 	for (const each of [event, event.returned]) {
 		if (each === undefined) continue;
 		if (each.previous !== undefined) each.previous.next = each.next;
@@ -164,7 +164,7 @@ function lift(event: Event): void {
 }
 
 /** Puts back the events that `unlink` removed. */
-function unlift(event: Event): void {
+function relink(event: Event): void {
 	for (const each of [event.returned, event]) {
 		if (each === undefined) continue;
 		if (each.previous !== undefined) each.previous.next = each;

@@ -30,11 +30,11 @@ export class LockHistory {
 	}
 
 	/** Checks and records a granted lock. `requestedMs` is when the client sent the request. */
-	granted(hold: Hold, requestedMs: number, server: TargetServer): void {
+	recordGrant(hold: Hold, requestedMs: number, server: TargetServer): void {
 		const { invariants } = this.#world;
 		for (const other of this.#holds)
 			if (other.untilMs > hold.fromMs && other.session !== hold.session)
-				invariants.broken(
+				invariants.reportViolation(
 					`lock: ${hold.client} acquired the lock at ${hold.fromMs} while ${other.client} held it until ${other.untilMs}`,
 				);
 
@@ -46,7 +46,7 @@ export class LockHistory {
 			// The server's clock may run fast, which shortens the delay.
 			const delayEndMs = endMs + lockDelayMs * (1 - clockErrorMax);
 			if (hold.fromMs < delayEndMs)
-				invariants.broken(
+				invariants.reportViolation(
 					`lock-delay: ${hold.client} acquired the lock ${hold.fromMs - endMs} ms after session ${session} ended`,
 				);
 		}
@@ -76,7 +76,7 @@ async function runSession(client: Client, history: LockHistory, shouldStop: () =
 	const { world, name } = client;
 	const value = new TextEncoder().encode(name);
 	let renewedMs = world.clock.monotonicMs();
-	const session = await client.ask((endpoints) =>
+	const session = await client.send((endpoints) =>
 		endpoints.session.create(
 			{ name, node: "node", behavior: "release", lockDelayMs, ttl: `${ttlMs}ms`, nodeChecks: [], serviceChecks: [] },
 			write,
@@ -85,21 +85,21 @@ async function runSession(client: Client, history: LockHistory, shouldStop: () =
 
 	let hold: Hold | undefined;
 	const beganMs = world.clock.monotonicMs();
-	const leaveMs = beganMs + world.between(1_000, 12_000);
-	while (!shouldStop() && world.clock.monotonicMs() < leaveMs) {
+	const stopAtMs = beganMs + world.between(1_000, 12_000);
+	while (!shouldStop() && world.clock.monotonicMs() < stopAtMs) {
 		const requestedMs = world.clock.monotonicMs();
 		if (requestedMs - renewedMs >= renewEveryMs) {
-			const renewed = await client.ask((endpoints) => endpoints.session.renew(session, write));
+			const renewed = await client.send((endpoints) => endpoints.session.renew(session, write));
 			if (renewed === undefined) return;
 			renewedMs = requestedMs;
 			if (hold !== undefined) hold.untilMs = renewedMs + ttlMs;
 		} else if (hold === undefined) {
-			const isAcquired = await client.ask((endpoints) =>
+			const isAcquired = await client.send((endpoints) =>
 				endpoints.kv.write({ operation: "lock", key: "lock", value, flags: 0n, session }, write),
 			);
 			if (isAcquired) {
 				hold = { client: name, session, fromMs: world.clock.monotonicMs(), untilMs: renewedMs + ttlMs };
-				history.granted(hold, requestedMs, client.server);
+				history.recordGrant(hold, requestedMs, client.server);
 			}
 		}
 
@@ -109,13 +109,13 @@ async function runSession(client: Client, history: LockHistory, shouldStop: () =
 	// Finish by releasing the lock, destroying the session, or abandoning it.
 	if (hold !== undefined && world.chance(0.6)) {
 		hold.untilMs = world.clock.monotonicMs();
-		await client.ask((endpoints) =>
+		await client.send((endpoints) =>
 			endpoints.kv.write({ operation: "unlock", key: "lock", value, flags: 0n, session }, write),
 		);
 	} else if (world.chance(0.9)) {
 		// Destroying the lock holder's session starts the lock-delay.
 		if (hold !== undefined) hold.untilMs = world.clock.monotonicMs();
-		await client.ask((endpoints) => endpoints.session.destroy(session, write));
+		await client.send((endpoints) => endpoints.session.destroy(session, write));
 	}
 	// Otherwise the session expires when its TTL runs out.
 }

@@ -26,7 +26,7 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 				const to = world.networkNodes.get(call.to.address);
 				if (to === undefined) return reject(connectionLostError("no such server"));
 
-				const life = to.life;
+				const life = to.bootCount;
 				// Allow extra time for a snapshot, whose content is in `state`.
 				const timeoutMs = call.timeoutMs + (state === undefined ? 0 : state.sizeBytes / 100);
 				const timer = clock.after(timeoutMs, () => reject(connectionLostError("the call timed out")));
@@ -56,7 +56,7 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 
 				const pieces = state === undefined ? undefined : [...state.pieces].map((piece) => piece.slice());
 				const deliver = () => {
-					if (to.life !== life || !to.isUp) return failConnection();
+					if (to.bootCount !== life || !to.isUp) return failConnection();
 					const chunks = pieces === undefined ? undefined : streamChunks(world, from, to, pieces);
 					to.handle(call.request, chunks).then((reply) => sendReply(withSender(reply)), failConnection);
 				};
@@ -67,7 +67,7 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 				// On an unordered network, sometimes deliver a duplicate, either soon or much later.
 				if (!world.isUnordered || state !== undefined) return;
 				const deliverAgain = () => {
-					if (to.life === life && to.isUp) to.handle(call.request).catch(() => undefined);
+					if (to.bootCount === life && to.isUp) to.handle(call.request).catch(() => undefined);
 				};
 				if (world.chance(0.05)) transmit(world, path, arrivals, "", to.gatedClock, deliverAgain);
 				if (world.chance(0.02)) to.gatedClock.after(world.between(0, lateMsMax), deliverAgain);
@@ -117,11 +117,11 @@ async function* streamChunks(
 	to: NetworkNode,
 	pieces: readonly Uint8Array[],
 ): AsyncGenerator<Uint8Array> {
-	const { life } = from;
+	const { bootCount } = from;
 	for (const piece of pieces)
 		for (let offset = 0; offset < piece.length; offset += chunkBytes) {
 			await world.sleep(1);
-			if (from.life !== life || world.weather.stream(from.id, to.id) === undefined)
+			if (from.bootCount !== bootCount || world.weather.stream(from.id, to.id) === undefined)
 				throw connectionLostError("the connection broke");
 			yield piece.subarray(offset, offset + chunkBytes);
 		}

@@ -18,7 +18,7 @@ export class PermissionHistory {
 	 * Records a grant or a revocation. `endedMs` is undefined if it got no response, in which case it may take effect
 	 * later or not at all.
 	 */
-	changed(
+	recordChange(
 		state: "granted" | "revoked",
 		{ beganMs, endedMs }: Omit<Period, "endedMs"> & { readonly endedMs: number | undefined },
 	): void {
@@ -28,12 +28,12 @@ export class PermissionHistory {
 	}
 
 	/** Records a request that was allowed. */
-	allowed(period: Period): void {
+	recordUse(period: Period): void {
 		this.#uses.push(period);
 	}
 
 	/** Returns whether every use could have happened after the permission was granted and before it was revoked. */
-	isPossible(): boolean {
+	wereAllUsesPermitted(): boolean {
 		const { granted, revoked } = this.#changes;
 		const isRevokedBetween = (grant: Period, use: Period) =>
 			revoked.some((revocation) => revocation.beganMs > grant.endedMs && revocation.endedMs < use.beganMs);

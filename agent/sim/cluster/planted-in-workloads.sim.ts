@@ -63,7 +63,7 @@ const bugs: readonly {
 	},
 	{
 		name: "a client gets the response to a shared blocking query although it has seen a newer one",
-		run: { workloads: [(world) => cachedResponsesWorkload(world, { versions: { changesNow: () => 0 } })] },
+		run: { workloads: [(world) => cachedResponsesWorkload(world, { versions: { changeCount: () => 0 } })] },
 		found: /^cached responses: .* went back/,
 	},
 	{
@@ -126,7 +126,7 @@ function executePartly(store: StateStore): void {
 
 /** Partitions the leader. The disks are slow, so its successor takes a while to apply everything. */
 async function replaceLeader(world: Cluster): Promise<void> {
-	if (!world.weather.isWhole || world.leader === undefined) return;
+	if (!world.weather.isFullyConnected || world.leader === undefined) return;
 	world.weather.cutOff(world.leader.id);
 	for (const server of world.servers) server.diskDelayMsMax = 300;
 	await world.sleep(5_000);

@@ -36,7 +36,7 @@ function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Wor
 			const key = `${client.name}/${count}`;
 			const value = new Uint8Array(othersBytes);
 			try {
-				await client.ask(({ kv }) => kv.write({ operation: "set", key, value, flags: 0n }, write));
+				await client.send(({ kv }) => kv.write({ operation: "set", key, value, flags: 0n }, write));
 				if (wasRefused) counts.acceptedAfterRefusal++;
 				wasRefused = false;
 			} catch (error) {
@@ -46,11 +46,11 @@ function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Wor
 				refusedKeys.add(key);
 				// If there is no response, the next rejection triggers another attempt.
 				await client
-					.ask(({ kv }) => kv.write({ operation: "delete-tree", prefix: "fill" }, write))
+					.send(({ kv }) => kv.write({ operation: "delete-tree", prefix: "fill" }, write))
 					.catch(() => undefined);
 			}
 			for (const { sizeBytes } of stores())
-				if (sizeBytes > 1.1 * quotaBytes) world.invariants.broken(`quota: a state has ${sizeBytes} bytes`);
+				if (sizeBytes > 1.1 * quotaBytes) world.invariants.reportViolation(`quota: a state has ${sizeBytes} bytes`);
 		}
 	}
 
@@ -68,16 +68,16 @@ function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Wor
 			}),
 		async work(shouldStop) {
 			const rules = [{ prefix: "fill", revisionsMax: 3 }];
-			await new Client(world, "rules").ask(async ({ kv }) => kv.keepHistory?.(rules, write)).catch(() => undefined);
+			await new Client(world, "rules").send(async ({ kv }) => kv.keepHistory?.(rules, write)).catch(() => undefined);
 			await Promise.all(["fill1", "fill2", "fill3"].map((name) => fill(new Client(world, name), shouldStop)));
 		},
-		async judge() {
+		async verify() {
 			for (const store of stores()) {
 				if ([...refusedKeys].some((key) => store.storedKey(key) !== undefined))
-					world.invariants.broken("quota: a refused key was written");
+					world.invariants.reportViolation("quota: a refused key was written");
 				const counted = await measureSnapshot(createStateMachine(store).snapshot());
 				if (counted !== store.sizeBytes)
-					world.invariants.broken(`quota: ${store.sizeBytes} bytes instead of ${counted}`);
+					world.invariants.reportViolation(`quota: ${store.sizeBytes} bytes instead of ${counted}`);
 			}
 		},
 	};

@@ -8,7 +8,7 @@ import type { SimulatedServer } from "./server.ts";
  * again (see the known limits in docs/internals/raft.md). Such a leader must first transfer its leadership, as a
  * leaving server does.
  */
-export function mustStay(world: Cluster, id: string): boolean {
+export function mustNotBeRemoved(world: Cluster, id: string): boolean {
 	const { initialServerCount, serverCount } = world.options;
 	const isGrowing = (initialServerCount ?? serverCount) !== serverCount;
 	return isGrowing && world.leader?.peer.id === id;
@@ -47,7 +47,7 @@ export async function changeAtLeader(world: Cluster, change: Change): Promise<vo
 	for (let tries = 0; tries < 10; tries++) {
 		try {
 			const { leader } = world;
-			if ((change.kind === "remove" && mustStay(world, change.id)) || isTooRisky(world, change)) return;
+			if ((change.kind === "remove" && mustNotBeRemoved(world, change.id)) || isTooRisky(world, change)) return;
 
 			// Do not wait forever: a leader that crashes in the meantime never settles the promise.
 			if (leader?.log !== undefined) {

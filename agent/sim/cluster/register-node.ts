@@ -5,7 +5,7 @@ export async function registerNode(world: ClientWorld): Promise<void> {
 	const client = new Client(world, "registrar");
 	for (;;) {
 		try {
-			await client.ask((endpoints) =>
+			await client.send((endpoints) =>
 				endpoints.catalog.register(
 					{
 						node: "node",

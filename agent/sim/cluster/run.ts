@@ -83,8 +83,8 @@ export async function runCluster(options: {
 		await Promise.all(work);
 	})();
 
-	const isBroken = () => world.invariants.violation !== undefined;
-	while (world.clock.monotonicMs() < faultsMs && !isBroken()) await world.run(stepMs);
+	const hasViolation = () => world.invariants.violation !== undefined;
+	while (world.clock.monotonicMs() < faultsMs && !hasViolation()) await world.run(stepMs);
 
 	// Clear the faults, wait for the servers to converge, and check their state.
 	clearFaults(world);
@@ -96,7 +96,7 @@ export async function runCluster(options: {
 		const reader = new Client(world, "r");
 		for (const key of keys)
 			if ((await readKey(reader, histories, key, 100)) === undefined)
-				world.invariants.broken(`liveness: no response to a read of ${key}`);
+				world.invariants.reportViolation(`liveness: no response to a read of ${key}`);
 
 		while (!hasConverged(world)) {
 			// A running server can discover earlier disk damage at any time, and then cannot start again without a new disk.
@@ -107,19 +107,19 @@ export async function runCluster(options: {
 		}
 
 		await checkStatesAndLogs(world);
-		for (const { judge } of world.workloads) await judge?.();
+		for (const { verify } of world.workloads) await verify?.();
 		isChecked = true;
 	})();
 
-	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked && !isBroken(); waitedMs += stepMs)
+	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked && !hasViolation(); waitedMs += stepMs)
 		await world.run(stepMs);
-	if (!isChecked && !isBroken())
-		world.invariants.broken(
+	if (!isChecked && !hasViolation())
+		world.invariants.reportViolation(
 			`liveness: the servers did not converge within ${settlingMs} ms of the last fault: ${describeServers(world)}`,
 		);
 
 	for (const [key, history] of histories.entries())
-		if (!isLinearizable(history)) world.invariants.broken(`linearizability: ${key}`);
+		if (!isLinearizable(history)) world.invariants.reportViolation(`linearizability: ${key}`);
 
 	return {
 		violation: world.invariants.violation,
@@ -155,7 +155,7 @@ async function checkStatesAndLogs(world: Cluster): Promise<void> {
 	for (let index = last; index > 0; index--) {
 		const terms = world.servers.map(({ log }) => log?.termAt(index)).filter((term) => term !== undefined);
 		if (terms.length === 0) break;
-		if (new Set(terms).size > 1) world.invariants.broken(`log matching: entry ${index} has terms ${terms.join(" ")}`);
+		if (new Set(terms).size > 1) world.invariants.reportViolation(`log matching: entry ${index} has terms ${terms.join(" ")}`);
 	}
 }
 

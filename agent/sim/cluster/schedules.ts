@@ -6,7 +6,7 @@ import type { SimulatedServer } from "./server.ts";
 
 const value = new Uint8Array();
 /** Number of entries that the first leader of a round replicates to only one other server. */
-const oldEntries = 12;
+const oldEntryCount = 12;
 
 /**
  * Repeatedly plays out figure 8 of the Raft paper. A leader stores entries on only a minority of the servers. A second
@@ -30,7 +30,7 @@ async function runFigure8Round(world: Cluster, shouldStop: () => boolean): Promi
 
 	// (a) The entries reach only one follower.
 	world.weather.cutOff(first.id, second.id);
-	for (let index = 0; index < oldEntries; index++)
+	for (let index = 0; index < oldEntryCount; index++)
 		void first.endpoints?.kv
 			.write({ operation: "set", key: `old${index}`, value, flags: 0n }, write)
 			.catch(() => undefined);

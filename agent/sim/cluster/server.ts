@@ -36,7 +36,7 @@ export class SimulatedServer implements NetworkNode {
 	/** Maximum duration of a disk operation. */
 	diskDelayMsMax = 4;
 	/** Number of boots so far. Callers compare it to detect that the server has restarted. */
-	life = 0;
+	bootCount = 0;
 	log: RaftLog<CommandResult> | undefined;
 	store: StateStore | undefined;
 	endpoints: Endpoints | undefined;
@@ -77,8 +77,8 @@ export class SimulatedServer implements NetworkNode {
 	}
 
 	/** Whether the machine has power, even if the server on it is still starting or has failed. */
-	get isOn(): boolean {
-		return this.#machine.isRunning && this.life > 0;
+	get isPoweredOn(): boolean {
+		return this.#machine.isRunning && this.bootCount > 0;
 	}
 
 	get isPaused(): boolean {
@@ -107,7 +107,7 @@ export class SimulatedServer implements NetworkNode {
 	/** Starts the server. If `bootstraps` is true, it bootstraps the cluster. */
 	boot(bootstraps = false): void {
 		const world = this.#world;
-		this.life++;
+		this.bootCount++;
 		this.#machine = new Machine({ clockRate: this.#clockRate });
 		this.#clock = this.#machine.clock(world.clock);
 		this.log = undefined;
@@ -120,7 +120,7 @@ export class SimulatedServer implements NetworkNode {
 
 	/** Cuts the server's power. */
 	crash(): void {
-		if (!this.isOn) return;
+		if (!this.isPoweredOn) return;
 		this.#wasCatchingUp = this.isCatchingUp;
 		this.#machine.stop();
 		this.#disk = this.#disk.crash(this.#world.random);
@@ -181,7 +181,7 @@ export class SimulatedServer implements NetworkNode {
 		this.#disk = this.#newDisk();
 		this.hasDamage = false;
 		this.#wasCatchingUp = true;
-		if (!keepsId) this.peer = { id: `${this.id}.${this.life}`, address: this.peer.address };
+		if (!keepsId) this.peer = { id: `${this.id}.${this.bootCount}`, address: this.peer.address };
 		this.#world.trace(`${this.id} gets an empty disk`);
 	}
 
@@ -214,13 +214,13 @@ export class SimulatedServer implements NetworkNode {
 		}
 
 		const { term } = this.log.state();
-		const isOld = request.kind === "append" && request.term < term;
-		return this.log.handle(obeysOldTerms && isOld ? { ...request, term } : request, state);
+		const isFromOldTerm = request.kind === "append" && request.term < term;
+		return this.log.handle(obeysOldTerms && isFromOldTerm ? { ...request, term } : request, state);
 	}
 
 	async #start(bootstraps: boolean): Promise<void> {
 		const world = this.#world;
-		const { life } = this;
+		const { bootCount } = this;
 		const { sabotage } = world.options;
 		const clock = sabotage?.clock?.(this.#clock) ?? this.#clock;
 		const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
@@ -260,11 +260,11 @@ export class SimulatedServer implements NetworkNode {
 			const { code } = error as DiscoError;
 			const wasDamaged = hasDamage || this.#damageCount > damageCount;
 			const isExpectedDamage = wasDamaged && damageCodes.has(code);
-			if (code.startsWith("LOG_") && !isExpectedDamage) world.invariants.broken(`${this.id} does not start: ${error}`);
+			if (code.startsWith("LOG_") && !isExpectedDamage) world.invariants.reportViolation(`${this.id} does not start: ${error}`);
 			return;
 		}
 		// Stop if the server has been restarted in the meantime.
-		if (this.life !== life) return;
+		if (this.bootCount !== bootCount) return;
 
 		// The server has read and verified every file, so its data is intact unless it was damaged again during startup.
 		if (this.#damageCount === damageCount) this.hasDamage = false;
@@ -295,14 +295,14 @@ export class SimulatedServer implements NetworkNode {
 	#onFailure(error: DiscoError): void {
 		this.failedWith = error;
 		// Disk errors are expected to stop a server, but a failed internal assertion is a bug.
-		if (error.message.includes("invariant broken")) this.#world.invariants.broken(`${this.id}: ${error.message}`);
+		if (error.message.includes("invariant broken")) this.#world.invariants.reportViolation(`${this.id}: ${error.message}`);
 		this.#world.trace(`${this.id} stops: ${error.message}`);
 	}
 
 	#withInvariantChecks(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
 		return {
 			apply: (index, command) => {
-				this.#world.invariants.applied(this.id, index, command);
+				this.#world.invariants.recordApplied(this.id, index, command);
 				return machine.apply(index, command);
 			},
 			snapshot: () => machine.snapshot(),

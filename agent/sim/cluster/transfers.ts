@@ -23,17 +23,17 @@ export interface TransferSabotage {
  */
 export function transfersWorkload(world: ClientWorld, sabotage: TransferSabotage = {}): Workload {
 	const stores = new Map<string, StateStore>();
-	const judge = () => {
+	const checkTotals = () => {
 		for (const [id, store] of stores) {
 			const { value } = withoutPause(store.kvList(dir));
 			const sum = value.reduce((total, record) => total + decodeAmount(record.value), 0);
 			if (value.length > 0 && sum !== accounts.length * initialBalance)
-				world.invariants.broken(`transactions: the sum at ${id} is ${sum}`);
+				world.invariants.reportViolation(`transactions: the sum at ${id} is ${sum}`);
 		}
 	};
 
 	return {
-		started({ server, store }) {
+		onServerStarted({ server, store }) {
 			sabotage.store?.(store);
 			stores.set(server.id, store);
 		},
@@ -44,13 +44,13 @@ export function transfersWorkload(world: ClientWorld, sabotage: TransferSabotage
 					await world.sleep(world.between(50, 800));
 					// If there is no response, the next attempt starts from the current balances.
 					await transfer(client).catch(() => undefined);
-					judge();
+					checkTotals();
 				}
 			};
 
 			await Promise.all(clients.map(run));
 		},
-		judge,
+		verify: checkTotals,
 	};
 }
 
@@ -62,7 +62,7 @@ async function transfer(client: Client): Promise<void> {
 	const amount = world.between(1, 20);
 	const shouldFail = world.chance(0.3);
 
-	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(dir, reads));
+	const { value: records } = await client.send((endpoints) => endpoints.kv.list(dir, reads));
 	const adjust = (key: string, change: number, usesWrongIndex: boolean) => {
 		const { value, modifyIndex } = records.find((record) => record.key === key) ?? {
 			value: encodeAmount(0),
@@ -75,10 +75,10 @@ async function transfer(client: Client): Promise<void> {
 			? accounts.map((key) => casOperation(key, initialBalance, 0))
 			: [adjust(from, -amount, /* usesWrongIndex */ false), adjust(to, amount, shouldFail)];
 
-	const { errors } = await client.ask((endpoints) => endpoints.txn.run(operations, reads));
+	const { errors } = await client.send((endpoints) => endpoints.txn.run(operations, reads));
 	world.trace(`${client.name} moves ${amount} from ${from} to ${to}: ${errors.length} errors`);
 	if (shouldFail && records.length > 0 && errors.length === 0)
-		world.invariants.broken("transactions: a transaction with a wrong index succeeded");
+		world.invariants.reportViolation("transactions: a transaction with a wrong index succeeded");
 }
 
 function casOperation(key: string, amount: number, index: number): TxnOperation {

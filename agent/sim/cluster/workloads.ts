@@ -28,11 +28,11 @@ export interface Workload {
 	/** Creates the quota for a starting server, if the workload needs one. */
 	readonly quota?: (startedServer: StartedServer) => StateQuota;
 	/** Called when a server has started. */
-	readonly started?: (startedServer: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
+	readonly onServerStarted?: (startedServer: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
 	/** Runs in parallel with the other clients and the faults until `shouldStop` returns true. */
 	readonly work?: (shouldStop: () => boolean) => Promise<void>;
 	/** Checks the servers after the last fault, once they have converged. */
-	readonly judge?: () => Promise<void> | void;
+	readonly verify?: () => Promise<void> | void;
 }
 
 /** Creates a workload for one run. */
@@ -54,6 +54,6 @@ export function openEndpoints(
 		...(acl === undefined ? {} : { acl }),
 	});
 
-	for (const { started } of world.workloads) started?.({ ...startedServer, endpoints });
+	for (const { onServerStarted } of world.workloads) onServerStarted?.({ ...startedServer, endpoints });
 	return endpoints as Endpoints;
 }

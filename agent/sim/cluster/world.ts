@@ -63,7 +63,7 @@ export interface NetworkNode {
 	/** The server's Raft ID and address. */
 	readonly peer: Peer;
 	/** Number of boots so far. Callers compare it to detect that the server has restarted. */
-	readonly life: number;
+	readonly bootCount: number;
 	readonly isUp: boolean;
 	/** A clock whose timers are held back while the server is paused, and dropped when it crashes. */
 	readonly gatedClock: Clock;

@@ -55,9 +55,9 @@ export function clearFaults(world: EtcdWorld): void {
 	world.etcd.losesEvents = false;
 
 	for (const server of world.servers) {
-		server.isDeaf = false;
+		server.losesResponses = false;
 		if (server.isPaused) server.resume();
-		if (!server.isOn) server.boot();
+		if (!server.isPoweredOn) server.boot();
 	}
 }
 
@@ -69,7 +69,7 @@ async function restart(world: EtcdWorld, servers: readonly EtcdServer[]): Promis
 	for (const server of servers) server.crash();
 	for (const server of servers) {
 		await world.sleep(world.between(50, 3_000));
-		if (!server.isOn) server.boot();
+		if (!server.isPoweredOn) server.boot();
 	}
 }
 
@@ -112,9 +112,9 @@ function revokeLeases(world: EtcdWorld): void {
 
 /** Drops etcd's responses to these servers for a while. Their requests still arrive. */
 async function dropResponses(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
-	for (const server of servers) server.isDeaf = true;
+	for (const server of servers) server.losesResponses = true;
 	await world.sleep(world.between(200, 4_000));
-	for (const server of servers) server.isDeaf = false;
+	for (const server of servers) server.losesResponses = false;
 }
 
 async function degradeNetwork(world: EtcdWorld): Promise<void> {

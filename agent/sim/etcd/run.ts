@@ -65,20 +65,20 @@ export async function runOnEtcd({
 		const reader = new Client(world, "r");
 		for (const key of keys)
 			if ((await readKey(reader, histories, key, 100)) === undefined)
-				world.invariants.broken(`liveness: no response to a read of ${key}`);
+				world.invariants.reportViolation(`liveness: no response to a read of ${key}`);
 
 		while (!hasConverged(world)) await world.sleep(200);
 		checkStoresEqual(world);
-		for (const { judge } of world.workloads) await judge?.();
+		for (const { verify } of world.workloads) await verify?.();
 		isChecked = true;
 	})();
 
 	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked; waitedMs += 500) await world.run(500);
 	if (!isChecked)
-		world.invariants.broken(`liveness: the servers did not converge after the last fault: ${describeServers(world)}`);
+		world.invariants.reportViolation(`liveness: the servers did not converge after the last fault: ${describeServers(world)}`);
 
 	for (const [key, history] of histories.entries())
-		if (!isLinearizable(history)) world.invariants.broken(`linearizability: ${key}`);
+		if (!isLinearizable(history)) world.invariants.reportViolation(`linearizability: ${key}`);
 
 	return {
 		violation: world.invariants.violation,

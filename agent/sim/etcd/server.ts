@@ -34,7 +34,7 @@ export class EtcdServer implements TargetServer {
 	endpoints: Endpoints | undefined;
 	stateSinceMs = 0;
 	/** Whether etcd's responses to this server are lost, although its requests still arrive. */
-	isDeaf = false;
+	losesResponses = false;
 
 	constructor(world: EtcdWorld, self: Peer) {
 		this.#world = world;
@@ -49,7 +49,7 @@ export class EtcdServer implements TargetServer {
 	}
 
 	/** Whether the machine has power, even if the server on it is still starting. */
-	get isOn(): boolean {
+	get isPoweredOn(): boolean {
 		return this.#machine.isRunning && this.#bootCount > 0;
 	}
 
@@ -84,7 +84,7 @@ export class EtcdServer implements TargetServer {
 
 	/** Cuts the server's power. */
 	crash(): void {
-		if (!this.isOn) return;
+		if (!this.isPoweredOn) return;
 		this.#machine.stop();
 		this.endpoints = undefined;
 		this.#world.trace(`${this.id} crashes`);
@@ -134,7 +134,7 @@ export class EtcdServer implements TargetServer {
 			// A lost batch is expected to prevent the start. Keep restarting the server, as a service manager would, until
 			// the leader has written a snapshot.
 			if (code === "LOG_CORRUPT" && world.hasLostBatches) clock.after(restartMs, () => this.boot());
-			else world.invariants.broken(`${this.id} does not start: ${message}`);
+			else world.invariants.reportViolation(`${this.id} does not start: ${message}`);
 			return;
 		}
 		if (this.#bootCount !== bootCount) return;
@@ -174,7 +174,7 @@ export class EtcdServer implements TargetServer {
 		const { etcdDelayMsMax } = this.#world;
 		const workMs = etcdDelayMsMax === 0 ? 0 : this.#world.between(0, etcdDelayMsMax);
 		const requestMs = oneWayDelayMs() + workMs;
-		return { requestMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : oneWayDelayMs() };
+		return { requestMs, replyMs: this.losesResponses ? Number.POSITIVE_INFINITY : oneWayDelayMs() };
 	}
 
 	/** Wraps a state machine so that each applied command is checked against the invariants. */
@@ -182,11 +182,11 @@ export class EtcdServer implements TargetServer {
 		const { invariants, written } = this.#world;
 		return {
 			apply: (index, command) => {
-				invariants.applied(this.id, index, command);
+				invariants.recordApplied(this.id, index, command);
 				const value = writtenValue(command);
 				if (value !== undefined) {
 					const first = written.get(value) ?? index;
-					if (first !== index) invariants.broken(`exactly once: ${value} was written at ${first} and at ${index}`);
+					if (first !== index) invariants.reportViolation(`exactly once: ${value} was written at ${first} and at ${index}`);
 					written.set(value, index);
 				}
 

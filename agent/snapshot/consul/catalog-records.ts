@@ -6,7 +6,7 @@ import type { SnapshotRecord } from "../../state/index.ts";
  * Converts one of Consul's registrations to catalog records. Consul writes a separate registration for each node,
  * service and check.
  */
-export function catalogRecords(request: Infer<typeof registerRequest>): readonly SnapshotRecord[] {
+export function toCatalogRecords(request: Infer<typeof registerRequest>): readonly SnapshotRecord[] {
 	// Skip records that were imported from a peer cluster, because they are not part of this cluster's own catalog.
 	if (request.PeerName !== "") return [];
 

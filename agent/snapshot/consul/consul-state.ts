@@ -1,6 +1,6 @@
 import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-records.ts";
+import { consulRecordNames, consulSkippableBit } from "../../../lib/formats/consul-records.ts";
 import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
 import { SnapshotEncoder } from "../../fsm/index.ts";
 import { registerRequest, storedRole, storedToken } from "../../rpc/index.ts";
@@ -21,7 +21,7 @@ import {
 	toSessionRecord,
 	withoutHash,
 } from "../../structs/index.ts";
-import { catalogRecords } from "./catalog-records.ts";
+import { toCatalogRecords } from "./catalog-records.ts";
 import { IndexRows } from "./index-rows.ts";
 
 type ReadRecords = (reader: Reader) => readonly SnapshotRecord[];
@@ -35,7 +35,7 @@ function recordReader<Value>(codec: Codec<Value>, toRecords: (value: Value) => r
  * Readers for the records that disco can store, keyed by the type byte that precedes each record (Consul 1.10 to 1.21).
  */
 const readers: Readonly<Record<number, ReadRecords>> = {
-	0: recordReader(registerRequest, catalogRecords),
+	0: recordReader(registerRequest, toCatalogRecords),
 	2: recordReader(keyMsgpack, (entry) => [{ kind: "kv", value: toKvRecord(entry) }]),
 	3: recordReader(sessionMsgpack, (message) => [{ kind: "session", value: toSessionRecord(message) }]),
 	5: recordReader(keyMsgpack, ({ key, modifyIndex }) => {
@@ -86,29 +86,29 @@ export function* convertConsulState(
 	add: (record: SnapshotRecord) => void,
 ): Steps<void> {
 	const isPauseDue = pauseCounter();
-	let pauseAt = stepBytes;
+	let nextPauseOffset = stepBytes;
 
 	const reader = new Reader(state);
 	const { LastIndex: lastIndex } = header.read(reader);
 	const indexes = new IndexRows(lastIndex);
 	/** The number of skipped records of each type. */
-	const counts = new Map<number, number>();
+	const skippedByType = new Map<number, number>();
 
 	while (reader.leftBytes > 0) {
-		const at = reader.offset;
-		if (isPauseDue() || at >= pauseAt) {
-			pauseAt = at + stepBytes;
+		const recordOffset = reader.offset;
+		if (isPauseDue() || recordOffset >= nextPauseOffset) {
+			nextPauseOffset = recordOffset + stepBytes;
 			yield;
 		}
 
 		// Clear the flag bit that marks a record as safe to skip, because it is not part of the type.
-		const recordType = reader.byte() & ~consulSkippable;
+		const recordType = reader.byte() & ~consulSkippableBit;
 		try {
 			const readRecords = readers[recordType];
 			if (recordType === indexType) indexes.add(indexRow.read(reader));
 			else if (readRecords === undefined) {
 				yield* reader.skipInSteps();
-				counts.set(recordType, (counts.get(recordType) ?? 0) + 1);
+				skippedByType.set(recordType, (skippedByType.get(recordType) ?? 0) + 1);
 			} else {
 				for (const record of readRecords(reader)) {
 					indexes.track(record);
@@ -120,12 +120,12 @@ export function* convertConsulState(
 			const name = recordTypeName(recordType);
 			throw new DiscoError(
 				"SNAPSHOT_INVALID",
-				`the snapshot cannot be read: record ${name} at byte ${at}: ${errorMessage(error)}`,
+				`the snapshot cannot be read: record ${name} at byte ${recordOffset}: ${errorMessage(error)}`,
 			);
 		}
 	}
 
-	for (const [recordType, count] of counts)
+	for (const [recordType, count] of skippedByType)
 		skipped.set(recordTypeName(recordType), (skipped.get(recordTypeName(recordType)) ?? 0) + count);
 
 	for (const record of indexes.records()) {

@@ -89,10 +89,10 @@ function rowsForRecord(
 	record: SnapshotRecord,
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): readonly (readonly [string, number])[] {
-	if (record.kind === "service-index") return forEveryVersion(`service.${record.value.service}`, record.value.index);
+	if (record.kind === "service-index") return withAndWithoutPeerPrefix(`service.${record.value.service}`, record.value.index);
 	if (record.kind === "node-indexes") {
 		const { node, services, checks } = record.value;
-		return forEveryVersion(`node.${nodes.get(node)?.node ?? node}`, Math.max(services, checks));
+		return withAndWithoutPeerPrefix(`node.${nodes.get(node)?.node ?? node}`, Math.max(services, checks));
 	}
 
 	if (record.kind === "acl-indexes") {
@@ -117,8 +117,8 @@ function rowsForRecord(
 		["checks", Math.max(catalog.checks, catalog.namedChecks)],
 	] as const;
 	return [
-		...tables.flatMap(([name, index]) => forEveryVersion(name, index)),
-		...forEveryVersion("service_last_extinction", catalog.extinction),
+		...tables.flatMap(([name, index]) => withAndWithoutPeerPrefix(name, index)),
+		...withAndWithoutPeerPrefix("service_last_extinction", catalog.extinction),
 		["kvs", kv],
 		["tombstones", kv],
 		["sessions", sessions],
@@ -130,7 +130,7 @@ function rowsForRecord(
 /**
  * Returns a row under two names, because Consul reads the plain name before version 1.13 and the prefixed name since.
  */
-function forEveryVersion(name: string, index: number): readonly (readonly [string, number])[] {
+function withAndWithoutPeerPrefix(name: string, index: number): readonly (readonly [string, number])[] {
 	return [
 		[name, index],
 		[localPeerPrefix + name, index],

@@ -26,7 +26,7 @@ import { toIndexRows } from "./index-rows.ts";
 const header = struct({ LastIndex: u64 });
 const indexRow = struct({ Key: string, Value: u64 });
 /** The type byte that precedes each record, as in `consulRecordNames`. */
-const types = {
+const typeBytes = {
 	register: 0,
 	kv: 2,
 	session: 3,
@@ -46,7 +46,7 @@ const noBytes = new Uint8Array();
 const serverServiceId = "consul";
 const memberCheckId = "serfHealth";
 /** Kinds of records that only hold the index at which other records last changed. They become Consul's index rows. */
-const derivedKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
+const indexKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 	"indexes",
 	"node-indexes",
 	"service-index",
@@ -86,7 +86,7 @@ export function* writeConsulState(
 	}
 
 	function register(node: NodeRecord, content: Partial<Parameters<typeof registerRequest.write>[1]>): void {
-		write(types.register, registerRequest, { ...nodeRegistration(node), ...content });
+		write(typeBytes.register, registerRequest, { ...nodeRegistration(node), ...content });
 	}
 
 	for (const record of records) {
@@ -95,7 +95,7 @@ export function* writeConsulState(
 			register(record.value, {});
 		} else if (record.kind === "service") services.push(record.value);
 		else if (record.kind === "check") checks.push(record.value);
-		else if (derivedKinds.has(record.kind)) indexes.push(record);
+		else if (indexKinds.has(record.kind)) indexes.push(record);
 		else if (!writeStandalone(record as { kind: Kind; value: never }, write))
 			leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
@@ -117,7 +117,7 @@ export function* writeConsulState(
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
 
-	for (const [Key, Value] of toIndexRows(indexes, nodes)) write(types.index, indexRow, { Key, Value });
+	for (const [Key, Value] of toIndexRows(indexes, nodes)) write(typeBytes.index, indexRow, { Key, Value });
 	yield writer.finish();
 }
 
@@ -130,23 +130,23 @@ type RecordValue<K extends Kind> = Extract<SnapshotRecord, { readonly kind: K }>
  * Writers for the records that do not depend on other records. Consul does not support the kinds that are missing here.
  */
 const writers: { readonly [K in Kind]?: (value: RecordValue<K>, write: Write) => void } = {
-	kv: (value, write) => write(types.kv, keyMsgpack, value),
+	kv: (value, write) => write(typeBytes.kv, keyMsgpack, value),
 	tombstone: ({ key, index }, write) => {
 		const entry = { key, flags: 0n, value: noBytes, lockIndex: 0, createIndex: 0, modifyIndex: index };
-		write(types.tombstone, keyMsgpack, entry);
+		write(typeBytes.tombstone, keyMsgpack, entry);
 	},
-	session: (value, write) => write(types.session, sessionMsgpack, value),
-	query: (value, write) => write(types.query, queryMsgpack, value),
-	coordinate: (value, write) => write(types.coordinate, coordinatesMsgpack, [value]),
-	autopilot: (value, write) => write(types.autopilot, autopilotMsgpack, value),
-	"acl-policy": (value, write) => write(types["acl-policy"], policyMsgpack, policyMessage(value)),
-	"acl-role": (value, write) => write(types["acl-role"], roleMsgpack, roleMessage(withLinks(value))),
+	session: (value, write) => write(typeBytes.session, sessionMsgpack, value),
+	query: (value, write) => write(typeBytes.query, queryMsgpack, value),
+	coordinate: (value, write) => write(typeBytes.coordinate, coordinatesMsgpack, [value]),
+	autopilot: (value, write) => write(typeBytes.autopilot, autopilotMsgpack, value),
+	"acl-policy": (value, write) => write(typeBytes["acl-policy"], policyMsgpack, policyMessage(value)),
+	"acl-role": (value, write) => write(typeBytes["acl-role"], roleMsgpack, roleMessage(withLinks(value))),
 	"acl-token": (value, write) => {
 		const token = { ...withLinks(value), roles: value.roles.map(linkTo) };
-		write(types["acl-token"], tokenMsgpack, tokenMessage(token));
+		write(typeBytes["acl-token"], tokenMsgpack, tokenMessage(token));
 	},
-	"acl-auth-method": (value, write) => write(types["acl-auth-method"], authMethodMsgpack, value),
-	"acl-binding-rule": (value, write) => write(types["acl-binding-rule"], bindingRuleMsgpack, value),
+	"acl-auth-method": (value, write) => write(typeBytes["acl-auth-method"], authMethodMsgpack, value),
+	"acl-binding-rule": (value, write) => write(typeBytes["acl-binding-rule"], bindingRuleMsgpack, value),
 };
 
 /** Writes a record that does not depend on other records. Returns false if Consul does not support its kind. */

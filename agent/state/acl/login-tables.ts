@@ -77,7 +77,7 @@ export class AclBindingRuleTable extends KeyedTable<AclBindingRuleContent, AclBi
 	}
 
 	/** Returns the rules of an auth method, ordered by ID. */
-	ofMethod(authMethod: string, watchSet?: WatchSet): QueryResult<readonly AclBindingRuleRecord[]> {
+	forAuthMethod(authMethod: string, watchSet?: WatchSet): QueryResult<readonly AclBindingRuleRecord[]> {
 		const { index, value } = this.list(watchSet);
 		const name = foldCase(authMethod);
 		return { index, value: value.filter((rule) => foldCase(rule.authMethod) === name) };

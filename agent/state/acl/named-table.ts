@@ -21,12 +21,12 @@ export class AclNamedTable<Value extends Named> {
 	/** Records, keyed by name. */
 	readonly #table: ListedTable<Value>;
 	/** Maps an ID to the record's key in the table. */
-	readonly #keys: OrderedMap<string>;
+	readonly #keysById: OrderedMap<string>;
 
 	constructor(kind: "policy" | "role", watches: Watches, journal: Journal) {
 		this.#kind = kind;
 		this.#table = new ListedTable(kind === "policy" ? "aclPolicies" : "aclRoles", watches, journal);
-		this.#keys = new OrderedMap(journal);
+		this.#keysById = new OrderedMap(journal);
 	}
 
 	get sizeBytes(): number {
@@ -39,7 +39,7 @@ export class AclNamedTable<Value extends Named> {
 	}
 
 	get(id: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
-		return this.#table.toResult(this.#byId(id), watchSet);
+		return this.#table.toResult(this.#findById(id), watchSet);
 	}
 
 	named(name: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
@@ -60,7 +60,7 @@ export class AclNamedTable<Value extends Named> {
 			throw new DiscoError("ACL_NAME_TAKEN", message);
 		}
 
-		const previous = this.#byId(id);
+		const previous = this.#findById(id);
 		if (previous !== undefined) this.#table.delete(nameKey(previous.name));
 		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index } as Value);
 		this.#table.changed(index);
@@ -68,10 +68,10 @@ export class AclNamedTable<Value extends Named> {
 
 	/** Does nothing if no record has this ID. */
 	delete(index: number, id: string): void {
-		const record = this.#byId(id);
+		const record = this.#findById(id);
 		if (record === undefined) return;
 		this.#table.delete(nameKey(record.name));
-		this.#keys.delete(idKey(id));
+		this.#keysById.delete(idKey(id));
 		this.#table.changed(index);
 	}
 
@@ -82,7 +82,7 @@ export class AclNamedTable<Value extends Named> {
 	/** Loads a snapshot record into a new table. */
 	load(record: Value): void {
 		this.#table.put(nameKey(record.name), record);
-		this.#keys.set(idKey(record.id), nameKey(record.name));
+		this.#keysById.set(idKey(record.id), nameKey(record.name));
 	}
 
 	/** Sets the table's index at the end of a restore. */
@@ -90,8 +90,8 @@ export class AclNamedTable<Value extends Named> {
 		this.#table.loadIndex(index);
 	}
 
-	#byId(id: string): Value | undefined {
-		const key = this.#keys.get(idKey(id));
+	#findById(id: string): Value | undefined {
+		const key = this.#keysById.get(idKey(id));
 		return key === undefined ? undefined : this.#table.get(key);
 	}
 }

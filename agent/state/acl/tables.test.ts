@@ -267,7 +267,7 @@ describe("auth methods", () => {
 		tables.tokens.set(3, token("a", { authMethod: "CI" }), 0);
 		tables.tokens.set(3, token("b", { authMethod: "other" }), 0);
 		tables.tokens.set(3, token("c"), 0);
-		expect(tables.bindingRules.ofMethod("CI").value.map(({ id }) => id)).toEqual(["1"]);
+		expect(tables.bindingRules.forAuthMethod("CI").value.map(({ id }) => id)).toEqual(["1"]);
 		tables.apply(4, { kind: "auth-method-delete", name: "ci" });
 		expect(tables.authMethods.list().value.map(({ name }) => name)).toEqual(["other"]);
 		expect(tables.bindingRules.list().value.map(({ id }) => id)).toEqual(["2"]);

@@ -200,7 +200,7 @@ export class AclTables {
 	}
 
 	#deleteAuthMethod(index: number, name: string): void {
-		for (const { id } of this.bindingRules.ofMethod(name).value) this.bindingRules.delete(index, id);
+		for (const { id } of this.bindingRules.forAuthMethod(name).value) this.bindingRules.delete(index, id);
 		const folded = foldCase(name);
 		for (const { accessorId, authMethod } of this.tokens.list().value)
 			if (foldCase(authMethod) === folded) this.tokens.delete(index, accessorId);

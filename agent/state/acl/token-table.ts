@@ -18,15 +18,15 @@ export class AclTokenTable {
 
 	// Secondary indexes, derived from the records.
 	/** Maps the hash of a secret to the token's key in the table. */
-	readonly #keys: OrderedMap<string>;
+	readonly #keysBySecretHash: OrderedMap<string>;
 	/** The tokens' keys in the table, sorted by expiry time, then accessor ID. */
-	readonly #expiring: OrderedMap<string>;
+	readonly #keysByExpiry: OrderedMap<string>;
 
 	constructor(watches: Watches, journal: Journal, hash: HashSecret) {
 		this.#table = new ListedTable("aclTokens", watches, journal);
 		this.#hash = hash;
-		this.#keys = new OrderedMap(journal);
-		this.#expiring = new OrderedMap(journal);
+		this.#keysBySecretHash = new OrderedMap(journal);
+		this.#keysByExpiry = new OrderedMap(journal);
 	}
 
 	get sizeBytes(): number {
@@ -44,7 +44,7 @@ export class AclTokenTable {
 
 	/** Returns the token with the given secret, even if it has expired. */
 	withSecret(secretId: string, watchSet?: WatchSet): QueryResult<AclTokenRecord | undefined> {
-		const key = this.#keys.get(this.#hash(secretId));
+		const key = this.#keysBySecretHash.get(this.#hash(secretId));
 		return this.#table.toResult(key === undefined ? undefined : this.#table.get(key), watchSet);
 	}
 
@@ -57,7 +57,7 @@ export class AclTokenTable {
 	expired(nowMs: number, countMax: number): readonly AclTokenRecord[] {
 		const found: AclTokenRecord[] = [];
 		// The index is sorted by expiry time, so stop (return false) at the first token that is still valid.
-		this.#expiring.forEachPrefixed("", (key) => {
+		this.#keysByExpiry.forEachPrefixed("", (key) => {
 			const token = this.#table.get(key);
 			if (token?.expiresMs === undefined || token.expiresMs > nowMs || found.length === countMax) return false;
 			found.push(token);
@@ -78,7 +78,7 @@ export class AclTokenTable {
 		const previous = this.#table.get(accessorKey(content.accessorId));
 		if ((previous?.modifyIndex ?? 0) !== expectedIndex) return false;
 
-		const holder = this.#keys.get(this.#hash(content.secretId));
+		const holder = this.#keysBySecretHash.get(this.#hash(content.secretId));
 		if (previous === undefined && holder !== undefined) {
 			throw new DiscoError("ACL_SECRET_TAKEN", "SecretID is used by another token; choose another one");
 		}
@@ -107,8 +107,8 @@ export class AclTokenTable {
 	load(record: AclTokenRecord): void {
 		const key = accessorKey(record.accessorId);
 		this.#table.put(key, record);
-		this.#keys.set(this.#hash(record.secretId), key);
-		if (record.expiresMs !== undefined) this.#expiring.set(expiryKey(record.expiresMs, record.accessorId), key);
+		this.#keysBySecretHash.set(this.#hash(record.secretId), key);
+		if (record.expiresMs !== undefined) this.#keysByExpiry.set(expiryKey(record.expiresMs, record.accessorId), key);
 	}
 
 	/** Removes a token, if it exists, without advancing the index or waking waiters. */
@@ -125,8 +125,8 @@ export class AclTokenTable {
 	}
 
 	#unindex(token: AclTokenRecord): void {
-		this.#keys.delete(this.#hash(token.secretId));
-		if (token.expiresMs !== undefined) this.#expiring.delete(expiryKey(token.expiresMs, token.accessorId));
+		this.#keysBySecretHash.delete(this.#hash(token.secretId));
+		if (token.expiresMs !== undefined) this.#keysByExpiry.delete(expiryKey(token.expiresMs, token.accessorId));
 	}
 }
 

@@ -34,13 +34,13 @@ const checksPerStep = 2_048;
  */
 const failingInOneStepMax = 16_384;
 /** If more services or nodes than this have changed, they are preloaded in steps before the result is built. */
-const preparedNamesMin = 64;
+const preloadThreshold = 64;
 /**
  * In a catalog with more services than this, even finding the changed ones fills a step, so any change is preloaded.
  */
-const namesPerStep = 2_048;
+const largeCatalogServiceCount = 2_048;
 /** Number of instances or checks that are preloaded in one step, which takes about a millisecond. */
-const preparedPerStep = 512;
+const preloadedPerStep = 512;
 
 const emptyList: readonly never[] = Object.freeze([]);
 const noMeta: StringMap = Object.freeze({});
@@ -96,7 +96,7 @@ export class CatalogReads {
 
 		const tags = this.#tagsFor(meta);
 		const names = tags.changed();
-		if (names.length > preparedNamesMin) yield* prepareAll(names, (name) => tags.prepare(name));
+		if (names.length > preloadThreshold) yield* preloadAll(names, (name) => tags.prepare(name));
 
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
@@ -161,7 +161,7 @@ export class CatalogReads {
 
 		const getInstances = (name: string) =>
 			(longResults.get(name) ?? this.#readInstancesInOneStep(name, undefined)).value;
-		yield* this.#prepare(changed, (name) => getInstances(name).length);
+		yield* this.#preloadIfNeeded(changed, (name) => getInstances(name).length);
 
 		// A very large service may change faster than it can be read. The result then has the index from the start of the
 		// read, so that the caller reads again.
@@ -249,7 +249,7 @@ export class CatalogReads {
 	 */
 	*allNodes(watchSet?: WatchSet): Steps<QueryResult<readonly NodeInfoRecord[]>> {
 		this.#watchAll(watchSet);
-		yield* this.#prepare(this.#nodes.changed(this.#tables.allNodeIndexes()), (name) => {
+		yield* this.#preloadIfNeeded(this.#nodes.changed(this.#tables.allNodeIndexes()), (name) => {
 			const info = this.nodeInfo(name).value;
 			return info === undefined ? 0 : info.services.length + info.checks.length;
 		});
@@ -339,14 +339,14 @@ export class CatalogReads {
 		if (isFiltered) watchSet?.addTable(this.#watches, "nodes");
 
 		const { checks, nodes } = this.#tables.indexes;
-		const wanted = status.toLowerCase();
+		const lowercaseStatus = status.toLowerCase();
 		// Cache the comparison, because a catalog has many checks but few distinct statuses.
-		const isWanted = new Map<string, boolean>();
+		const matchesByStatus = new Map<string, boolean>();
 		const hasStatus = (check: CheckRecord) => {
-			let isMatch = isWanted.get(check.status);
+			let isMatch = matchesByStatus.get(check.status);
 			if (isMatch === undefined) {
-				isMatch = status === "any" || check.status.toLowerCase() === wanted;
-				isWanted.set(check.status, isMatch);
+				isMatch = status === "any" || check.status.toLowerCase() === lowercaseStatus;
+				matchesByStatus.set(check.status, isMatch);
 			}
 			return isMatch;
 		};
@@ -367,10 +367,10 @@ export class CatalogReads {
 	}
 
 	/** Preloads the changed names in steps, unless there are so few that the read is fast enough without it. */
-	*#prepare(names: readonly string[], prepare: (name: string) => number): Steps<void> {
-		const isLarge = this.#tables.serviceCount > namesPerStep;
-		const threshold = isLarge ? 0 : preparedNamesMin;
-		if (names.length > threshold) yield* prepareAll(names, prepare);
+	*#preloadIfNeeded(names: readonly string[], preload: (name: string) => number): Steps<void> {
+		const isLarge = this.#tables.serviceCount > largeCatalogServiceCount;
+		const threshold = isLarge ? 0 : preloadThreshold;
+		if (names.length > threshold) yield* preloadAll(names, preload);
 	}
 
 	#watchServices(watchSet: WatchSet | undefined, meta: StringMap): void {
@@ -467,11 +467,11 @@ export class CatalogReads {
  * Calls `preload` for each name, in steps. `preload` fills the cache for the read that follows, and returns the number
  * of records that it visited.
  */
-function* prepareAll(names: readonly string[], prepare: (name: string) => number): Steps<void> {
+function* preloadAll(names: readonly string[], preload: (name: string) => number): Steps<void> {
 	let count = 0;
 	for (const name of names) {
-		count += prepare(name) + 1;
-		if (count < preparedPerStep) continue;
+		count += preload(name) + 1;
+		if (count < preloadedPerStep) continue;
 		count = 0;
 		yield;
 	}

@@ -47,10 +47,10 @@ export class ServiceLists {
 		if (source.index === this.#index && this.#outdated.size === 0) return this.#all;
 
 		const all = [...this.#all];
-		let count = 0;
-		let isInPlace = true;
+		let serviceCount = 0;
+		let hasSameNames = true;
 		for (const { service, index } of source.services()) {
-			count++;
+			serviceCount++;
 			if (index <= this.#index && !this.#outdated.has(service)) continue;
 
 			const lists = groupByExactName(source.getInstances(service));
@@ -60,13 +60,13 @@ export class ServiceLists {
 			const [list] = lists;
 			const isOnlyList = list !== undefined && lists.length === 1;
 			if (at !== undefined && isOnlyList && serviceName(list) === serviceName(all[at])) all[at] = list;
-			else isInPlace = false;
+			else hasSameNames = false;
 		}
 
 		this.#index = source.index;
 		this.#outdated = source.outdated;
 		// If the counts differ, `#byName` still contains a service that has been removed.
-		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
+		if (hasSameNames && serviceCount === this.#byName.size) this.#all = Object.freeze(all);
 		else this.#rebuild(source.services());
 		return this.#all;
 	}

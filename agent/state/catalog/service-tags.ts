@@ -72,7 +72,7 @@ export class ServiceTags {
 		const index = getIndex(name);
 		const instances = index === undefined ? [] : getInstances(name);
 		// Reuse the cached entries that have not changed, so that they can be compared by identity below.
-		const entries = collectTags(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
+		const entries = collectTags(instances).map((entry) => before.find((known) => isSameEntry(known, entry)) ?? entry);
 
 		if (index === undefined) this.#cache.delete(name);
 		else this.#cache.set(name, { index, entries });
@@ -112,7 +112,7 @@ function collectTags(instances: readonly ServiceRecord[]): readonly TaggedServic
 	return [...tagsByName].map(([service, tags]) => Object.freeze([service, Object.freeze([...tags])] as const));
 }
 
-function isSame([service, tags]: TaggedService, [otherService, otherTags]: TaggedService): boolean {
+function isSameEntry([service, tags]: TaggedService, [otherService, otherTags]: TaggedService): boolean {
 	return (
 		service === otherService &&
 		tags.length === otherTags.length &&

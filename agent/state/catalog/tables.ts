@@ -273,7 +273,7 @@ export class CatalogTables {
 		this.#watches.changed("node", name);
 		this.#watches.changed("node-services", name);
 		this.#recordNodeChange(record, undefined);
-		this.#dependents.nodeGone(index, record.node);
+		this.#dependents.nodeRemoved(index, record.node);
 	}
 
 	putService(index: number, record: ServiceRecord): void {
@@ -313,7 +313,7 @@ export class CatalogTables {
 		this.#checkChanged(index, record);
 		// If the check previously belonged to another service or to the node, that owner has changed, too.
 		if (existing !== undefined && !belongToSameService(existing, record)) this.#checkChanged(index, existing);
-		if (record.status === "critical") this.#dependents.checkLost(index, record.node, record.checkId);
+		if (record.status === "critical") this.#dependents.checkFailedOrRemoved(index, record.node, record.checkId);
 	}
 
 	removeCheck(index: number, record: CheckRecord): void {
@@ -322,7 +322,7 @@ export class CatalogTables {
 		this.#unindexCheck(record);
 		this.#recordCheckChange(record, undefined);
 		this.#checkChanged(index, record);
-		this.#dependents.checkLost(index, record.node, record.checkId);
+		this.#dependents.checkFailedOrRemoved(index, record.node, record.checkId);
 	}
 
 	snapshot(): CatalogSnapshot {
@@ -429,14 +429,14 @@ export class CatalogTables {
 	#indexCheck(record: CheckRecord): void {
 		this.#checks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
 		this.#checksFor(record.serviceId).set(checkKey(record), record);
-		if (isNamed(record)) this.#namedChecks.set(namedCheckKey(record), record);
+		if (isNamedCheck(record)) this.#namedChecks.set(namedCheckKey(record), record);
 		if (isFailing(record))
 			this.#failingChecks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
 	}
 
 	#unindexCheck(record: CheckRecord): void {
 		this.#checksFor(record.serviceId).delete(checkKey(record));
-		if (isNamed(record)) this.#namedChecks.delete(namedCheckKey(record));
+		if (isNamedCheck(record)) this.#namedChecks.delete(namedCheckKey(record));
 		if (isFailing(record)) this.#failingChecks.delete(compositeKey(foldCase(record.node), foldCase(record.checkId)));
 	}
 
@@ -470,7 +470,7 @@ export class CatalogTables {
 
 		if (check.serviceId === "") {
 			this.#servicesOfNodeChanged(index, check.node);
-			if (!isNamed(check)) return;
+			if (!isNamedCheck(check)) return;
 			this.#advanceIndex("namedChecks", index);
 			this.#watches.changed("named-checks", foldCase(check.serviceName));
 			return;
@@ -521,9 +521,9 @@ export class CatalogTables {
 /** Receives the changes that invalidate records outside of the catalog, namely sessions and coordinates. */
 export interface CatalogDependents {
 	/** Called when a check becomes critical, is written again while critical, or is removed. */
-	checkLost(index: number, node: string, checkId: string): void;
+	checkFailedOrRemoved(index: number, node: string, checkId: string): void;
 	/** Called when a node is removed or renamed. */
-	nodeGone(index: number, node: string): void;
+	nodeRemoved(index: number, node: string): void;
 }
 
 /** One record of the catalog in a snapshot. */
@@ -561,7 +561,7 @@ function namedCheckKey(record: CheckRecord): string {
 }
 
 /** Returns whether this is a node check that has a service name but no service ID. */
-function isNamed({ serviceId, serviceName }: CheckRecord): boolean {
+function isNamedCheck({ serviceId, serviceName }: CheckRecord): boolean {
 	return serviceId === "" && serviceName !== "";
 }
 

@@ -36,12 +36,12 @@ const ignoredInCheck: ReadonlySet<string> = new Set([
 export function register(tables: CatalogTables, index: number, registration: Registration): void {
 	const byName = tables.node(registration.node);
 	const byId = tables.nodeById(registration.id);
-	const renamed = byId !== undefined && foldCase(byId.node) !== foldCase(registration.node) ? byId : undefined;
-	const isRenaming = renamed !== undefined;
+	const nodeToRename = byId !== undefined && foldCase(byId.node) !== foldCase(registration.node) ? byId : undefined;
+	const isRenaming = nodeToRename !== undefined;
 	assertNameFree(tables, registration, byName, isRenaming);
-	assertServicesKnown(tables, registration, renamed);
+	assertServicesKnown(tables, registration, nodeToRename);
 
-	if (renamed !== undefined) renameNode(tables, index, renamed, registration);
+	if (nodeToRename !== undefined) renameNode(tables, index, nodeToRename, registration);
 	else if (byName === undefined || !registration.skipNodeUpdate) ensureNode(tables, index, byName, registration);
 
 	const node = tables.node(registration.node)?.node ?? registration.node;
@@ -69,12 +69,12 @@ function assertNameFree(
 	tables: CatalogTables,
 	{ id, node }: Registration,
 	holder: NodeRecord | undefined,
-	renaming: boolean,
+	isRenaming: boolean,
 ): void {
 	if (id === "" || holder === undefined) return;
 	const isSameNode = foldCase(holder.id) === foldCase(id);
 	// A node that was registered without an ID may be given one later.
-	const isGainingId = holder.id === "" && !renaming;
+	const isGainingId = holder.id === "" && !isRenaming;
 	if (isSameNode || isGainingId) return;
 
 	const aliveCheck = tables.check(holder.node, aliveCheckId);
@@ -87,12 +87,12 @@ function assertNameFree(
 }
 
 /** Fails if a check refers to a service that is neither part of the registration nor already on the node. */
-function assertServicesKnown(tables: CatalogTables, registration: Registration, renamed: NodeRecord | undefined): void {
+function assertServicesKnown(tables: CatalogTables, registration: Registration, nodeToRename: NodeRecord | undefined): void {
 	// Unlike elsewhere, the service ID is case-sensitive here, as it is in Consul.
-	const has = (node: string, id: string) => tables.service(node, id)?.id === id;
+	const hasService = (node: string, id: string) => tables.service(node, id)?.id === id;
 	for (const { serviceId, checkId } of registration.checks) {
-		if (serviceId === "" || serviceId === registration.service?.id || has(registration.node, serviceId)) continue;
-		if (renamed !== undefined && has(renamed.node, serviceId)) continue;
+		if (serviceId === "" || serviceId === registration.service?.id || hasService(registration.node, serviceId)) continue;
+		if (nodeToRename !== undefined && hasService(nodeToRename.node, serviceId)) continue;
 		throw new DiscoError("SERVICE_UNKNOWN", `Unknown service ID '${serviceId}' for check ID '${checkId}'`);
 	}
 }
@@ -146,8 +146,8 @@ function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, 
 export function ensureService(tables: CatalogTables, index: number, node: string, content: ServiceContent): void {
 	const existing = tables.service(node, content.id);
 	if (existing?.node === node && sameContent(content, existing, ignoredInService)) return;
-	const added = { node, createIndex: existing?.createIndex ?? index, modifyIndex: index };
-	putService(tables, index, Object.assign({}, content, added));
+	const recordFields = { node, createIndex: existing?.createIndex ?? index, modifyIndex: index };
+	putService(tables, index, Object.assign({}, content, recordFields));
 }
 
 /**
@@ -180,8 +180,8 @@ export function ensureCheck(tables: CatalogTables, index: number, node: string, 
 		sameContent(content, existing, ignoredInCheck);
 	if (isUnchanged) return;
 
-	const added = { node, serviceName, serviceTags, createIndex: existing?.createIndex ?? index, modifyIndex: index };
-	tables.putCheck(index, Object.assign({}, content, added));
+	const recordFields = { node, serviceName, serviceTags, createIndex: existing?.createIndex ?? index, modifyIndex: index };
+	tables.putCheck(index, Object.assign({}, content, recordFields));
 }
 
 function removeNode(tables: CatalogTables, index: number, name: string): void {

@@ -6,7 +6,7 @@ import { PrefixMap } from "../prefix-map.ts";
 import type { KvHistoryRule, KvRecord, KvRevision } from "../records.ts";
 import { textBytes } from "../sizes.ts";
 import { RevisionAges } from "./revision-ages.ts";
-import { WaitingRevisions } from "./waiting-revisions.ts";
+import { PendingRevisions } from "./waiting-revisions.ts";
 
 /**
  * Limits on the revisions of all keys together: their number, and the total size of their values. When either is
@@ -29,7 +29,7 @@ export class KvHistory {
 	/** The revisions of all keys, oldest first. Determines which ones are dropped when a limit is exceeded. */
 	readonly #ages: RevisionAges;
 	/** Large recursive deletes that have not been added to `#revisions` yet, and all changes that came after them. */
-	readonly #waiting = new WaitingRevisions();
+	readonly #pending = new PendingRevisions();
 	/** Number of revisions in all lists. */
 	#count = 0;
 	/** The size of the revisions' values and notes. */
@@ -56,7 +56,7 @@ export class KvHistory {
 	/** Drops the oldest revisions until at most `countMax` are left. */
 	keepNewest(countMax: number): void {
 		this.catchUp();
-		this.#forgetOldest(countMax);
+		this.#enforceLimits(countMax);
 		this.#ages.compact();
 	}
 
@@ -79,13 +79,13 @@ export class KvHistory {
 	}
 
 	/** Returns the revisions of a key, oldest first, including those that are still queued. */
-	of(key: string): readonly KvRevision[] {
+	revisionsOf(key: string): readonly KvRevision[] {
 		let revisions = this.#storedRevisions(key);
-		if (this.#waiting.isEmpty) return revisions;
+		if (this.#pending.isEmpty) return revisions;
 
 		const keepCount = this.revisionsMaxFor(key);
 		if (keepCount === 0) return revisions;
-		for (const { revision, before } of this.#waiting.of(key))
+		for (const { revision, before } of this.#pending.revisionsOf(key))
 			revisions = addRevision(revisions, keepCount, revision, before).kept;
 		return revisions;
 	}
@@ -108,29 +108,29 @@ export class KvHistory {
 
 		const { recording } = this.#journal;
 		// Do not catch up inside a transaction, because a rollback would then undo the revisions of other writes.
-		if (this.#waiting.isFull && !recording) this.catchUp();
+		if (this.#pending.isFull && !recording) this.catchUp();
 
-		if (this.#waiting.isEmpty) {
+		if (this.#pending.isEmpty) {
 			this.#add(revision, before, keepCount);
 			return;
 		}
-		this.#waiting.add({ revision, before });
-		if (recording) this.#journal.onRollback(() => this.#waiting.removeLast());
+		this.#pending.add({ revision, before });
+		if (recording) this.#journal.onRollback(() => this.#pending.removeLast());
 	}
 
 	/** Queues the deletion of many keys, which `catchUp` adds to the lists later. Do not call this in a transaction. */
 	addDeleted(tree: DeletedTree): void {
-		if (this.rules().some(({ revisionsMax }) => revisionsMax > 0)) this.#waiting.addTree(tree);
+		if (this.rules().some(({ revisionsMax }) => revisionsMax > 0)) this.#pending.addTree(tree);
 	}
 
 	/** Whether `catchUp` has nothing to do. */
 	get isComplete(): boolean {
-		return this.#waiting.isEmpty;
+		return this.#pending.isEmpty;
 	}
 
 	/** Whether so many revisions are waiting for `catchUp` that later writes should wait, too. */
 	get isFarBehind(): boolean {
-		return this.#waiting.isLong;
+		return this.#pending.isLong;
 	}
 
 	/**
@@ -138,7 +138,7 @@ export class KvHistory {
 	 * revisions are always added in the order of their writes, so all servers end up with the same history.
 	 */
 	catchUp(countMax = Number.POSITIVE_INFINITY): void {
-		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
+		if (!this.#pending.isEmpty) this.#pending.take(countMax, ({ revision, before }) => this.#add(revision, before));
 	}
 
 	#add(revision: KvRevision, before: KvRecord | undefined, keepCount = this.revisionsMaxFor(revision.key)): void {
@@ -158,7 +158,7 @@ export class KvHistory {
 		}
 		this.#updateTotals(revision.key, kept.length - stored.length, addedBytes);
 
-		this.#forgetOldest();
+		this.#enforceLimits();
 		this.#ages.compact();
 	}
 
@@ -173,7 +173,7 @@ export class KvHistory {
 		this.loadRules(rules);
 		for (const revisions of [...this.#revisions.values()]) {
 			const key = revisions[0]?.key ?? "";
-			this.#forget(key, revisions.length - this.revisionsMaxFor(key));
+			this.#dropRevisions(key, revisions.length - this.revisionsMaxFor(key));
 		}
 		this.#ages.compact();
 	}
@@ -186,7 +186,7 @@ export class KvHistory {
 
 	/** Loads a revision from a snapshot into a new history. The revisions of each key must arrive in order. */
 	load(revision: KvRevision): void {
-		this.#revisions.set(byteOrderKey(revision.key), [...this.of(revision.key), Object.freeze(revision)]);
+		this.#revisions.set(byteOrderKey(revision.key), [...this.revisionsOf(revision.key), Object.freeze(revision)]);
 		this.#ages.load(revision);
 		this.#updateTotals(revision.key, 1, payloadBytes(revision));
 	}
@@ -203,7 +203,7 @@ export class KvHistory {
 	}
 
 	/** Drops the oldest `count` revisions of a key. */
-	#forget(key: string, count: number): void {
+	#dropRevisions(key: string, count: number): void {
 		if (count <= 0) return;
 		for (const revision of this.#storedRevisions(key).slice(0, count)) this.#ages.forget(revision);
 		this.#shorten(key, count);
@@ -222,7 +222,7 @@ export class KvHistory {
 	}
 
 	/** Drops the oldest revisions of all keys until their number and total size are within the limits. */
-	#forgetOldest(countMax = historyRevisionsMax): void {
+	#enforceLimits(countMax = historyRevisionsMax): void {
 		while (this.#count > countMax || this.#sizeBytes > historyBytesMax) {
 			const oldest = this.#ages.takeOldest();
 			if (oldest === undefined) return;

@@ -43,8 +43,8 @@ export class RevisionAges {
 	add(revision: KvRevision): void {
 		this.#sort();
 		const last = this.#revisions.at(-1);
-		const index = receivedAt(revision);
-		if (last !== undefined && receivedAt(last) === index && byKey(last, revision) > 0) this.#unordered.add(index);
+		const index = addedAtIndex(revision);
+		if (last !== undefined && addedAtIndex(last) === index && compareByKey(last, revision) > 0) this.#unordered.add(index);
 		this.#revisions.push(revision);
 		if (this.#journal.recording) this.#journal.onRollback(() => this.forget(revision));
 	}
@@ -74,7 +74,7 @@ export class RevisionAges {
 		if (this.#forgotten.size > 0)
 			this.#revisions = this.#revisions.filter((revision) => !this.#forgotten.has(revision));
 		if (this.#unordered.size > 0) {
-			const unordered = this.#revisions.map(receivedAt).filter((index) => this.#unordered.has(index));
+			const unordered = this.#revisions.map(addedAtIndex).filter((index) => this.#unordered.has(index));
 			this.#unordered = new Set(unordered);
 		}
 
@@ -118,16 +118,16 @@ export class RevisionAges {
 	 * The write that is being applied needs no sorting, because every server sees its changes in the same order.
 	 */
 	#orderOldestWrite(): void {
-		const index = receivedAt(this.#revisions[this.#start] as KvRevision);
-		if (index === this.#orderedAt || index === receivedAt(this.#revisions.at(-1) as KvRevision)) return;
+		const index = addedAtIndex(this.#revisions[this.#start] as KvRevision);
+		if (index === this.#orderedAt || index === addedAtIndex(this.#revisions.at(-1) as KvRevision)) return;
 		this.#orderedAt = index;
 
 		// Skip writes that are already in order, such as a large recursive delete, whose keys would take long to sort.
 		if (!this.#unordered.delete(index)) return;
 		let end = this.#start + 1;
-		while (receivedAt(this.#revisions[end] as KvRevision) === index) end++;
+		while (addedAtIndex(this.#revisions[end] as KvRevision) === index) end++;
 		if (end === this.#start + 1) return;
-		const ordered = this.#revisions.slice(this.#start, end).sort(byKey);
+		const ordered = this.#revisions.slice(this.#start, end).sort(compareByKey);
 		for (const [at, revision] of ordered.entries()) this.#revisions[this.#start + at] = revision;
 	}
 
@@ -138,14 +138,14 @@ export class RevisionAges {
 		let high = this.#revisions.length;
 		while (low < high) {
 			const middle = (low + high) >>> 1;
-			if (receivedAt(this.#revisions[middle] as KvRevision) < index) low = middle + 1;
+			if (addedAtIndex(this.#revisions[middle] as KvRevision) < index) low = middle + 1;
 			else high = middle;
 		}
 
 		const found: KvRevision[] = [];
 		for (let at = low; at < this.#revisions.length; at++) {
 			const revision = this.#revisions[at] as KvRevision;
-			if (receivedAt(revision) !== index) break;
+			if (addedAtIndex(revision) !== index) break;
 			if (!this.#forgotten.has(revision)) found.push(revision);
 		}
 		return found;
@@ -153,7 +153,7 @@ export class RevisionAges {
 
 	#sort(): void {
 		if (this.#isSorted) return;
-		this.#revisions.sort((a, b) => receivedAt(a) - receivedAt(b) || byKey(a, b));
+		this.#revisions.sort((a, b) => addedAtIndex(a) - addedAtIndex(b) || compareByKey(a, b));
 		this.#unordered.clear();
 		this.#isSorted = true;
 		this.#compactAtLength = Math.max(compactionLengthMin, this.#revisions.length * 2);
@@ -161,12 +161,12 @@ export class RevisionAges {
 }
 
 /** Orders revisions by key. The state before a write comes before the state after it. */
-function byKey(a: KvRevision, b: KvRevision): number {
+function compareByKey(a: KvRevision, b: KvRevision): number {
 	if (a.key === b.key) return a.index - b.index;
 	return a.key < b.key ? -1 : 1;
 }
 
 /** Returns the index of the write that added a revision to the history. */
-function receivedAt({ index, replacedAt }: KvRevision): number {
+function addedAtIndex({ index, replacedAt }: KvRevision): number {
 	return replacedAt ?? index;
 }

@@ -28,10 +28,10 @@ export interface SessionLookup {
 const unknownOrigin: WriteOrigin = Object.freeze({ timeMs: 0, author: "" });
 
 /** Number of deleted keys that receive a tombstone in one slice, which takes about a millisecond. */
-export const deletedPerSlice = 512;
+export const tombstonesPerSlice = 512;
 
 /** Number of deleted keys whose sizes are subtracted in one slice, which takes a few milliseconds. */
-export const uncountedPerSlice = 16_384;
+export const sizesSubtractedPerSlice = 16_384;
 
 /**
  * Stores keys with their values and locks. A deleted key leaves a tombstone, which holds the index of the delete, so
@@ -55,7 +55,7 @@ export class KvTable {
 	/** A large recursive delete whose keys do not all have tombstones yet. */
 	#pendingDelete: DeletedTree | undefined;
 	/** Large recursive deletes whose keys still count toward `sizeBytes`. */
-	readonly #stillCounted: DeletedTree[] = [];
+	readonly #pendingSizes: DeletedTree[] = [];
 	/** Index of the last write that changed anything, deletes included. */
 	#index = 0;
 	/** Author and time of the write that is being applied. */
@@ -95,15 +95,15 @@ export class KvTable {
 	}
 
 	/** Whether `subtractDeletedSizes` has work left. */
-	get countsDeletedKeys(): boolean {
-		return this.#stillCounted.length > 0;
+	get hasPendingSizes(): boolean {
+		return this.#pendingSizes.length > 0;
 	}
 
 	/** Subtracts the sizes of up to `countMax` more keys of a large recursive delete from `sizeBytes`. */
-	uncountDeleted(countMax: number): void {
-		const [tree] = this.#stillCounted;
-		for (const record of tree?.take(countMax) ?? []) this.#records.uncount(record);
-		if (tree?.isDrained === true) this.#stillCounted.shift();
+	subtractDeletedSizes(countMax: number): void {
+		const [tree] = this.#pendingSizes;
+		for (const record of tree?.take(countMax) ?? []) this.#records.subtractSize(record);
+		if (tree?.isDrained === true) this.#pendingSizes.shift();
 	}
 
 	/**
@@ -119,14 +119,14 @@ export class KvTable {
 
 	/** Returns the records of all keys under a prefix, in byte order. */
 	list(prefix: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly KvRecord[]>> {
-		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
+		watchSet?.addPrefix(this.#watches, this.#prefixToWatch(prefix));
 		markIndexAsShared(watchSet);
 		return this.#views.list(prefix, this.#records);
 	}
 
 	/** Returns the names of the keys under a prefix, each truncated after the first separator that follows the prefix. */
 	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly string[]>> {
-		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
+		watchSet?.addPrefix(this.#watches, this.#prefixToWatch(prefix));
 		markIndexAsShared(watchSet);
 		return this.#views.keys(prefix, separator, this.#records);
 	}
@@ -143,7 +143,7 @@ export class KvTable {
 	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
 		watchSet?.add(this.#watches, "key", key);
 		markIndexAsShared(watchSet);
-		const revisions = this.#history.of(key);
+		const revisions = this.#history.revisionsOf(key);
 		return { index: revisions.at(-1)?.index ?? this.tableIndex(), value: revisions };
 	}
 
@@ -240,7 +240,7 @@ export class KvTable {
 	 * Consul's radix tree. Spring Cloud relies on this, because it blocks on one directory after another, including empty
 	 * ones.
 	 */
-	#nearestBranch(prefix: string): string {
+	#prefixToWatch(prefix: string): string {
 		const orderKey = byteOrderKey(prefix);
 		const hasKeys = (length: number) => this.#records.firstPrefixed(orderKey.slice(0, length)) !== undefined;
 		if (hasKeys(prefix.length)) return prefix;
@@ -328,7 +328,7 @@ export class KvTable {
 	#deleteTree(index: number, prefix: string): void {
 		const orderKey = byteOrderKey(prefix);
 		const firstKeys: string[] = [];
-		const range = { after: undefined, countMax: deletedPerSlice };
+		const range = { after: undefined, countMax: tombstonesPerSlice };
 		// `visitSome` returns undefined if it has reached the end of the prefix.
 		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => firstKeys.push(key)) === undefined;
 
@@ -349,8 +349,8 @@ export class KvTable {
 		// index, so every prefix already reports the delete.
 		if (records.size <= tombstonesMax) this.#pendingDelete = deleted;
 
-		this.#stillCounted.push(new DeletedTree(index, this.#origin, records));
-		this.uncountDeleted(uncountedPerSlice);
+		this.#pendingSizes.push(new DeletedTree(index, this.#origin, records));
+		this.subtractDeletedSizes(sizesSubtractedPerSlice);
 
 		this.#history.addDeleted(new DeletedTree(index, this.#origin, records));
 		this.#timeline.addDeleted([firstKeys[0] ?? "", records.last()?.key ?? ""], records.size);
@@ -425,7 +425,7 @@ export class KvTable {
 	#indexesOfPrefix(prefix: string): PrefixIndexes {
 		// A pending delete does not have all of its tombstones yet, but it is newer than any existing tombstone.
 		const deleted =
-			this.#pendingDelete?.hasBelow(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestBelow(prefix);
+			this.#pendingDelete?.hasKeyWithPrefix(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestIndexUnder(prefix);
 		return {
 			deleted,
 			floor: this.#tombstones.floor,

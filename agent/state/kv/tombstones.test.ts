@@ -8,9 +8,9 @@ it("knows the newest delete below a prefix", () => {
 	tombstones.add("a/1", 3);
 	tombstones.add("a/2", 5);
 	tombstones.add("b", 7);
-	expect(["a/", "a/1", "b", "", "c"].map((prefix) => tombstones.newestBelow(prefix))).toEqual([5, 3, 7, 7, 0]);
+	expect(["a/", "a/1", "b", "", "c"].map((prefix) => tombstones.newestIndexUnder(prefix))).toEqual([5, 3, 7, 7, 0]);
 	tombstones.remove("a/2");
-	expect(tombstones.newestBelow("a/")).toBe(3);
+	expect(tombstones.newestIndexUnder("a/")).toBe(3);
 });
 
 it("forgets the oldest beyond the limit, all of one index together, and remembers the floor", () => {
@@ -18,8 +18,8 @@ it("forgets the oldest beyond the limit, all of one index together, and remember
 	for (const key of ["old/1", "old/2"]) tombstones.add(key, 1);
 	for (let at = 0; at < tombstonesMax - 1; at++) tombstones.add(`new/${at}`, 2 + at);
 	expect(tombstones.floor).toBe(1);
-	expect(tombstones.newestBelow("old/")).toBe(0);
-	expect(tombstones.newestBelow("new/0")).toBe(2);
+	expect(tombstones.newestIndexUnder("old/")).toBe(0);
+	expect(tombstones.newestIndexUnder("new/0")).toBe(2);
 	expect([...tombstones.snapshot().tombstones]).toHaveLength(tombstonesMax - 1);
 });
 
@@ -29,7 +29,7 @@ it("does not change any result's index while old tombstones make room for many n
 	tombstones.makeRoom(50, 100_000);
 
 	const { floor } = tombstones;
-	const read = () => [0, 39, 40, 41, 42, 1_000].map((at) => tombstones.newestBelow(`old/${at}/`));
+	const read = () => [0, 39, 40, 41, 42, 1_000].map((at) => tombstones.newestIndexUnder(`old/${at}/`));
 	const before = read();
 	expect([floor, ...before]).toEqual([20, 0, 0, 21, 21, 22, 501]);
 

@@ -10,8 +10,8 @@ export const tombstonesMax = 65_536;
  * Number of stored tombstones that `add` and `addMany`, respectively, scan for each new one. Both are greater than 1,
  * so that forgotten tombstones are removed faster than new ones are added.
  */
-const checkedPerKey = 16;
-const checkedPerKeyInBatch = 2;
+const scannedPerKey = 16;
+const scannedPerKeyInBatch = 2;
 
 export interface Tombstone {
 	readonly key: string;
@@ -84,7 +84,7 @@ export class Tombstones {
 		this.#forgetOldest(tombstonesMax);
 		// If the floor has reached the newest delete, all tombstones are forgotten and can be dropped in one step.
 		if (index <= this.#floor) this.#clear();
-		else this.#removeForgotten(checkedPerKey);
+		else this.#removeForgotten(scannedPerKey);
 	}
 
 	/** Does the same as calling `add` for each key, but faster. `makeRoom` must have been called for these deletes. */
@@ -95,7 +95,7 @@ export class Tombstones {
 			this.#byKey.set(orderKey, { key, index });
 		}
 		this.#adjustGroup(index, keys.length);
-		this.#removeForgotten(keys.length * checkedPerKeyInBatch);
+		this.#removeForgotten(keys.length * scannedPerKeyInBatch);
 	}
 
 	/**
@@ -121,7 +121,7 @@ export class Tombstones {
 	}
 
 	/** Returns the index of the newest remembered delete under `prefix` (0: none). */
-	newestBelow(prefix: string): number {
+	newestIndexUnder(prefix: string): number {
 		let newest = 0;
 		this.#byKey.forEachPrefixed(byteOrderKey(prefix), ({ index }) => {
 			if (index > this.#floor) newest = Math.max(newest, index);
@@ -151,12 +151,12 @@ export class Tombstones {
 	}
 
 	/** Scans up to `scannedMax` more keys, and removes the forgotten deletes among them. */
-	#removeForgotten(checkedMax: number): void {
+	#removeForgotten(scannedMax: number): void {
 		// If every stored tombstone is still remembered, there is nothing to remove.
 		if (this.#byKey.size === this.#count) return;
 
 		const forgotten: string[] = [];
-		const range = { after: this.#scanPosition, countMax: checkedMax };
+		const range = { after: this.#scanPosition, countMax: scannedMax };
 		this.#scanPosition = this.#byKey.visitSome("", range, ({ key, index }) => {
 			if (index <= this.#floor) forgotten.push(key);
 		});

@@ -112,7 +112,7 @@ export class KvViews {
 	/** Does the same as calling `keyChanged` for each key of a tree. */
 	treeDeleted(tree: DeletedTree): void {
 		this.#listCache.manyChanged();
-		for (const prefix of this.#queries.prefixes()) if (tree.hasBelow(prefix)) this.keyChanged(prefix);
+		for (const prefix of this.#queries.prefixes()) if (tree.hasKeyWithPrefix(prefix)) this.keyChanged(prefix);
 	}
 
 	#listQuery(prefix: string): PrefixQuery<KvRecord> {

@@ -8,7 +8,7 @@ const changesMax = 16_384;
 const sizeBytesMax = 16 * 1024 * 1024;
 
 /** A revision that is not in the history yet, and the record that its write replaced. */
-export interface WaitingRevision {
+export interface PendingRevision {
 	readonly revision: KvRevision;
 	readonly before: KvRecord | undefined;
 }
@@ -18,17 +18,17 @@ export interface WaitingRevision {
  * one step, so it waits here. The changes that follow it queue up behind it, because the history must add them in
  * order.
  */
-export class WaitingRevisions {
-	#parts: (DeletedTree | WaitingRevision)[] = [];
+export class PendingRevisions {
+	#queue: (DeletedTree | PendingRevision)[] = [];
 	#sizeBytes = 0;
 
 	get isEmpty(): boolean {
-		return this.#parts.length === 0;
+		return this.#queue.length === 0;
 	}
 
 	/** Whether the queue has exceeded its limits, so that later writes should wait. */
 	get isLong(): boolean {
-		return this.#parts.length > changesMax || this.#sizeBytes > sizeBytesMax;
+		return this.#queue.length > changesMax || this.#sizeBytes > sizeBytesMax;
 	}
 
 	/**
@@ -36,30 +36,30 @@ export class WaitingRevisions {
 	 * if writes did not wait when `isLong` became true.
 	 */
 	get isFull(): boolean {
-		return this.#parts.length > 2 * changesMax || this.#sizeBytes > 2 * sizeBytesMax;
+		return this.#queue.length > 2 * changesMax || this.#sizeBytes > 2 * sizeBytesMax;
 	}
 
-	add(waiting: WaitingRevision): void {
-		this.#parts.push(waiting);
-		this.#sizeBytes += payloadBytes(waiting);
+	add(pending: PendingRevision): void {
+		this.#queue.push(pending);
+		this.#sizeBytes += payloadBytes(pending);
 	}
 
 	addTree(tree: DeletedTree): void {
-		this.#parts.push(tree);
+		this.#queue.push(tree);
 	}
 
 	/** Undoes the last `add` when a transaction fails. */
 	removeLast(): void {
-		const last = this.#parts.pop();
+		const last = this.#queue.pop();
 		if (last !== undefined && "revision" in last) this.#sizeBytes -= payloadBytes(last);
 	}
 
 	/** Removes up to `countMax` revisions from the front of the queue, and passes each to `visit`. */
-	take(countMax: number, visit: (waiting: WaitingRevision) => void): void {
+	take(countMax: number, visit: (pending: PendingRevision) => void): void {
 		let remaining = countMax;
 		let finishedCount = 0;
 
-		for (const part of this.#parts) {
+		for (const part of this.#queue) {
 			if (remaining <= 0) break;
 			if ("revision" in part) {
 				this.#sizeBytes -= payloadBytes(part);
@@ -74,13 +74,13 @@ export class WaitingRevisions {
 			finishedCount++;
 		}
 
-		this.#parts.splice(0, finishedCount);
+		this.#queue.splice(0, finishedCount);
 	}
 
 	/** Returns the queued revisions of a key, oldest first. */
-	of(key: string): readonly WaitingRevision[] {
-		const found: WaitingRevision[] = [];
-		for (const part of this.#parts) {
+	revisionsOf(key: string): readonly PendingRevision[] {
+		const found: PendingRevision[] = [];
+		for (const part of this.#queue) {
 			if ("revision" in part) {
 				if (part.revision.key === key) found.push(part);
 				continue;
@@ -100,6 +100,6 @@ export function deletionRevision(
 	return { key, index, flags: 0n, ...origin };
 }
 
-function payloadBytes({ revision, before }: WaitingRevision): number {
+function payloadBytes({ revision, before }: PendingRevision): number {
 	return (revision.value?.length ?? 0) + (before?.value.length ?? 0);
 }

@@ -90,13 +90,13 @@ interface RevisionRow {
 }
 
 export const equalsIgnoreCase = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
-export const byText = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
+export const compareBytes = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
 // Values for the `force` parameter of the `put` methods. A row that is not written again keeps its `modifyIndex`.
 const evenIfUnchanged = true;
 const onlyIfChanged = false;
 
-export class Model {
+export class ReferenceModel {
 	nodes: NodeRow[] = [];
 	services: ServiceRow[] = [];
 	checks: CheckRow[] = [];
@@ -116,7 +116,7 @@ export class Model {
 	 */
 	run(index: number, command: Command): boolean | number[] {
 		if (command.do === "txn") return this.transaction(index, command.operations);
-		return this.step(index, () => this.applyCommand(index, command));
+		return this.applyWithConsequences(index, () => this.applyCommand(index, command));
 	}
 
 	private applyCommand(index: number, command: Exclude<Command, { do: "txn" }>): boolean {
@@ -162,7 +162,7 @@ export class Model {
 	/**
 	 * Applies one change, then derives its consequences: ended sessions, dropped coordinates, indexes and key revisions.
 	 */
-	private step(index: number, applyChange: () => boolean): boolean {
+	private applyWithConsequences(index: number, applyChange: () => boolean): boolean {
 		const keys = structuredClone(this.keys);
 		const names = new Set(this.services.map((row) => row.service));
 		const accepted = applyChange();
@@ -195,7 +195,7 @@ export class Model {
 
 		const failed: number[] = [];
 		operations.forEach((operation, position) => {
-			if (!this.step(index, () => this.applyOperation(index, operation))) failed.push(position);
+			if (!this.applyWithConsequences(index, () => this.applyOperation(index, operation))) failed.push(position);
 		});
 
 		if (failed.length > 0) Object.assign(this, before, { kvIndex, extinction });
@@ -247,15 +247,15 @@ export class Model {
 
 	private ensureCheck(
 		node: string,
-		given: Pick<CheckRow, "checkId" | "serviceId" | "serviceName" | "serviceTags" | "status">,
+		check: Pick<CheckRow, "checkId" | "serviceId" | "serviceName" | "serviceTags" | "status">,
 	): boolean {
-		const { serviceId } = given;
+		const { serviceId } = check;
 		const service = this.services.find(
 			(row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.id, serviceId),
 		);
 		if (serviceId !== "" && service === undefined) return false;
 
-		const { checkId, status, serviceName, serviceTags } = given;
+		const { checkId, status, serviceName, serviceTags } = check;
 		const serviceFields =
 			service === undefined
 				? { serviceName, serviceTags }
@@ -275,13 +275,13 @@ export class Model {
 	}
 
 	private setQuery(index: number, { id, name, session, template }: Command & { do: "query" }): boolean {
-		const isIndexed = (row: QueryRow) => row.name !== "" || row.template !== "";
+		const isFindableByName = (row: QueryRow) => row.name !== "" || row.template !== "";
 		const row = { id, name, session, template, modifyIndex: index };
 		if (session !== "" && !this.sessions.some((other) => other.id === session)) return false;
 
 		const isNameTaken =
-			isIndexed(row) &&
-			this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name));
+			isFindableByName(row) &&
+			this.queries.some((other) => other.id !== id && isFindableByName(other) && equalsIgnoreCase(other.name, name));
 		if (isNameTaken) return false;
 
 		this.queries = [...this.queries.filter((other) => other.id !== id), row];
@@ -310,9 +310,9 @@ export class Model {
 	}
 
 	private register({ node, id, address, service, checks, skipNodeUpdate }: Registration): boolean {
-		const owner = id === "" ? undefined : this.nodes.find((row) => row.id === id);
-		const holder = this.nodes.find((row) => equalsIgnoreCase(row.node, node));
-		const renamed = owner !== undefined && owner !== holder ? owner : undefined;
+		const nodeWithId = id === "" ? undefined : this.nodes.find((row) => row.id === id);
+		const nodeWithName = this.nodes.find((row) => equalsIgnoreCase(row.node, node));
+		const renamed = nodeWithId !== undefined && nodeWithId !== nodeWithName ? nodeWithId : undefined;
 		const names = [node, ...(renamed === undefined ? [] : [renamed.node])];
 
 		for (const { serviceId } of checks) {
@@ -322,8 +322,8 @@ export class Model {
 				return false;
 		}
 
-		const name = holder?.node ?? node;
-		if (renamed !== undefined || holder === undefined || !skipNodeUpdate)
+		const name = nodeWithName?.node ?? node;
+		if (renamed !== undefined || nodeWithName === undefined || !skipNodeUpdate)
 			this.putNode({ node: name, id, address, modifyIndex: this.now }, renamed !== undefined);
 		if (renamed !== undefined) this.moveAll(renamed.node, name);
 
@@ -468,7 +468,7 @@ export class Model {
 		return this.services
 			.filter((row) => equalsIgnoreCase(row.service, name))
 			.sort(
-				(a, b) => byText(a.node.toLowerCase(), b.node.toLowerCase()) || byText(a.id.toLowerCase(), b.id.toLowerCase()),
+				(a, b) => compareBytes(a.node.toLowerCase(), b.node.toLowerCase()) || compareBytes(a.id.toLowerCase(), b.id.toLowerCase()),
 			)
 			.map((service) => ({
 				node: this.nodes.find((row) => equalsIgnoreCase(row.node, service.node)),
@@ -499,7 +499,7 @@ export class Model {
 
 	checksBy(matches: (row: CheckRow) => boolean): CheckRow[] {
 		const order = (row: CheckRow) => `${row.node.toLowerCase()}/${row.checkId.toLowerCase()}`;
-		return this.checks.filter(matches).sort((a, b) => byText(order(a), order(b)));
+		return this.checks.filter(matches).sort((a, b) => compareBytes(order(a), order(b)));
 	}
 }
 

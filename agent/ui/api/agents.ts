@@ -38,8 +38,8 @@ export async function setMaintenance(node: string, serviceId: string, enable: bo
 }
 
 /** Stops sending new clients to an instance, and puts it into maintenance after `duration`, such as `10s`. */
-export async function drain(node: string, serviceId: string, time: string): Promise<void> {
-	await sendAction(node, `service/drain/${encodeURIComponent(serviceId)}?for=${encodeURIComponent(time)}`);
+export async function drain(node: string, serviceId: string, duration: string): Promise<void> {
+	await sendAction(node, `service/drain/${encodeURIComponent(serviceId)}?for=${encodeURIComponent(duration)}`);
 }
 
 export async function deregister(node: string, serviceId: string): Promise<void> {
@@ -89,10 +89,10 @@ export async function runForEach<Item>(items: readonly Item[], action: (item: It
 	const failures: unknown[] = [];
 	// The workers share one iterator, so each item is taken by exactly one of them.
 	const pending = items.values();
-	const work = async () => {
+	const runWorker = async () => {
 		for (const item of pending) await action(item).catch((error: unknown) => failures.push(error));
 	};
-	await Promise.all(Array.from({ length: parallelMax }, work));
+	await Promise.all(Array.from({ length: parallelMax }, runWorker));
 
 	if (failures.length === 0) return;
 	const text = describeError(failures[0]);

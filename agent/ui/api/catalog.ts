@@ -65,9 +65,9 @@ export function useFullChecks(
 		[node, serviceId, version, brief.length],
 	);
 
-	const known = new Map(full?.value.map((check) => [check.CheckID, check]));
+	const fullById = new Map(full?.value.map((check) => [check.CheckID, check]));
 	// The brief checks are more recent, so their fields win. The exception is the output, which they truncate.
-	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...pickOutput(known.get(check.CheckID)) }));
+	return brief.map((check) => ({ ...fullById.get(check.CheckID), ...check, ...pickOutput(fullById.get(check.CheckID)) }));
 }
 
 function pickOutput(check: HealthCheck | undefined): Partial<HealthCheck> {

@@ -1,20 +1,20 @@
 import { readEvents, type Watched } from "./event-stream.ts";
 
 /** The data of a stream event that reports a new index, but no change to the response. */
-const noChange = '{"Added":{},"Changed":{},"Removed":[]}';
+const emptyDelta = '{"Added":{},"Changed":{},"Removed":[]}';
 
 /**
  * Opens the event stream of an endpoint, only to learn when its data changes. `next` resolves once there has been a
  * change since the previous call, so several changes count as one. It throws when the stream ends.
  */
 export function openChanges(watched: Watched, signal: AbortSignal): { next(): Promise<void> } {
-	let isChanged = false;
+	let hasChanged = false;
 	let failure: unknown;
 	let wake = () => {};
 
 	readEvents(watched, signal, ({ data }) => {
-		if (data === noChange) return;
-		isChanged = true;
+		if (data === emptyDelta) return;
+		hasChanged = true;
 		wake();
 	}).catch((error: unknown) => {
 		failure = error;
@@ -23,14 +23,14 @@ export function openChanges(watched: Watched, signal: AbortSignal): { next(): Pr
 
 	return {
 		next: async () => {
-			while (!isChanged && failure === undefined) {
+			while (!hasChanged && failure === undefined) {
 				await new Promise<void>((resolve) => {
 					wake = resolve;
 				});
 			}
 
 			if (failure !== undefined) throw failure;
-			isChanged = false;
+			hasChanged = false;
 		},
 	};
 }

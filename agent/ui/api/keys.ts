@@ -34,7 +34,7 @@ type QueryParameters = Readonly<Record<string, string | number | boolean | undef
 
 /** Maximum number of names in one response. */
 const pageLength = 1_000;
-const exportMaxMs = 60_000;
+const exportTimeoutMs = 60_000;
 
 /**
  * Returns the URL of a key under an endpoint. Browsers and proxies rewrite `a//b` and `..` in a path, so such keys go
@@ -200,7 +200,7 @@ export async function exportKeys(
 
 	for (const name of names) {
 		const path = keyPath("kv", name, { recurse: isFolder(name) });
-		const response = await request(path, AbortSignal.timeout(exportMaxMs), {});
+		const response = await request(path, AbortSignal.timeout(exportTimeoutMs), {});
 		isComplete &&= !isPartial(response);
 		for (const { Key: key, Flags: flags, Value: value } of parseWithFlags(await response.text()) as readonly KvPair[]) {
 			const text = `"key": ${JSON.stringify(key)},\n\t\t"flags": ${flags},\n\t\t"value": ${JSON.stringify(value ?? "")}`;

@@ -9,18 +9,18 @@ import { fetchJson } from "./request.ts";
  * the agent uses in `?stream&delta`. The list has no particular order. If `path` depends on props, give the calling
  * component a `key` that remounts it when they change.
  */
-export function useLiveList<Item>(path: string, keyOf: (item: Item) => string): ReadonlySignal<Live<readonly Item[]>> {
-	return useFollowed((show, signal) => followList(path, keyOf, show, signal));
+export function useLiveList<Item>(path: string, rowKey: (item: Item) => string): ReadonlySignal<Live<readonly Item[]>> {
+	return useFollowed((show, signal) => followList(path, rowKey, show, signal));
 }
 
 async function followList<Item>(
 	path: string,
-	keyOf: (item: Item) => string,
+	rowKey: (item: Item) => string,
 	show: Show<readonly Item[]>,
 	signal: AbortSignal,
 ): Promise<void> {
 	const { value, index, isPartial } = await fetchJson<readonly Item[]>(path, signal);
-	const items = new Map(value.map((item) => [keyOf(item), item]));
+	const items = new Map(value.map((item) => [rowKey(item), item]));
 	show({ value, isPartial });
 
 	const redraw = throttle(redrawMs, () => {
@@ -35,19 +35,19 @@ async function followList<Item>(
  * Returns a function that calls `callback` at most once every `ms`. The first call runs immediately. Any calls during
  * the following pause are combined into one, which runs when the pause ends.
  */
-function throttle(ms: number, act: () => void): () => void {
+function throttle(ms: number, callback: () => void): () => void {
 	let isPaused = false;
-	let isDue = false;
+	let hasPendingCall = false;
 
 	const run = () => {
-		isDue = isPaused;
+		hasPendingCall = isPaused;
 		if (isPaused) return;
 
 		isPaused = true;
-		act();
+		callback();
 		setTimeout(() => {
 			isPaused = false;
-			if (isDue) run();
+			if (hasPendingCall) run();
 		}, ms);
 	};
 

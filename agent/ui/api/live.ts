@@ -80,27 +80,27 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 	useEffect(() => {
 		if (!visible) return;
 
-		const ended = new AbortController();
+		const controller = new AbortController();
 		/** Whether the page is receiving changes. */
-		let isCurrent = false;
+		let isUpToDate = false;
 		const show: Show<T> = ({ value, isPartial }) => {
-			isCurrent = true;
+			isUpToDate = true;
 			state.value = { value, isPartial, failure: undefined, readAt: new Date() };
 		};
 
 		const fail = (error: unknown) => {
 			const failure = toFailure(error, state.peek().failure?.since ?? new Date());
 			// If updates were arriving until this failure, the value was correct up to the moment of the failure.
-			const readAt = isCurrent ? failure.since : state.peek().readAt;
-			isCurrent = false;
+			const readAt = isUpToDate ? failure.since : state.peek().readAt;
+			isUpToDate = false;
 			state.value = { ...state.peek(), failure, readAt };
 		};
 
-		void keepFollowing(follow, { show, fail }, ended.signal);
+		void keepFollowing(follow, { show, fail }, controller.signal);
 		return () => {
-			ended.abort();
+			controller.abort();
 			// A hidden tab receives no changes, so its data is current only up to this moment.
-			if (isCurrent) state.value = { ...state.peek(), readAt: new Date() };
+			if (isUpToDate) state.value = { ...state.peek(), readAt: new Date() };
 		};
 	}, [visible]);
 
@@ -114,26 +114,26 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 export function useRead<T>(read: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): T | undefined {
 	const state = useSignal<T | undefined>(undefined);
 	useEffect(() => {
-		const ended = new AbortController();
-		read(ended.signal).then(
+		const controller = new AbortController();
+		read(controller.signal).then(
 			(value) => {
-				if (!ended.signal.aborted) state.value = value;
+				if (!controller.signal.aborted) state.value = value;
 			},
 			() => {},
 		);
 
-		return () => ended.abort();
+		return () => controller.abort();
 	}, inputs);
 	return state.value;
 }
 
-interface Display<T> {
+interface FollowCallbacks<T> {
 	readonly show: Show<T>;
 	readonly fail: (error: unknown) => void;
 }
 
 /** Calls `follow` until the signal is aborted, retrying after each failure. */
-async function keepFollowing<T>(follow: Follow<T>, { show, fail }: Display<T>, signal: AbortSignal): Promise<void> {
+async function keepFollowing<T>(follow: Follow<T>, { show, fail }: FollowCallbacks<T>, signal: AbortSignal): Promise<void> {
 	while (!signal.aborted) {
 		const attempt = new AbortController();
 		try {

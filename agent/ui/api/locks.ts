@@ -36,8 +36,8 @@ export async function restoreLock(key: string, session: string): Promise<void> {
  */
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
-		const read = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
-		const { Results: results } = JSON.parse(await sendWrite("PUT", "v1/txn", read)) as {
+		const readRequest = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
+		const { Results: results } = JSON.parse(await sendWrite("PUT", "v1/txn", readRequest)) as {
 			readonly Results: readonly { readonly KV: KeyRecord }[];
 		};
 

@@ -10,10 +10,10 @@ export const tokenName = signal("");
  * The user's choice about the login page: `open` after asking to log in, and `skipped` after leaving the page without
  * logging in. If it is undefined, the UI decides whether to show the page.
  */
-export const loginRequest = signal<"open" | "skipped" | undefined>(undefined);
+export const loginChoice = signal<"open" | "skipped" | undefined>(undefined);
 
 export function openLogin(): void {
-	loginRequest.value = "open";
+	loginChoice.value = "open";
 }
 
 /** Returns the token for a secret. Throws if no such token exists. */

@@ -8,14 +8,14 @@ import { fetchJson } from "./request.ts";
  * Reads the gossip members, keyed by name, and rereads them when `refreshKey` changes. Returns undefined while the page
  * shows another datacenter, because an agent knows only the members of its own.
  */
-export function useMembers(version: unknown): ReadonlyMap<string, AgentMember> | undefined {
+export function useMembers(refreshKey: unknown): ReadonlyMap<string, AgentMember> | undefined {
 	return useRead(
 		async (signal) => {
 			if (currentPage.peek().datacenter !== settings.datacenter) return undefined;
 			const { value } = await fetchJson<readonly AgentMember[]>("v1/agent/members", signal);
 			return new Map(value.map((member) => [member.Name, member]));
 		},
-		[version],
+		[refreshKey],
 	);
 }
 

@@ -12,16 +12,16 @@ interface Overview {
 /** Number of changes to read. The page groups them and shows the newest groups. */
 const changesMax = 100;
 /** The minimum time between reads. Each read lists all nodes, which is expensive in a large, busy datacenter. */
-const pauseMs = 2_000;
+const readIntervalMsMin = 2_000;
 
-let lastReadMs = 0;
+let lastReadAtMs = 0;
 
 export async function readOverview(signal: AbortSignal): Promise<Page<Overview>> {
-	await pause(Math.max(0, lastReadMs + pauseMs - Date.now()));
+	await pause(Math.max(0, lastReadAtMs + readIntervalMsMin - Date.now()));
 	const [nodes, timeline] = await Promise.all([
 		fetchJson<readonly BriefNodeSummary[]>("v1/internal/ui/nodes?brief", signal),
 		readTimeline({ limit: String(changesMax) }, signal),
 	]);
-	lastReadMs = Date.now();
+	lastReadAtMs = Date.now();
 	return { ...timeline, value: { nodes: nodes.value, changes: timeline.value.Entries }, isPartial: nodes.isPartial };
 }

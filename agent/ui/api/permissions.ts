@@ -18,33 +18,33 @@ const cacheSizeMax = 10_000;
 /** The maximum number of permissions that the server checks in one request. */
 const batchSizeMax = 64;
 
-const readOnlyRefusal = signal(settings.readOnly);
-const allowed = signal(undefined);
+const readOnlyDenial = signal(settings.readOnly);
+const noDenial = signal(undefined);
 /** Caches the result of each permission check: the reason for the denial, or undefined. */
-const refusals = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: cacheSizeMax });
+const denials = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: cacheSizeMax });
 /** The permissions that still have to be checked. Those requested during one render are sent to the agent together. */
 let pending: Permission[] = [];
 
-loginGeneration.subscribe(() => refusals.clear());
+loginGeneration.subscribe(() => denials.clear());
 
 /**
  * Returns a signal with the reason why the user may not do something, or with undefined if they may. Pass its value to
  * `Button` as `denial`. The action counts as allowed until the agent responds, which is safe because the agent enforces
  * the permission anyway.
  */
-export function refusalFor(permission: Permission): ReadonlySignal<string | undefined> {
-	if (settings.readOnly !== "" && permission.Access === "write") return readOnlyRefusal;
-	if (!settings.acls) return allowed;
+export function denialFor(permission: Permission): ReadonlySignal<string | undefined> {
+	if (settings.readOnly !== "" && permission.Access === "write") return readOnlyDenial;
+	if (!settings.acls) return noDenial;
 
 	const key = cacheKey(permission, currentPage.peek().datacenter);
-	const cached = refusals.get(key);
+	const cached = denials.get(key);
 	if (cached !== undefined) return cached;
 
-	const refusal = signal<string | undefined>(undefined);
-	refusals.set(key, refusal);
+	const denial = signal<string | undefined>(undefined);
+	denials.set(key, denial);
 	if (pending.length === 0) queueMicrotask(() => void checkPending());
 	pending.push(permission);
-	return refusal;
+	return denial;
 }
 
 /**
@@ -70,13 +70,13 @@ async function checkBatch(permissions: readonly Permission[]): Promise<void> {
 		const decisions = (await response.json()) as readonly (Permission & { readonly Allow: boolean })[];
 
 		for (const { Allow: isAllowed, ...permission } of decisions) {
-			const refusal = refusals.get(cacheKey(permission, datacenter));
-			if (refusal !== undefined && !isAllowed) refusal.value = describeMissing(permission);
+			const denial = denials.get(cacheKey(permission, datacenter));
+			if (denial !== undefined && !isAllowed) denial.value = describeMissing(permission);
 		}
 	} catch {
 		// Leave the actions enabled, because the agent checks each one anyway. Drop the cache entries, so that the
 		// permissions are checked again on the next render.
-		for (const permission of permissions) refusals.delete(cacheKey(permission, datacenter));
+		for (const permission of permissions) denials.delete(cacheKey(permission, datacenter));
 	}
 }
 

@@ -39,7 +39,7 @@ export async function deleteQuery(id: string): Promise<PreparedQuery> {
 }
 
 export interface QueryTestResult {
-	readonly answer: PreparedQueryAnswer;
+	readonly http: PreparedQueryAnswer;
 	readonly dns: DnsAnswer;
 }
 
@@ -60,5 +60,5 @@ export async function tryQuery(idOrName: string, name: string, near: string): Pr
 		),
 		fetchJson<DnsAnswer>(`v1/disco/dns/${encodeURIComponent(name)}.${domain}?type=SRV`, signal),
 	]);
-	return { answer: response.value, dns: dns.value };
+	return { http: response.value, dns: dns.value };
 }

@@ -39,8 +39,8 @@ const timeoutMs = 30_000;
 
 /** Reads JSON from the agent's API. `path` starts with `v1/`. */
 export async function fetchJson<T>(path: string, signal: AbortSignal): Promise<JsonResponse<T>> {
-	const limited = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-	const response = await request(path, limited, { Accept: "application/json" });
+	const signalWithTimeout = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+	const response = await request(path, signalWithTimeout, { Accept: "application/json" });
 	return { value: (await response.json()) as T, index: parseIndex(response), isPartial: isPartial(response) };
 }
 

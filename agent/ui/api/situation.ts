@@ -55,8 +55,8 @@ export const headline = computed((): { readonly state: State; readonly text: str
 const verdictPollMs = 1_500;
 
 /** Reads the verdict. It counts as partial if the agent reports that the token may not see everything. */
-async function readVerdict(ended: AbortSignal): Promise<JsonResponse<Verdict>> {
-	const response = await fetchJson<Verdict>(paths.verdict, ended);
+async function readVerdict(abortSignal: AbortSignal): Promise<JsonResponse<Verdict>> {
+	const response = await fetchJson<Verdict>(paths.verdict, abortSignal);
 	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
 }
 
@@ -72,12 +72,12 @@ const paths = {
  */
 const hiddenPollMs = 60_000;
 
-async function refreshVerdict(ended: AbortSignal): Promise<void> {
+async function refreshVerdict(abortSignal: AbortSignal): Promise<void> {
 	try {
-		const { value, isPartial } = await readVerdict(ended);
+		const { value, isPartial } = await readVerdict(abortSignal);
 		liveVerdict.value = { value, isPartial, failure: undefined, readAt: new Date() };
 	} catch (error) {
-		if (!ended.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: toFailure(error, new Date()) };
+		if (!abortSignal.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: toFailure(error, new Date()) };
 	}
 }
 
@@ -88,12 +88,12 @@ async function refreshVerdict(ended: AbortSignal): Promise<void> {
 export function StatusLoader() {
 	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
 	const polledVerdict = usePolled(readVerdict, verdictPollMs);
-	const servers = usePolled((ended) => fetchJson<AutopilotState>(paths.servers, ended));
+	const servers = usePolled((abortSignal) => fetchJson<AutopilotState>(paths.servers, abortSignal));
 
-	useShared(liveServices, live);
-	useShared(liveVerdict, polledVerdict);
-	useShared(liveServers, servers);
-	useShared(interruption, live.failure);
+	usePublish(liveServices, live);
+	usePublish(liveVerdict, polledVerdict);
+	usePublish(liveServers, servers);
+	usePublish(interruption, live.failure);
 
 	// Record a sample of the request rate for each new verdict.
 	useLayoutEffect(() => {
@@ -115,7 +115,7 @@ export function StatusLoader() {
 }
 
 /** Copies a value into a signal that other components read. */
-function useShared<T>(shared: Signal<T>, value: T): void {
+function usePublish<T>(shared: Signal<T>, value: T): void {
 	useLayoutEffect(() => {
 		shared.value = value;
 	}, [value]);

@@ -17,9 +17,9 @@ if (tokenFromUrl !== "") {
 export const token = signal(sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? "");
 
 /** Stores the token for this tab only, or permanently in this browser if `isPersistent` is set. */
-export function logIn(secret: string, forever: boolean): void {
+export function logIn(secret: string, isPersistent: boolean): void {
 	logOut();
-	(forever ? localStorage : sessionStorage).setItem(storageKey, secret);
+	(isPersistent ? localStorage : sessionStorage).setItem(storageKey, secret);
 	token.value = secret;
 }
 

@@ -6,7 +6,7 @@ import { interruption, isVisible } from "./live.ts";
 export const isOutdated = signal(false);
 
 /** The URL of the main script. Its file name contains a hash of its content, so it identifies the version of the UI. */
-const script = document.querySelector("script[src]")?.getAttribute("src") ?? "";
+const scriptUrl = document.querySelector("script[src]")?.getAttribute("src") ?? "";
 
 /**
  * Checks for a newer UI whenever the connection to the agent is restored, because the agent may have been upgraded in
@@ -29,7 +29,7 @@ export function followVersion(): void {
 async function checkVersion(): Promise<void> {
 	try {
 		const response = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });
-		if (response.ok) isOutdated.value = !(await response.text()).includes(script);
+		if (response.ok) isOutdated.value = !(await response.text()).includes(scriptUrl);
 	} catch {
 		// The check runs again after the next interruption.
 	}

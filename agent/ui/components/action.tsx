@@ -26,7 +26,7 @@ export interface Action {
 }
 
 /** Matches the verbs whose button is red. */
-const destructive = /^(?:Delete|Deregister|Destroy|Remove|Forget|Force)/;
+const destructiveVerbPattern = /^(?:Delete|Deregister|Destroy|Remove|Forget|Force)/;
 
 let dialogCount = 0;
 
@@ -75,7 +75,7 @@ function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: {
 				<p class="actions">
 					<button
 						type="submit"
-						class={destructive.test(verb) ? "primary danger" : "primary"}
+						class={destructiveVerbPattern.test(verb) ? "primary danger" : "primary"}
 						disabled={isRunning.value || (typed !== undefined && confirmation.value !== typed)}
 					>
 						{verb}

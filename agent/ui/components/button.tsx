@@ -9,7 +9,7 @@ interface ButtonProps {
 	 * The reason why the button is disabled (see `denialFor`), or undefined if it is enabled. A disabled button stays
 	 * visible and focusable, and shows the reason in its tooltip and when it is pressed.
 	 */
-	readonly refusal?: string | undefined;
+	readonly denial?: string | undefined;
 	/** The name for screen readers, if the text alone is not clear. */
 	readonly label?: string;
 	/** The key that presses the button, such as `e`. The list of shortcuts shows it. */
@@ -25,17 +25,17 @@ interface ButtonProps {
 export function Button({
 	children,
 	onClick,
-	refusal,
+	denial,
 	label,
 	shortcut,
 	isPrimary = false,
 	isDanger = false,
 	isSmall = false,
 }: ButtonProps) {
-	const press = (event: Event) => {
-		if (refusal === undefined) return onClick?.();
+	const handleClick = (event: Event) => {
+		if (denial === undefined) return onClick?.();
 		event.preventDefault();
-		notify(refusal);
+		notify(denial);
 	};
 
 	const variant = isPrimary ? "primary" : isDanger ? "plain danger" : "";
@@ -43,11 +43,11 @@ export function Button({
 		<button
 			type={onClick === undefined ? "submit" : "button"}
 			class={`${variant} ${isSmall ? "small" : ""}`}
-			aria-disabled={refusal !== undefined}
+			aria-disabled={denial !== undefined}
 			aria-keyshortcuts={shortcut}
 			aria-label={label}
-			title={refusal}
-			onClick={press}
+			title={denial}
+			onClick={handleClick}
 		>
 			{children}
 		</button>

@@ -15,7 +15,7 @@ const lineLengthMax = 2_000;
 /** A diff is cut off after this many lines. */
 const linesMax = 2_000;
 /** Number of unchanged characters that are shown before the first difference in a truncated line. */
-const sameLengthMax = 80;
+const contextCharacters = 80;
 
 const visibleSpaces: Readonly<Record<string, string>> = { " ": "·", "\t": "→", "\r": "␍", "\n": "⏎" };
 
@@ -32,35 +32,35 @@ export function countChanges(before: string, after: string): string {
 
 /** Returns the changed lines of a text with some context. Returns an empty list if the texts are equal. */
 export function changedLines(before: string, after: string): readonly ChangedLine[] {
-	const old = splitLines(before);
-	const next = splitLines(after);
+	const oldLines = splitLines(before);
+	const newLines = splitLines(after);
 	const lines: ChangedLine[] = [];
 	// The index of the first old line after the previous change.
 	let position = 0;
 
-	for (const { from, to, newFrom, newTo } of diffLists(old, next)) {
-		const removed = old.slice(from, to);
-		const added = next.slice(newFrom, newTo);
+	for (const { from, to, newFrom, newTo } of diffLists(oldLines, newLines)) {
+		const removed = oldLines.slice(from, to);
+		const added = newLines.slice(newFrom, newTo);
 
 		// Of the unchanged lines before this change, show those that follow the previous change and those that lead up to
 		// this one. Any lines in between become a gap.
-		const end = lines.length === 0 ? 0 : Math.min(from, position + contextLines);
-		const start = Math.max(end, from - contextLines);
-		lines.push(...old.slice(position, end).map(toContextLine));
-		if (start > end) lines.push({ kind: "gap", text: "" });
+		const gapStart = lines.length === 0 ? 0 : Math.min(from, position + contextLines);
+		const gapEnd = Math.max(gapStart, from - contextLines);
+		lines.push(...oldLines.slice(position, gapStart).map(toContextLine));
+		if (gapEnd > gapStart) lines.push({ kind: "gap", text: "" });
 
 		// If only whitespace has changed, the lines would look the same unless it is made visible.
-		const isOnlySpace = withoutSpace(removed) === withoutSpace(added);
+		const showsWhitespace = withoutSpace(removed) === withoutSpace(added);
 		lines.push(
-			...old.slice(start, from).map(toContextLine),
-			...removed.map((text, at) => toChangedLine("removed", skipCommonPrefix(text, added[at]), isOnlySpace)),
-			...added.map((text, at) => toChangedLine("added", skipCommonPrefix(text, removed[at]), isOnlySpace)),
+			...oldLines.slice(gapEnd, from).map(toContextLine),
+			...removed.map((text, at) => toChangedLine("removed", skipCommonPrefix(text, added[at]), showsWhitespace)),
+			...added.map((text, at) => toChangedLine("added", skipCommonPrefix(text, removed[at]), showsWhitespace)),
 		);
 		position = to;
 	}
 
 	if (lines.length === 0) return lines;
-	const rest = old.slice(position, position + contextLines).map(toContextLine);
+	const rest = oldLines.slice(position, position + contextLines).map(toContextLine);
 	return [...lines, ...rest].slice(0, linesMax);
 }
 
@@ -81,12 +81,12 @@ function withoutSpace(lines: readonly string[]): string {
 function skipCommonPrefix(line: string, other = ""): string {
 	let same = 0;
 	while (same < line.length && line[same] === other[same]) same += 1;
-	return same < lineLengthMax - sameLengthMax ? line : `…${line.slice(same - sameLengthMax)}`;
+	return same < lineLengthMax - contextCharacters ? line : `…${line.slice(same - contextCharacters)}`;
 }
 
 /** Formats a line for display. With `showsWhitespace`, whitespace is replaced by visible symbols. */
-function toChangedLine(kind: ChangedLine["kind"], line: string, isOnlySpace: boolean): ChangedLine {
-	const text = isOnlySpace
+function toChangedLine(kind: ChangedLine["kind"], line: string, showsWhitespace: boolean): ChangedLine {
+	const text = showsWhitespace
 		? line.replaceAll(/[ \t\r\n]/g, (space) => visibleSpaces[space] ?? "")
 		: line.replace(/\r?\n$/, "");
 	return { kind, text: text.slice(0, lineLengthMax) };

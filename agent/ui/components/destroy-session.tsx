@@ -1,5 +1,5 @@
 import type { SessionLocks } from "../../../lib/api/index.ts";
-import { refusalFor } from "../api/permissions.ts";
+import { denialFor } from "../api/permissions.ts";
 import { sendWrite } from "../api/request.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
@@ -18,7 +18,7 @@ export function DestroySession({ session }: { readonly session: Session }) {
 	const { ID: id, Node: node, Behavior: behavior, LockDelay: delay } = session;
 	const title = `Destroy session ${sessionTitle(session)}`;
 
-	const ask = () =>
+	const confirmDestroy = () =>
 		confirmAction({
 			title,
 			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} its locked keys. They cannot be locked again for ${delay / nanosecondsPerSecond} s.`,
@@ -33,9 +33,9 @@ export function DestroySession({ session }: { readonly session: Session }) {
 		<Button
 			isSmall
 			isDanger
-			refusal={refusalFor({ Resource: "session", Access: "write", Segment: node }).value}
+			denial={denialFor({ Resource: "session", Access: "write", Segment: node }).value}
 			label={title}
-			onClick={ask}
+			onClick={confirmDestroy}
 		>
 			Destroy session…
 		</Button>

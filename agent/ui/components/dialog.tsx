@@ -2,18 +2,18 @@ import { signal } from "@preact/signals";
 import { type ComponentChildren, Fragment } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 
-const content = signal<ComponentChildren>(undefined);
+const currentDialog = signal<ComponentChildren>(undefined);
 let dialogCount = 0;
 
 /** Shows a `Dialog` above the page. It replaces the one that is open. */
 export function showDialog(dialog: ComponentChildren): void {
 	// The key keeps Preact from reusing a dialog of the same kind that has just been closed.
-	content.value = <Fragment key={++dialogCount}>{dialog}</Fragment>;
+	currentDialog.value = <Fragment key={++dialogCount}>{dialog}</Fragment>;
 }
 
 /** Renders the open dialog, if there is one. */
 export function DialogHost() {
-	return <>{content.value}</>;
+	return <>{currentDialog.value}</>;
 }
 
 interface DialogProps {
@@ -32,7 +32,7 @@ export function Dialog({ title, children, isWide = false }: DialogProps) {
 	useLayoutEffect(() => dialog.current?.showModal(), []);
 	const handleClose = () => {
 		// Clear the current dialog only if it is still this one, because another dialog may already have replaced it.
-		if (dialog.current?.isConnected) content.value = undefined;
+		if (dialog.current?.isConnected) currentDialog.value = undefined;
 	};
 
 	return (

@@ -1,6 +1,6 @@
 import { type ChangedLine, changedLines } from "./changed-lines.ts";
 
-const marks: Readonly<Record<ChangedLine["kind"], string>> = { same: "  ", added: "+ ", removed: "- ", gap: "…" };
+const linePrefixes: Readonly<Record<ChangedLine["kind"], string>> = { same: "  ", added: "+ ", removed: "- ", gap: "…" };
 
 /** Shows the changed lines of a text. */
 export function Diff({ before, after }: { readonly before: string; readonly after: string }) {
@@ -10,9 +10,9 @@ export function Diff({ before, after }: { readonly before: string; readonly afte
 	return (
 		<figure aria-label="Changed lines">
 			<pre class="diff">
-				{lines.map(({ kind, text }, number) => (
-					<span key={number} class={kind}>
-						{marks[kind]}
+				{lines.map(({ kind, text }, index) => (
+					<span key={index} class={kind}>
+						{linePrefixes[kind]}
 						{text}
 						{"\n"}
 					</span>

@@ -18,14 +18,14 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 }
 
 /** Renders tags as labels. If `listUrl` is set, each tag links to that list page, filtered by the tag. */
-export function renderTags(tags: readonly string[], list?: string) {
+export function renderTags(tags: readonly string[], listUrl?: string) {
 	return tags.map((tag) =>
-		list === undefined ? (
+		listUrl === undefined ? (
 			<span key={tag} class="tag">
 				{tag}
 			</span>
 		) : (
-			<a key={tag} class="tag" href={`${list}?filter=${encodeURIComponent(tag)}`}>
+			<a key={tag} class="tag" href={`${listUrl}?filter=${encodeURIComponent(tag)}`}>
 				{tag}
 			</a>
 		),

@@ -6,7 +6,7 @@ import { Icon } from "./icon.tsx";
 import { Menu } from "./menu.tsx";
 
 /** The options of the State menu: the value of the `status` query parameter, and its label. */
-const states = [
+const stateOptions = [
 	["", "All"],
 	["problem", "Problems"],
 	["critical", "Down"],
@@ -29,13 +29,13 @@ interface FilterBarProps {
 /** The filter controls of a list. The less common ones are in a menu. */
 export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	const tag = getParameter("tag");
-	const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))]
+	const rowTags = [...new Set(rows.flatMap(({ tags = [] }) => tags))]
 		.filter((each) => each !== "")
 		.sort()
 		.slice(0, tagsMax);
 	// The chosen tag must be in the menu, even if no row has it.
-	const tags = tag === "" || known.includes(tag) ? known : [tag, ...known];
-	const problems = rows.filter(({ state }) => isProblem(state)).length;
+	const tags = tag === "" || rowTags.includes(tag) ? rowTags : [tag, ...rowTags];
+	const problemCount = rows.filter(({ state }) => isProblem(state)).length;
 
 	return (
 		<>
@@ -45,11 +45,11 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 				label="Show"
 				options={[
 					["", `All ${rows.length}`],
-					["problem", `Problems ${problems}`],
+					["problem", `Problems ${problemCount}`],
 				]}
 			/>
 			<Menu text={<Icon name="queries" />} label="More filters and sorting" class="square">
-				<Choice name="status" label="State" options={states} />
+				<Choice name="status" label="State" options={stateOptions} />
 				{tags.length > 0 && (
 					<Choice name="tag" label="Tag" options={[["", "Any"], ...tags.map((each) => [each, each] as const)]} />
 				)}

@@ -12,7 +12,7 @@ interface FormProps {
 	/** The key that presses the button. */
 	readonly shortcut?: string;
 	/** The reason why the form is disabled. See `Button`. */
-	readonly refusal?: string | undefined;
+	readonly denial?: string | undefined;
 	/** Handles the submission. If this fails, the form keeps its values and shows the error. */
 	readonly run: (values: Values) => Promise<void>;
 	/** Additional buttons. */
@@ -20,7 +20,7 @@ interface FormProps {
 }
 
 /** A form built from a list of fields. The inputs are uncontrolled, and their values are read on submission. */
-export function Form({ fields, verb, shortcut, refusal, run, children }: FormProps) {
+export function Form({ fields, verb, shortcut, denial, run, children }: FormProps) {
 	const failure = useSignal("");
 	const isRunning = useSignal(false);
 
@@ -51,7 +51,7 @@ export function Form({ fields, verb, shortcut, refusal, run, children }: FormPro
 				</p>
 			)}
 			<p class="actions">
-				<Button isPrimary refusal={refusal} {...(shortcut === undefined ? {} : { shortcut })}>
+				<Button isPrimary denial={denial} {...(shortcut === undefined ? {} : { shortcut })}>
 					{verb}
 				</Button>
 				{children}
@@ -62,7 +62,7 @@ export function Form({ fields, verb, shortcut, refusal, run, children }: FormPro
 
 function FormField({ name, label, kind = "text", initial = "", hint, suggestions, isRequired = false }: Field) {
 	const id = useId();
-	const common = { name, required: isRequired, "aria-describedby": hint && `${id}h`, autocomplete: "off" } as const;
+	const inputAttributes = { name, required: isRequired, "aria-describedby": hint && `${id}h`, autocomplete: "off" } as const;
 	const hintElement = hint !== undefined && (
 		<small id={`${id}h`} class="quiet">
 			{hint}
@@ -82,9 +82,9 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 		<div class={kind === "lines" ? "whole" : undefined}>
 			<label for={id}>{label}</label>
 			{kind === "lines" ? (
-				<textarea id={id} {...common} rows={8} spellcheck={false} defaultValue={initial} />
+				<textarea id={id} {...inputAttributes} rows={8} spellcheck={false} defaultValue={initial} />
 			) : (
-				<input id={id} {...common} list={suggestions && `${id}l`} defaultValue={initial} />
+				<input id={id} {...inputAttributes} list={suggestions && `${id}l`} defaultValue={initial} />
 			)}
 			{hintElement}
 			{suggestions !== undefined && (

@@ -5,14 +5,14 @@ import { useRef } from "preact/hooks";
  * The order is held for this long after the last pointer move or key press. After that, an unattended page shows the
  * worst rows first again.
  */
-const heldMs = 60_000;
+const holdMs = 60_000;
 
 interface Rows<Row> {
 	/** The rows that match the filter, in sort order. */
 	readonly matching: readonly Row[];
 	/** All rows, including those that do not or no longer match the filter. */
 	readonly all: readonly Row[];
-	readonly keyOf: (row: Row) => string;
+	readonly rowKey: (row: Row) => string;
 	/** Identifies the filter and sort order. When it changes, the rows are sorted again immediately. */
 	readonly view: string;
 }
@@ -21,34 +21,34 @@ interface Rows<Row> {
  * Keeps rows in place while the pointer or the focus is in the list, so that no row moves just as it is clicked.
  * Returns the rows, and the event handlers for the list's element.
  */
-export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
-	const isPointed = useSignal(false);
+export function useHeldOrder<Row>({ matching, all, rowKey, view }: Rows<Row>) {
+	const isHovered = useSignal(false);
 	const isFocused = useSignal(false);
-	const activeAt = useRef(0);
-	const last = useRef({ keys: [] as readonly string[], view: "" });
+	const lastActivityMs = useRef(0);
+	const previous = useRef({ keys: [] as readonly string[], view: "" });
 
-	const isInUse = (isPointed.value || isFocused.value) && performance.now() - activeAt.current < heldMs;
-	const keepsOrder = isInUse && last.current.view === view;
-	const rows = keepsOrder ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
-	last.current = { keys: rows.map(keyOf), view };
+	const isInUse = (isHovered.value || isFocused.value) && performance.now() - lastActivityMs.current < holdMs;
+	const keepsOrder = isInUse && previous.current.view === view;
+	const rows = keepsOrder ? applyHeldOrder(previous.current.keys, { matching, all, rowKey }) : matching;
+	previous.current = { keys: rows.map(rowKey), view };
 
-	const touch = () => {
-		activeAt.current = performance.now();
+	const recordActivity = () => {
+		lastActivityMs.current = performance.now();
 	};
-	const set = (flag: typeof isPointed, value: boolean) => () => {
-		touch();
+	const createHandler = (flag: typeof isHovered, value: boolean) => () => {
+		recordActivity();
 		flag.value = value;
 	};
 
 	return {
 		rows,
 		handlers: {
-			onPointerEnter: set(isPointed, true),
-			onPointerLeave: set(isPointed, false),
-			onFocusIn: set(isFocused, true),
-			onFocusOut: set(isFocused, false),
-			onPointerMove: touch,
-			onKeyDown: touch,
+			onPointerEnter: createHandler(isHovered, true),
+			onPointerLeave: createHandler(isHovered, false),
+			onFocusIn: createHandler(isFocused, true),
+			onFocusOut: createHandler(isFocused, false),
+			onPointerMove: recordActivity,
+			onKeyDown: recordActivity,
 		},
 	};
 }
@@ -57,11 +57,11 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
  * Returns the rows in the order of `keys`, followed by any new rows that match the filter. A row in `keys` is kept as
  * long as it exists, even if it no longer matches.
  */
-export function inOrder<Row>(
+export function applyHeldOrder<Row>(
 	keys: readonly string[],
-	{ matching, all, keyOf }: Omit<Rows<Row>, "view">,
+	{ matching, all, rowKey }: Omit<Rows<Row>, "view">,
 ): readonly Row[] {
-	const rows = new Map(all.map((row) => [keyOf(row), row]));
-	const known = new Set(keys);
-	return [...keys.flatMap((key) => rows.get(key) ?? []), ...matching.filter((row) => !known.has(keyOf(row)))];
+	const rows = new Map(all.map((row) => [rowKey(row), row]));
+	const heldKeys = new Set(keys);
+	return [...keys.flatMap((key) => rows.get(key) ?? []), ...matching.filter((row) => !heldKeys.has(rowKey(row)))];
 }

@@ -70,8 +70,8 @@ function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
 	if (step === undefined || event.target instanceof HTMLSelectElement) return;
 	event.preventDefault();
 
-	const all = [...event.currentTarget.querySelectorAll<HTMLElement>(itemSelector)];
-	all.at((all.indexOf(document.activeElement as HTMLElement) + step) % all.length)?.focus();
+	const items = [...event.currentTarget.querySelectorAll<HTMLElement>(itemSelector)];
+	items.at((items.indexOf(document.activeElement as HTMLElement) + step) % items.length)?.focus();
 }
 
 function closeAfterChoice({ currentTarget: menu, target }: TargetedMouseEvent<HTMLElement>): void {

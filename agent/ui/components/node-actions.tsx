@@ -1,6 +1,6 @@
 import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../../lib/api/index.ts";
 import { agentStatus, type Instance, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
-import { refusalFor } from "../api/permissions.ts";
+import { denialFor } from "../api/permissions.ts";
 import { describeError } from "../api/request.ts";
 import { settings } from "../settings.ts";
 import { serversService } from "../situation.ts";
@@ -18,28 +18,28 @@ interface Node {
 }
 
 /** Returns the reason why the user may not change a node, or undefined if they may. */
-function writeRefusal(node: string): string | undefined {
-	return refusalFor({ Resource: "node", Access: "write", Segment: node }).value;
+function nodeWriteDenial(node: string): string | undefined {
+	return denialFor({ Resource: "node", Access: "write", Segment: node }).value;
 }
 
 /** Actions for a node, next to its title. A node whose agent is alive cannot be removed. */
 export function NodeActions({ node }: { readonly node: Node }) {
 	const { Node: name, Checks: checks } = node;
-	const refusal = writeRefusal(name);
+	const denial = nodeWriteDenial(name);
 	const agent = agentStatus(checks);
 	const isInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 	// Removing a node whose agent has failed also removes it from the gossip pool, which requires `operator:write`.
-	const forceLeaveRefusal = refusalFor({ Resource: "operator", Access: "write" }).value;
+	const forceLeaveDenial = denialFor({ Resource: "operator", Access: "write" }).value;
 
 	return (
 		<>
 			{isInMaintenance ? (
-				<Button refusal={refusal} onClick={() => void endMaintenance([name])}>
+				<Button denial={denial} onClick={() => void endMaintenance([name])}>
 					End maintenance
 				</Button>
 			) : (
 				agent !== "failed" && (
-					<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance([name], serviceNames(node))}>
+					<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name], serviceNames(node))}>
 						Maintenance…
 					</Button>
 				)
@@ -47,7 +47,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 			{agent !== "alive" && name !== settings.node && (
 				<Button
 					isDanger
-					refusal={refusal ?? (agent === "failed" ? forceLeaveRefusal : undefined)}
+					denial={denial ?? (agent === "failed" ? forceLeaveDenial : undefined)}
 					onClick={() => askToRemove(node, agent)}
 				>
 					Remove…
@@ -64,20 +64,20 @@ type SelectedNode = Pick<BriefNodeSummary, "Node" | "Status">;
  * the action does not end theirs.
  */
 export function SelectedNodesActions({ nodes }: { readonly nodes: readonly SelectedNode[] }) {
-	const refusal = nodes.map(({ Node: name }) => writeRefusal(name)).find((reason) => reason !== undefined);
+	const denial = nodes.map(({ Node: name }) => nodeWriteDenial(name)).find((reason) => reason !== undefined);
 	const selectNames = (isInMaintenance: boolean) =>
 		nodes.filter(({ Status: state }) => (state === "maintenance") === isInMaintenance).map(({ Node: name }) => name);
-	const [working, inMaintenance] = [selectNames(false), selectNames(true)];
+	const [inService, inMaintenance] = [selectNames(false), selectNames(true)];
 
 	return (
 		<>
-			{working.length > 0 && (
-				<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance(working, [])}>
+			{inService.length > 0 && (
+				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(inService, [])}>
 					Maintenance…
 				</Button>
 			)}
 			{inMaintenance.length > 0 && (
-				<Button refusal={refusal} onClick={() => void endMaintenance(inMaintenance)}>
+				<Button denial={denial} onClick={() => void endMaintenance(inMaintenance)}>
 					End maintenance
 				</Button>
 			)}
@@ -107,9 +107,9 @@ function askForMaintenance(names: readonly string[], services: readonly string[]
 		typed: names.length > 1 ? subject : undefined,
 		verb: "Start maintenance",
 		run: async (reason) => {
-			const set = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
-			await set(true);
-			notify(`Maintenance started for ${subject}.`, () => set(false));
+			const setAll = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
+			await setAll(true);
+			notify(`Maintenance started for ${subject}.`, () => setAll(false));
 		},
 	});
 }

@@ -9,7 +9,7 @@ interface Notice {
 }
 
 /** A notice without a button disappears after this time. */
-const shownMs = 8_000;
+const displayMs = 8_000;
 
 const currentNotice = signal<Notice | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
@@ -21,7 +21,7 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 export function notify(text: string, undo?: () => Promise<void>): void {
 	clearTimeout(timer);
 	currentNotice.value = { text, undo };
-	if (undo === undefined) timer = setTimeout(close, shownMs);
+	if (undo === undefined) timer = setTimeout(close, displayMs);
 }
 
 function close(): void {

@@ -20,8 +20,8 @@ interface HeadingProps {
  */
 export function Heading({ text, tab }: HeadingProps) {
 	const heading = useRef<HTMLHeadingElement>(null);
-	const { state, text: short } = headline.value;
-	const title = tab ?? (state === "critical" || state === "warning" ? `${short} · ${text}` : text);
+	const { state, text: statusText } = headline.value;
+	const title = tab ?? (state === "critical" || state === "warning" ? `${statusText} · ${text}` : text);
 
 	useEffect(() => {
 		document.title = `${title} · disco`;

@@ -18,15 +18,15 @@ const shownMax = 10;
 /** Shows how many instances of each service will still work after an action, the most affected service first. */
 export function Remaining({ services, isAffected }: RemainingProps) {
 	// The result is undefined while counting, and an error message if counting failed.
-	const counted = useRead(() => countAll({ services, isAffected }).catch(describeError), []);
+	const result = useRead(() => countRemaining({ services, isAffected }).catch(describeError), []);
 
 	if (services.length === 0) return null;
-	if (counted === undefined) return <p class="quiet">Counting the instances…</p>;
-	if (typeof counted === "string") return <p>Failed to count the remaining instances: {counted}</p>;
+	if (result === undefined) return <p class="quiet">Counting the instances…</p>;
+	if (typeof result === "string") return <p>Failed to count the remaining instances: {result}</p>;
 
 	return (
 		<ul class="remaining">
-			{counted.slice(0, shownMax).map(({ service, left, all }) => (
+			{result.slice(0, shownMax).map(({ service, left, all }) => (
 				<li key={service}>
 					<StateIcon state={left === 0 ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
 					{left === 0
@@ -43,12 +43,12 @@ export function Remaining({ services, isAffected }: RemainingProps) {
  * Counts the instances of each service (`all`), and those that would still work after the action (`left`). An instance
  * that is already down does not count as working.
  */
-async function countAll({ services, isAffected }: RemainingProps) {
-	const works = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
+async function countRemaining({ services, isAffected }: RemainingProps) {
+	const isWorking = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
 	const counts: { service: string; left: number; all: number }[] = [];
 	await runForEach(services.slice(0, countedMax), async (service) => {
 		const instances = await readInstances(service);
-		const left = instances.filter((each) => works(each) && !isAffected(each)).length;
+		const left = instances.filter((each) => isWorking(each) && !isAffected(each)).length;
 		counts.push({ service, left, all: instances.length });
 	});
 

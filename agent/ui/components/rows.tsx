@@ -6,11 +6,11 @@ import { findVisibleRange, fullRenderMax, planRows } from "./visible-rows.ts";
 /** The distance above and below the viewport within which rows are rendered in advance. */
 const marginPx = 600;
 /** The assumed row height until a row has been measured. */
-const rowPx = 44;
+const rowHeightPxDefault = 44;
 
 interface RowsProps<Row> {
 	readonly rows: readonly Row[];
-	readonly keyOf: (row: Row) => string;
+	readonly rowKey: (row: Row) => string;
 	/**
 	 * Returns whether a row is expanded. Such a row is rendered even off-screen, because it is taller than the others.
 	 */
@@ -31,11 +31,11 @@ export interface RowAttributes {
  * replaced by a spacer, whose height can be calculated because all collapsed rows have the same height. The focused row
  * is always rendered, so that keyboard navigation continues from there. The table needs an `aria-rowcount`.
  */
-export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsProps<Row>) {
+export function Rows<Row>({ rows, rowKey, isOpen = () => false, children }: RowsProps<Row>) {
 	const body = useRef<HTMLTableSectionElement>(null);
 	const range = useSignal({ first: 0, end: fullRenderMax });
-	const height = useSignal(rowPx);
-	const focused = useSignal("");
+	const height = useSignal(rowHeightPxDefault);
+	const focusedKey = useSignal("");
 	const isLong = rows.length > fullRenderMax;
 
 	useEffect(() => {
@@ -70,27 +70,27 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 	}, [isLong, rows.length]);
 
 	// Focused and expanded rows are rendered even if they are outside the range.
-	const isKept = (at: number) => {
+	const isPinned = (at: number) => {
 		const row = rows[at];
-		return row !== undefined && ((focused.value !== "" && keyOf(row) === focused.value) || isOpen(row));
+		return row !== undefined && ((focusedKey.value !== "" && rowKey(row) === focusedKey.value) || isOpen(row));
 	};
 
 	return (
 		<tbody
 			ref={body}
 			onFocusIn={({ target }) => {
-				focused.value = (target as Element).closest<HTMLElement>("[data-key]")?.dataset["key"] ?? "";
+				focusedKey.value = (target as Element).closest<HTMLElement>("[data-key]")?.dataset["key"] ?? "";
 			}}
 			onFocusOut={() => {
-				focused.value = "";
+				focusedKey.value = "";
 			}}
 		>
-			{planRows(rows.length, range.value, isKept).map(({ at, count, isGap }) => {
+			{planRows(rows.length, range.value, isPinned).map(({ at, count, isGap }) => {
 				const row = rows[at];
 				if (isGap || row === undefined)
 					return <Gap key={`gap ${at}`} data-at={at} data-count={count} height={count * height.value} />;
 
-				const key = keyOf(row);
+				const key = rowKey(row);
 
 				// `aria-rowindex` starts at 1, and the header is the first row.
 				return (
@@ -112,10 +112,10 @@ interface GapProps {
  * from the table's `aria-rowcount`.
  */
 function Gap({ height, ...position }: GapProps) {
-	return <tr {...position} {...invisible} class="gap" style={{ height: `${height}px` }} />;
+	return <tr {...position} {...hiddenFromScreenReaders} class="gap" style={{ height: `${height}px` }} />;
 }
 
-const invisible = { "aria-hidden": true } as const;
+const hiddenFromScreenReaders = { "aria-hidden": true } as const;
 
 /** Measures the positions of a table's rows and gaps, and the height of a collapsed row. */
 function measureBlocks(body: HTMLTableSectionElement | null) {

@@ -6,7 +6,7 @@ import { Icon } from "./icon.tsx";
 import { notify } from "./notices.tsx";
 
 /** A secret is hidden again after this time. */
-const shownMs = 60_000;
+const revealMs = 60_000;
 
 interface SecretProps {
 	/** The secret, or a function that fetches it on demand. */
@@ -17,26 +17,26 @@ interface SecretProps {
 
 /** Shows a secret only on request, and only for a minute, so that it is not left on the screen by accident. */
 export function Secret({ text, name }: SecretProps) {
-	const shown = useSignal("");
+	const revealedText = useSignal("");
 	const hide = () => {
-		shown.value = "";
+		revealedText.value = "";
 	};
 
 	useEffect(() => {
-		if (shown.value === "") return;
-		const timer = setTimeout(hide, shownMs);
+		if (revealedText.value === "") return;
+		const timer = setTimeout(hide, revealMs);
 		return () => clearTimeout(timer);
-	}, [shown.value]);
+	}, [revealedText.value]);
 
 	const show = async () => {
 		try {
-			shown.value = typeof text === "string" ? text : await text();
+			revealedText.value = typeof text === "string" ? text : await text();
 		} catch (error) {
 			notify(`Failed to read the ${name}: ${describeError(error)}`);
 		}
 	};
 
-	if (shown.value === "") {
+	if (revealedText.value === "") {
 		return (
 			<button type="button" class="small" onClick={() => void show()}>
 				<Icon name="eye" />
@@ -47,7 +47,7 @@ export function Secret({ text, name }: SecretProps) {
 
 	return (
 		<>
-			<code>{shown.value}</code> <CopyButton text={shown.value} label={`Copy the ${name}`} />{" "}
+			<code>{revealedText.value}</code> <CopyButton text={revealedText.value} label={`Copy the ${name}`} />{" "}
 			<button type="button" class="small" onClick={hide}>
 				Hide
 			</button>

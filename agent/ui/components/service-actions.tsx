@@ -10,7 +10,7 @@ import {
 	runForEach,
 	setMaintenance,
 } from "../api/agents.ts";
-import { refusalFor } from "../api/permissions.ts";
+import { denialFor } from "../api/permissions.ts";
 import { describeError } from "../api/request.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
@@ -20,15 +20,15 @@ import { Remaining } from "./remaining.tsx";
 const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 	checks.some((check) => check.CheckID === `${serviceMaintenancePrefix}${id}`);
 
-const isSame = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
+const isSameInstance = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
 
 function instanceName({ Service: { ID }, Node: { Node } }: Instance): string {
 	return shortInstanceName({ ID, Node });
 }
 
 /** Returns the reason why the user may not change a service, or undefined if they may. */
-function writeRefusal(service: string): string | undefined {
-	return refusalFor({ Resource: "service", Access: "write", Segment: service }).value;
+function serviceWriteDenial(service: string): string | undefined {
+	return denialFor({ Resource: "service", Access: "write", Segment: service }).value;
 }
 
 /** Actions for all instances of a service, next to its title. */
@@ -39,18 +39,18 @@ export function ServiceActions({
 	readonly name: string;
 	readonly instances: readonly Instance[];
 }) {
-	const refusal = writeRefusal(name);
+	const denial = serviceWriteDenial(name);
 	const inMaintenance = instances.filter(isInMaintenance);
 
 	return (
 		<>
 			{inMaintenance.length < instances.length && (
-				<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance([name])}>
+				<Button denial={denial} shortcut="m" onClick={() => askForMaintenance([name])}>
 					Maintenance…
 				</Button>
 			)}
 			{inMaintenance.length > 0 && (
-				<Button refusal={refusal} onClick={() => void endMaintenance(async () => inMaintenance, name)}>
+				<Button denial={denial} onClick={() => void endMaintenance(async () => inMaintenance, name)}>
 					End maintenance
 				</Button>
 			)}
@@ -60,15 +60,15 @@ export function ServiceActions({
 
 /** Actions for the selected services of the list. */
 export function SelectedServicesActions({ names }: { readonly names: readonly string[] }) {
-	const refusal = names.map(writeRefusal).find((reason) => reason !== undefined);
-	const end = () => endMaintenance(() => readAll(names), describeServices(names));
+	const denial = names.map(serviceWriteDenial).find((reason) => reason !== undefined);
+	const endAll = () => endMaintenance(() => readAllInstances(names), describeServices(names));
 
 	return (
 		<>
-			<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance(names)}>
+			<Button denial={denial} shortcut="m" onClick={() => askForMaintenance(names)}>
 				Maintenance…
 			</Button>
-			<Button refusal={refusal} onClick={() => void end()}>
+			<Button denial={denial} onClick={() => void endAll()}>
 				End maintenance
 			</Button>
 		</>
@@ -95,7 +95,7 @@ function askForMaintenance(names: readonly string[]): void {
 		typed: subject,
 		verb: "Start maintenance",
 		run: async (reason) => {
-			const instances = await readAll(names);
+			const instances = await readAllInstances(names);
 			// Skip the instances that are already in maintenance, so that undoing this action does not end theirs.
 			await startMaintenance(
 				instances.filter((each) => !isInMaintenance(each)),
@@ -107,13 +107,13 @@ function askForMaintenance(names: readonly string[]): void {
 }
 
 async function startMaintenance(instances: readonly Instance[], reason: string, subject: string): Promise<void> {
-	const set = (enable: boolean) =>
+	const setAll = (enable: boolean) =>
 		runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, enable, reason));
-	await set(true);
-	notify(`Maintenance started for ${subject}.`, () => set(false));
+	await setAll(true);
+	notify(`Maintenance started for ${subject}.`, () => setAll(false));
 }
 
-async function readAll(services: readonly string[]): Promise<readonly Instance[]> {
+async function readAllInstances(services: readonly string[]): Promise<readonly Instance[]> {
 	const all: Instance[] = [];
 	await runForEach(services, async (service) => {
 		all.push(...(await readInstances(service)));
@@ -121,9 +121,9 @@ async function readAll(services: readonly string[]): Promise<readonly Instance[]
 	return all;
 }
 
-async function endMaintenance(read: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
+async function endMaintenance(loadInstances: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
 	try {
-		const instances = (await read()).filter(isInMaintenance);
+		const instances = (await loadInstances()).filter(isInMaintenance);
 		await runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
 		notify(`Maintenance ended for ${subject}.`);
 	} catch (error) {
@@ -140,7 +140,7 @@ export function InstanceActions({
 	readonly children: ComponentChildren;
 }) {
 	const { Service: service, Node: node, Checks: checks } = instance;
-	const refusal = writeRefusal(service.Service);
+	const denial = serviceWriteDenial(service.Service);
 	const name = instanceName(instance);
 	const isNodeInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 	const agent = agentStatus(checks);
@@ -150,7 +150,7 @@ export function InstanceActions({
 			{isInMaintenance(instance) ? (
 				<Button
 					isSmall
-					refusal={refusal}
+					denial={denial}
 					label={`End maintenance for ${name}`}
 					onClick={() => void endMaintenance(async () => [instance], name)}
 				>
@@ -161,20 +161,20 @@ export function InstanceActions({
 					<>
 						<Button
 							isSmall
-							refusal={refusal}
+							denial={denial}
 							label={`Maintenance for ${name}`}
 							onClick={() => askForInstanceMaintenance(instance)}
 						>
 							Maintenance…
 						</Button>
-						<Button isSmall refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
+						<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
 							Drain…
 						</Button>
 					</>
 				)
 			)}
 			{children}
-			<Button isSmall isDanger refusal={refusal} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
+			<Button isSmall isDanger denial={denial} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
 				Deregister…
 			</Button>
 			{isNodeInMaintenance && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
@@ -184,7 +184,7 @@ export function InstanceActions({
 
 /** Shows how many instances of the service will still work without this one. */
 function RemainingWithout({ instance }: { readonly instance: Instance }) {
-	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSame(other, instance)} />;
+	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSameInstance(other, instance)} />;
 }
 
 function askForInstanceMaintenance(instance: Instance): void {

@@ -2,7 +2,7 @@ import { parseCause } from "../cause.ts";
 import type { State } from "../health.ts";
 
 /** The label for each state, which screen readers announce for the icon. */
-export const stateWords: Readonly<Record<State, string>> = {
+export const stateLabels: Readonly<Record<State, string>> = {
 	critical: "Down",
 	warning: "Warning",
 	passing: "Healthy",
@@ -30,7 +30,7 @@ const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> 
 export function StateIcon({ state, isSilent }: { readonly state: State; readonly isSilent?: boolean }) {
 	const [outline, mark] = shapes[state];
 	return (
-		<svg class={`state ${state}`} viewBox="0 0 16 16" role="img" aria-label={stateWords[state]} aria-hidden={isSilent}>
+		<svg class={`state ${state}`} viewBox="0 0 16 16" role="img" aria-label={stateLabels[state]} aria-hidden={isSilent}>
 			<path d={outline} />
 			<path d={mark} />
 		</svg>
@@ -43,7 +43,7 @@ interface StateProps {
 }
 
 /** A coloured label. The text defaults to the name of the state. */
-export function Badge({ state, text = stateWords[state] }: StateProps) {
+export function Badge({ state, text = stateLabels[state] }: StateProps) {
 	return (
 		<span class={`badge ${state}`}>
 			<StateIcon state={state} isSilent />
@@ -53,7 +53,7 @@ export function Badge({ state, text = stateWords[state] }: StateProps) {
 }
 
 /** A state as plain text. Only problems are coloured. */
-export function StateText({ state, text = stateWords[state] }: StateProps) {
+export function StateText({ state, text = stateLabels[state] }: StateProps) {
 	return <span class={state === "passing" || state === "none" ? "quiet" : `ink ${state}`}>{text}</span>;
 }
 

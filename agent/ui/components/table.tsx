@@ -13,19 +13,19 @@ export interface Column<Row> {
 	readonly width?: number | string;
 	/**
 	 * The CSS classes of the cells. `end` aligns a cell to the right. On a phone, each row has two lines, and a cell is
-	 * hidden unless it has one of these classes: `beside` (next to the name), `below` (under the name), or `after` (next
-	 * to the `below` cell).
+	 * hidden unless it has one of these classes: `beside` (next to the name), `expandedContent` (under the name), or `after` (next
+	 * to the `expandedContent` cell).
 	 */
 	readonly class?: string;
 	readonly cell: (row: Row) => ComponentChildren;
 }
 
-type Keys = Signal<ReadonlySet<string>>;
+type RowKeys = Signal<ReadonlySet<string>>;
 
 export interface TableProps<Row> {
 	readonly label: string;
 	readonly rows: readonly Row[];
-	readonly keyOf: (row: Row) => string;
+	readonly rowKey: (row: Row) => string;
 	/** The first column holds the row names. */
 	readonly columns: readonly Column<Row>[];
 	/** `compact` makes the rows shorter, and `headless` hides the header. */
@@ -33,9 +33,9 @@ export interface TableProps<Row> {
 	/** Returns the content below an open row. */
 	readonly details?: (row: Row) => ComponentChildren;
 	/** The keys of the open rows, if the caller controls them. */
-	readonly open?: Keys;
+	readonly open?: RowKeys;
 	/** Returns a row's name for the label of its expand button. Without it, rows have no such button. */
-	readonly nameOf?: (row: Row) => string;
+	readonly rowName?: (row: Row) => string;
 	/** Returns the actions for the selected rows. Without it, rows cannot be selected. */
 	readonly actions?: (rows: readonly Row[]) => ComponentChildren;
 	/** Shown below the rows. */
@@ -43,7 +43,7 @@ export interface TableProps<Row> {
 }
 
 /** Adds a key to a set, or removes it if it is already there. */
-export function toggle(keys: Keys, key: string): void {
+export function toggleKey(keys: RowKeys, key: string): void {
 	const next = new Set(keys.value);
 	if (!next.delete(key)) next.add(key);
 	keys.value = next;
@@ -51,14 +51,14 @@ export function toggle(keys: Keys, key: string): void {
 
 /** A table of any length. All collapsed rows have the same height. */
 export function Table<Row>(props: TableProps<Row>) {
-	const { label, rows, keyOf, columns, details, nameOf, actions, children } = props;
-	const ownOpen = useSignal<ReadonlySet<string>>(new Set());
-	const open = props.open ?? ownOpen;
+	const { label, rows, rowKey, columns, details, rowName, actions, children } = props;
+	const localOpen = useSignal<ReadonlySet<string>>(new Set());
+	const open = props.open ?? localOpen;
 
 	const selection = useSignal<ReadonlySet<string>>(new Set());
-	const selected = selection.value.size === 0 ? [] : rows.filter((row) => selection.value.has(keyOf(row)));
-	const select = (all: readonly Row[]) => {
-		selection.value = new Set(all.map(keyOf));
+	const selected = selection.value.size === 0 ? [] : rows.filter((row) => selection.value.has(rowKey(row)));
+	const select = (chosen: readonly Row[]) => {
+		selection.value = new Set(chosen.map(rowKey));
 	};
 
 	return (
@@ -87,25 +87,25 @@ export function Table<Row>(props: TableProps<Row>) {
 								{head}
 							</th>
 						))}
-						{nameOf && <td class="opener" />}
+						{rowName && <td class="opener" />}
 					</tr>
 				</thead>
-				<Rows rows={rows} keyOf={keyOf} isOpen={(row) => open.value.size > 0 && open.value.has(keyOf(row))}>
+				<Rows rows={rows} rowKey={rowKey} isOpen={(row) => open.value.size > 0 && open.value.has(rowKey(row))}>
 					{(row, attributes) => {
-						const key = keyOf(row);
-						const below = open.value.has(key) ? details?.(row) : undefined;
+						const key = rowKey(row);
+						const expandedContent = open.value.has(key) ? details?.(row) : undefined;
 						const isSelected = selection.value.has(key);
 
 						return (
 							<>
-								<tr {...attributes} class={isSelected ? "selected" : below ? "open" : undefined} onClick={openRow}>
+								<tr {...attributes} class={isSelected ? "selected" : expandedContent ? "open" : undefined} onClick={openRow}>
 									{actions && (
 										<td class="pick">
 											<input
 												type="checkbox"
 												aria-label={`Select ${key}`}
 												checked={isSelected}
-												onChange={() => toggle(selection, key)}
+												onChange={() => toggleKey(selection, key)}
 											/>
 										</td>
 									)}
@@ -120,24 +120,24 @@ export function Table<Row>(props: TableProps<Row>) {
 											</td>
 										),
 									)}
-									{nameOf && (
+									{rowName && (
 										<td class="opener">
 											<button
 												type="button"
 												class="plain small square"
 												data-row
 												aria-expanded={open.value.has(key)}
-												aria-label={`Details of ${nameOf(row)}`}
-												onClick={() => toggle(open, key)}
+												aria-label={`Details of ${rowName(row)}`}
+												onClick={() => toggleKey(open, key)}
 											>
 												<Icon name="right" />
 											</button>
 										</td>
 									)}
 								</tr>
-								{below && (
+								{expandedContent && (
 									<tr class="details">
-										<td colSpan={columns.length + (actions ? 1 : 0) + (nameOf ? 1 : 0)}>{below}</td>
+										<td colSpan={columns.length + (actions ? 1 : 0) + (rowName ? 1 : 0)}>{expandedContent}</td>
 									</tr>
 								)}
 							</>

@@ -10,9 +10,9 @@ setInterval(() => {
 
 type Moment = number | string | Date;
 
-const timeOfDay = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
-const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
-const exact = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+const timeOfDayFormat = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
+const dayFormat = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+const exactFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
 /**
  * Formats the time of day, with the date unless it is today: `14:28`, `3 May 14:28`. The year is added unless it is the
@@ -23,12 +23,12 @@ export function formatTime(moment: Moment): string {
 	if (Number.isNaN(date.getTime())) return "";
 
 	const year = date.getFullYear() === today.getFullYear() ? "" : ` ${date.getFullYear()}`;
-	const datePrefix = date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `;
-	return datePrefix + timeOfDay.format(date);
+	const datePrefix = date.toDateString() === today.toDateString() ? "" : `${dayFormat.format(date)}${year} `;
+	return datePrefix + timeOfDayFormat.format(date);
 }
 
 export function formatExactTime(moment: Moment): string {
-	return exact.format(new Date(moment));
+	return exactFormat.format(new Date(moment));
 }
 
 /** Formats how long ago something happened: `4 min`, `2 h`. */

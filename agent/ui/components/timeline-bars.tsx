@@ -7,7 +7,7 @@ import type { State } from "../health.ts";
 import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
-import { Reason, stateWords } from "./state.tsx";
+import { Reason, stateLabels } from "./state.tsx";
 import { formatAge, formatTime, now } from "./time.tsx";
 
 // Draws the health history of an instance or check as a row of bars, each of which covers a few minutes. The page calls
@@ -66,8 +66,8 @@ function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeli
 	const readAtMs = Date.now();
 	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
 	// since the agent began to record changes.
-	const known = next === undefined ? since : entries.at(-1)?.Time;
-	const knownFromMs = Math.max(readAtMs - minutes * minuteMs, known === undefined ? readAtMs : Date.parse(known));
+	const coveredSince = next === undefined ? since : entries.at(-1)?.Time;
+	const knownFromMs = Math.max(readAtMs - minutes * minuteMs, coveredSince === undefined ? readAtMs : Date.parse(coveredSince));
 	return { entries, readAtMs, knownFromMs };
 }
 
@@ -80,11 +80,11 @@ export function loadedChanges(): readonly TimelineEntry[] {
  * Returns the states of some checks over time, oldest first. `isRelevant` selects the changes that belong to these
  * checks.
  */
-export function spansForChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
+export function spansForChecks(checks: Checks, isRelevant: (entry: TimelineEntry) => boolean): readonly Span[] {
 	const history = loadedHistory.value;
 	if (history === undefined) return [];
 	const { fromMs, toMs } = timeRange(history);
-	return buildSpans(checks, history.entries.filter(isOwn), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+	return buildSpans(checks, history.entries.filter(isRelevant), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
 }
 
 const cellCount = 30;
@@ -117,14 +117,14 @@ interface CurrentStateProps {
 	readonly spans: readonly Span[];
 }
 
-const problems = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
+const problemNouns = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
 
 /** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
 export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 	// Find the last span with a different state. If the history does not end in the current state, it is out of date, and
 	// the duration is unknown.
-	const before = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
-	const duration = before === undefined ? "" : ` for ${formatAge(before.toMs)}`;
+	const previous = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
+	const duration = previous === undefined ? "" : ` for ${formatAge(previous.toMs)}`;
 
 	if (state !== "passing" && state !== "none") {
 		return (
@@ -137,10 +137,10 @@ export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 
 	// Mention the previous state only if it was a problem.
 	const after =
-		before?.state === undefined || before.state === "passing" || before.state === "none"
+		previous?.state === undefined || previous.state === "passing" || previous.state === "none"
 			? ""
-			: `, after ${problems[before.state]}`;
-	return <>{stateWords[state] + duration + after}</>;
+			: `, after ${problemNouns[previous.state]}`;
+	return <>{stateLabels[state] + duration + after}</>;
 }
 
 export function Legend() {
@@ -152,7 +152,7 @@ export function Legend() {
 					<span class="strip">
 						<i class={state} />
 					</span>
-					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : stateWords[state]}
+					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : stateLabels[state]}
 				</li>
 			))}
 		</ul>
@@ -171,7 +171,7 @@ function timeRange({ readAtMs }: History): Range {
 
 function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
 	const end = toMs === nowMs ? "now" : formatTime(toMs);
-	return `${stateWords[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
+	return `${stateLabels[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
 }
 
 /** The time labels above the bars. */

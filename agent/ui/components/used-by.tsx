@@ -11,10 +11,10 @@ const namesMax = 10;
 
 /** Lists the programs that depend on a service, node, key or folder. Each program has one row. */
 export function UsedBy({ of }: { readonly of: Subject }) {
-	return <List key={JSON.stringify(of)} of={of} />;
+	return <ConsumerList key={JSON.stringify(of)} of={of} />;
 }
 
-function List({ of }: { readonly of: Subject }) {
+function ConsumerList({ of }: { readonly of: Subject }) {
 	const { value, failure, readAt = 0, isPartial } = usePolled((signal) => readConsumers(of, signal));
 	if (value === undefined) {
 		return failure === undefined ? <Skeleton /> : <p class="empty">Failed to load the list: {failure.message}</p>;
@@ -44,13 +44,13 @@ function List({ of }: { readonly of: Subject }) {
  */
 function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 	const { Service: service, Kind: kind, Client: client } = uses[0] as Consumer;
-	const names = (all: readonly string[]) => listNames([...new Set(all)].sort(), namesMax);
+	const listDistinct = (all: readonly string[]) => listNames([...new Set(all)].sort(), namesMax);
 	const files = uses.flatMap(({ Files }) => Files);
 
 	const isDns = kind === "dns";
 	const times =
 		files.length > 0 ? files.map(({ ChangedAt }) => ChangedAt) : uses.map((use) => (isDns ? use.LastSeen : use.Since));
-	const objects =
+	const targets =
 		files.length > 0 ? files.map(({ Destination, Name }) => Destination || Name) : uses.map(({ Request }) => Request);
 
 	// A program that is identified by its service needs no generic name.
@@ -63,10 +63,10 @@ function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 				<b>
 					{service !== "" && <a href={linkTo("services", service)}>{service}</a>} {client || fallbackName}
 				</b>{" "}
-				<span class="quiet">on {names(uses.map(({ Host }) => Host))}</span>
+				<span class="quiet">on {listDistinct(uses.map(({ Host }) => Host))}</span>
 			</span>
 			<span class="quiet">
-				{files.length > 0 ? "Writes" : isDns ? "Looked up" : "Watches"} <code>{names(objects)}</code>
+				{files.length > 0 ? "Writes" : isDns ? "Looked up" : "Watches"} <code>{listDistinct(targets)}</code>
 			</span>
 			<Time at={times.sort().at(-1)} />
 		</li>

@@ -9,7 +9,7 @@ const knownDatacenters = signal<readonly string[]>([]);
 export function Datacenter() {
 	const { datacenter, section } = currentPage.value;
 
-	const read = async () => {
+	const loadDatacenters = async () => {
 		try {
 			knownDatacenters.value = (
 				await fetchJson<readonly string[]>("v1/catalog/datacenters", AbortSignal.timeout(10_000))
@@ -18,20 +18,20 @@ export function Datacenter() {
 			// Keep showing the datacenter from the URL. The list is read again when the menu is used.
 		}
 	};
-	useEffect(() => void read(), []);
+	useEffect(() => void loadDatacenters(), []);
 
-	const all = [...new Set([...knownDatacenters.value, datacenter])];
-	if (all.length === 1) return <span class="quiet place">{datacenter}</span>;
+	const datacenters = [...new Set([...knownDatacenters.value, datacenter])];
+	if (datacenters.length === 1) return <span class="quiet place">{datacenter}</span>;
 
 	return (
 		<select
 			class="place"
 			aria-label="Datacenter"
 			value={datacenter}
-			onFocus={() => void read()}
+			onFocus={() => void loadDatacenters()}
 			onChange={({ currentTarget }) => navigate(linkTo(section, [], currentTarget.value))}
 		>
-			{all.map((name) => (
+			{datacenters.map((name) => (
 				<option key={name}>{name}</option>
 			))}
 		</select>

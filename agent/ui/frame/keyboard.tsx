@@ -17,7 +17,7 @@ const storageKey = "disco-shortcuts";
 const singleKeysEnabled = signal(localStorage.getItem(storageKey) !== "off");
 
 /** Installs the keyboard shortcuts. They have no effect while a field or a dialog has the focus. */
-export function listenToKeys(): void {
+export function installShortcuts(): void {
 	let sequenceDeadlineMs = 0;
 	document.addEventListener("keydown", (event) => {
 		if ((event.ctrlKey || event.metaKey) && event.key === "k") {
@@ -29,15 +29,15 @@ export function listenToKeys(): void {
 		if (event.key.length === 1 && !singleKeysEnabled.value) return;
 
 		// Pressing `g` starts a two-key shortcut, whose second key selects a section.
-		const followsG = event.timeStamp < sequenceDeadlineMs;
+		const isAfterG = event.timeStamp < sequenceDeadlineMs;
 		sequenceDeadlineMs = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
-		if (runShortcut(event.key, followsG)) event.preventDefault();
+		if (runShortcut(event.key, isAfterG)) event.preventDefault();
 	});
 }
 
 /** Runs the shortcut for a key. Returns whether the key was handled. */
-function runShortcut(key: string, followsG: boolean): boolean {
-	const section = followsG ? sections.find((each) => each.key === key) : undefined;
+function runShortcut(key: string, isAfterG: boolean): boolean {
+	const section = isAfterG ? sections.find((each) => each.key === key) : undefined;
 	if (section !== undefined) navigate(linkTo(section.path));
 	else if (key === "/") document.querySelector<HTMLInputElement>("main input[type=search]")?.focus();
 	else if (key === "?") openShortcuts();
@@ -55,11 +55,11 @@ function runShortcut(key: string, followsG: boolean): boolean {
 function clickShortcut(key: string): boolean {
 	const controls = [...document.querySelectorAll<HTMLElement>(`[aria-keyshortcuts=${CSS.escape(key)}]:not(:disabled)`)];
 	const { activeElement: current } = document;
-	const isNext = (control: HTMLElement) =>
+	const isAtOrAfterFocus = (control: HTMLElement) =>
 		control === current ||
 		(current !== null && (current.compareDocumentPosition(control) & Node.DOCUMENT_POSITION_FOLLOWING) !== 0);
 
-	const control = controls.find(isNext) ?? controls[0];
+	const control = controls.find(isAtOrAfterFocus) ?? controls[0];
 	control?.click();
 	return control !== undefined;
 }
@@ -103,7 +103,7 @@ export function openShortcuts(): void {
 }
 
 function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] }) {
-	const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => {
+	const toggleSingleKeys = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => {
 		singleKeysEnabled.value = currentTarget.checked;
 		localStorage.setItem(storageKey, currentTarget.checked ? "on" : "off");
 	};
@@ -132,7 +132,7 @@ function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] 
 				))}
 			</dl>
 			<label class="choice">
-				<input type="checkbox" checked={singleKeysEnabled.value} onChange={choose} />
+				<input type="checkbox" checked={singleKeysEnabled.value} onChange={toggleSingleKeys} />
 				Enable single-key shortcuts
 			</label>
 			<p class="actions">

@@ -6,11 +6,11 @@ import { Skeleton, Title } from "../components/page.tsx";
 import { type Section, sections } from "../sections.ts";
 
 /** The page components that have been loaded, by the path of their section. */
-const loaded = new Map<string, FunctionComponent>();
+const loadedPages = new Map<string, FunctionComponent>();
 
-async function load({ path, load: read }: Section): Promise<FunctionComponent> {
-	const page = loaded.get(path) ?? (await read());
-	loaded.set(path, page);
+async function load({ path, load: importPage }: Section): Promise<FunctionComponent> {
+	const page = loadedPages.get(path) ?? (await importPage());
+	loadedPages.set(path, page);
 	return page;
 }
 
@@ -19,17 +19,17 @@ async function load({ path, load: read }: Section): Promise<FunctionComponent> {
  * unavailable.
  */
 export function loadSectionsWhenIdle(): void {
-	const start = () => {
+	const loadAll = () => {
 		// A section that cannot be loaded now is loaded again when it is opened.
 		for (const section of sections) load(section).catch(() => {});
 	};
-	if ("requestIdleCallback" in globalThis) requestIdleCallback(start);
-	else setTimeout(start, retryMs);
+	if ("requestIdleCallback" in globalThis) requestIdleCallback(loadAll);
+	else setTimeout(loadAll, retryMs);
 }
 
 /** Shows a section, retrying until its code has loaded. */
 export function LazyPage({ section }: { readonly section: Section }) {
-	const page = useSignal<FunctionComponent | undefined>(loaded.get(section.path));
+	const page = useSignal<FunctionComponent | undefined>(loadedPages.get(section.path));
 	const attempt = useSignal(0);
 
 	useEffect(() => {
@@ -37,8 +37,8 @@ export function LazyPage({ section }: { readonly section: Section }) {
 
 		let retry: ReturnType<typeof setTimeout>;
 		load(section).then(
-			(found) => {
-				page.value = found;
+			(component) => {
+				page.value = component;
 			},
 			() => {
 				retry = setTimeout(() => {

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { loginRequest, readToken } from "../api/login.ts";
+import { loginChoice, readToken } from "../api/login.ts";
 import { describeError, StatusError } from "../api/request.ts";
 import { isAnonymous, logIn } from "../api/token.ts";
 import { Command } from "../components/copy.tsx";
@@ -10,8 +10,8 @@ import { currentPage } from "../router.ts";
 
 /** Asks for a token and explains where to get one. */
 export function LoginPage() {
-	const decline = () => {
-		loginRequest.value = "skipped";
+	const skipLogin = () => {
+		loginChoice.value = "skipped";
 	};
 
 	return (
@@ -35,7 +35,7 @@ export function LoginPage() {
 			</div>
 			<footer>
 				<p>Your browser sends the token only to this agent.</p>
-				<button type="button" class="plain small" onClick={decline}>
+				<button type="button" class="plain small" onClick={skipLogin}>
 					{isAnonymous() ? "Continue without a token" : "Keep the current token"}
 				</button>
 			</footer>
@@ -48,19 +48,19 @@ export function LoginPage() {
  * URL.
  */
 function TokenForm() {
-	const secret = useRef<HTMLInputElement>(null);
-	const forever = useRef<HTMLInputElement>(null);
+	const tokenInput = useRef<HTMLInputElement>(null);
+	const rememberCheckbox = useRef<HTMLInputElement>(null);
 	const isShown = useSignal(false);
 	const failure = useSignal("");
-	useEffect(() => secret.current?.focus(), []);
+	useEffect(() => tokenInput.current?.focus(), []);
 
 	const submit = async (event: Event) => {
 		event.preventDefault();
-		const typed = secret.current?.value.trim() ?? "";
+		const typed = tokenInput.current?.value.trim() ?? "";
 		try {
 			await readToken(typed);
-			logIn(typed, forever.current?.checked === true);
-			loginRequest.value = undefined;
+			logIn(typed, rememberCheckbox.current?.checked === true);
+			loginChoice.value = undefined;
 		} catch (error) {
 			// Every valid token may read its own details, so a 403 means that the token is unknown or was deleted.
 			const isUnknown = error instanceof StatusError && error.status === 403;
@@ -80,7 +80,7 @@ function TokenForm() {
 			<div class="field">
 				<Icon name="kv" />
 				<input
-					ref={secret}
+					ref={tokenInput}
 					id="token"
 					{...(isShown.value ? {} : ({ type: "password" } as const))}
 					autocomplete="off"
@@ -102,7 +102,7 @@ function TokenForm() {
 				</p>
 			)}
 			<label class="choice">
-				<input ref={forever} type="checkbox" />
+				<input ref={rememberCheckbox} type="checkbox" />
 				Stay logged in after this tab is closed
 			</label>
 			<button type="submit" class="primary">

@@ -16,7 +16,7 @@ import { ThemeChoice } from "./theme.tsx";
 /** The grouped list of pages. In narrow windows, it becomes a menu. */
 export function Navigation() {
 	const current = currentPage.value.section || "overview";
-	const links = (group: Section["group"]) => (
+	const renderLinks = (group: Section["group"]) => (
 		<ul aria-label={group || undefined}>
 			{sections
 				.filter((each) => each.group === group)
@@ -34,11 +34,11 @@ export function Navigation() {
 
 	return (
 		<nav class="pages" id="pages" popover="auto" aria-label="Pages">
-			{links("")}
+			{renderLinks("")}
 			{(["Traffic", "Data", "System"] as const).map((group) => (
 				<div key={group}>
 					<p class="group">{group}</p>
-					{links(group)}
+					{renderLinks(group)}
 				</div>
 			))}
 			<details open={sections.some(({ path, group }) => path === current && group === "More")}>
@@ -46,7 +46,7 @@ export function Navigation() {
 					<Icon name="right" />
 					More
 				</summary>
-				{links("More")}
+				{renderLinks("More")}
 			</details>
 			{settings.readOnly !== "" && <p class="group">{settings.readOnly}</p>}
 			<AgentStatus />
@@ -61,12 +61,12 @@ function closeMenu({ currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 /** Shows how many routes, services or servers are down, next to the link to their section. */
 function DownCount({ path }: { readonly path: string }) {
 	const rows = path === "routes" ? routes.value : path === "services" ? services.value : [];
-	const number = path === "cluster" ? lostServers.value.length : countInState(rows, "critical");
-	if (number === 0) return null;
+	const downCount = path === "cluster" ? lostServers.value.length : countInState(rows, "critical");
+	if (downCount === 0) return null;
 
 	return (
 		<span class="count critical">
-			<StateIcon state="critical" isSilent /> {number}
+			<StateIcon state="critical" isSilent /> {downCount}
 			<span class="hidden"> down</span>
 		</span>
 	);
@@ -75,13 +75,13 @@ function DownCount({ path }: { readonly path: string }) {
 /** Shows the connection status, the current login and the settings menu. */
 function AgentStatus() {
 	const failure = interruption.value;
-	const live = settings.node === "" ? "Live" : `Live from ${settings.node}`;
+	const liveLabel = settings.node === "" ? "Live" : `Live from ${settings.node}`;
 
 	return (
 		<div class="agent">
 			<StateIcon state={failure === undefined ? "passing" : "critical"} isSilent />
 			<p role="status">
-				<b>{failure === undefined ? live : failure.status === 0 ? "Not connected" : "Not live"}</b>
+				<b>{failure === undefined ? liveLabel : failure.status === 0 ? "Not connected" : "Not live"}</b>
 				<span class="quiet">
 					{!settings.acls ? `disco ${settings.version}` : isAnonymous() ? "Not logged in" : tokenName.value}
 				</span>

@@ -27,18 +27,18 @@ export function openSearch(): void {
 /** Searches objects of all kinds, pages, and the current page's actions. Follows the ARIA combobox pattern. */
 function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) {
 	const text = useSignal("");
-	const found = useSignal<{ readonly text: string; readonly matches: readonly Match[]; readonly failure?: string }>({
+	const results = useSignal<{ readonly text: string; readonly matches: readonly Match[]; readonly failure?: string }>({
 		text: "",
 		matches: [],
 	});
 	const position = useSignal(0);
 	/** Whether Enter was pressed before the results arrived. If so, the first match is opened as soon as they do. */
-	const opensFirst = useRef(false);
+	const isEnterPending = useRef(false);
 	const input = useRef<HTMLInputElement>(null);
 
 	const query = text.value.trim();
-	const isCurrent = query === found.value.text;
-	const matches = [...found.value.matches, ...findLocalMatches(query, actions)];
+	const hasCurrentResults = query === results.value.text;
+	const matches = [...results.value.matches, ...findLocalMatches(query, actions)];
 
 	const choose = (match: Match | undefined) => {
 		if (match === undefined) return;
@@ -51,21 +51,21 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 	// effect, that search could still finish, and Enter would open one of its matches.
 	useLayoutEffect(() => {
 		if (query === "") {
-			found.value = { text: "", matches: [] };
+			results.value = { text: "", matches: [] };
 			return;
 		}
 
 		const controller = new AbortController();
 		const timer = setTimeout(async () => {
 			try {
-				found.value = { text: query, matches: toMatches(await search(query, controller.signal)) };
+				results.value = { text: query, matches: toMatches(await search(query, controller.signal)) };
 			} catch (error) {
 				if (controller.signal.aborted) return;
-				found.value = { text: query, matches: [], failure: describeError(error) };
+				results.value = { text: query, matches: [], failure: describeError(error) };
 			}
 
-			if (opensFirst.current) choose([...found.value.matches, ...findLocalMatches(query, actions)][0]);
-			opensFirst.current = false;
+			if (isEnterPending.current) choose([...results.value.matches, ...findLocalMatches(query, actions)][0]);
+			isEnterPending.current = false;
 		}, debounceMs);
 
 		return () => {
@@ -79,8 +79,8 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
 		if (step !== undefined) position.value = (position.value + step + matches.length) % (matches.length || 1);
 		else if (event.key !== "Enter") return;
-		else if (isCurrent) choose(matches[position.value]);
-		else opensFirst.current = true;
+		else if (hasCurrentResults) choose(matches[position.value]);
+		else isEnterPending.current = true;
 		event.preventDefault();
 	};
 
@@ -105,7 +105,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 			/>
 			<MatchList matches={matches} position={position.value} choose={choose} />
 			<p class="quiet" role="status">
-				{isCurrent && (found.value.failure ?? (matches.length === 0 && "Nothing matches."))}
+				{hasCurrentResults && (results.value.failure ?? (matches.length === 0 && "Nothing matches."))}
 			</p>
 		</Dialog>
 	);

@@ -13,14 +13,14 @@ export function DashboardLink({ kind, ...subject }: DashboardLinkProps) {
 	if (url === undefined) return null;
 
 	// The link for an instance is in a table row, so it is small and has no shortcut.
-	const isInRow = kind === "instance";
+	const isInTableRow = kind === "instance";
 	return (
 		<a
-			class={isInRow ? "button small" : "button"}
+			class={isInTableRow ? "button small" : "button"}
 			href={url}
 			target="_blank"
 			rel="noreferrer"
-			aria-keyshortcuts={isInRow ? undefined : "o"}
+			aria-keyshortcuts={isInTableRow ? undefined : "o"}
 		>
 			Dashboard
 			<Icon name="out" />

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { UserEvent } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { refusalFor } from "../api/permissions.ts";
+import { denialFor } from "../api/permissions.ts";
 import { fireEvent, readUserEvents } from "../api/user-events.ts";
 import { Button } from "../components/button.tsx";
 import { SearchField } from "../components/choices.tsx";
@@ -26,9 +26,9 @@ const fields: readonly Field[] = [
 /** Lists the user events that this agent has received, and lets the user fire new ones. */
 export function EventsPage() {
 	const live = useLive(readUserEvents).value;
-	const isOpen = useSignal(false);
-	const toggle = () => {
-		isOpen.value = !isOpen.value;
+	const isFormOpen = useSignal(false);
+	const toggleForm = () => {
+		isFormOpen.value = !isFormOpen.value;
 	};
 	const { datacenter } = currentPage.value;
 
@@ -36,7 +36,7 @@ export function EventsPage() {
 		<>
 			<Title text="Events" about="This agent keeps the latest 256 events until it stops.">
 				<SearchField label="Filter by name or payload" />
-				<Button shortcut="n" refusal={refusalFor({ Resource: "event", Access: "write" }).value} onClick={toggle}>
+				<Button shortcut="n" denial={denialFor({ Resource: "event", Access: "write" }).value} onClick={toggleForm}>
 					Fire an event…
 				</Button>
 			</Title>
@@ -46,11 +46,11 @@ export function EventsPage() {
 					events are fired in {datacenter}.
 				</p>
 			)}
-			{isOpen.value && <NewEvent close={toggle} />}
+			{isFormOpen.value && <NewEventForm close={toggleForm} />}
 			<Loaded live={live}>
 				{(events) =>
 					events.length > 0 ? (
-						<List events={events} />
+						<EventTable events={events} />
 					) : (
 						<p class="empty">
 							<span>
@@ -65,7 +65,7 @@ export function EventsPage() {
 	);
 }
 
-function NewEvent({ close }: { readonly close: () => void }) {
+function NewEventForm({ close }: { readonly close: () => void }) {
 	return (
 		<section class="card" aria-label="Fire an event">
 			<Form
@@ -88,7 +88,7 @@ function NewEvent({ close }: { readonly close: () => void }) {
 	);
 }
 
-function List({ events }: { readonly events: readonly UserEvent[] }) {
+function EventTable({ events }: { readonly events: readonly UserEvent[] }) {
 	const rows = events
 		.map((event) => ({ event, payload: decodePayload(event) }))
 		.filter(({ event, payload }) => matchesFilter(event.Name, payload));
@@ -98,8 +98,8 @@ function List({ events }: { readonly events: readonly UserEvent[] }) {
 		<Table
 			label="Events, newest first"
 			rows={rows}
-			keyOf={({ event }) => event.ID}
-			nameOf={({ event }) => event.Name}
+			rowKey={({ event }) => event.ID}
+			rowName={({ event }) => event.Name}
 			details={({ event, payload }) => (
 				<div class="check">
 					{payload !== "" && <pre>{payload}</pre>}

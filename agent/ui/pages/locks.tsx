@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { SessionLocks } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
 import { readLocks, releaseLock, restoreLock } from "../api/locks.ts";
-import { refusalFor } from "../api/permissions.ts";
+import { denialFor } from "../api/permissions.ts";
 import { isAnonymous } from "../api/token.ts";
 import { confirmAction } from "../components/action.tsx";
 import { Button } from "../components/button.tsx";
@@ -19,8 +19,8 @@ import { getParameter, linkTo } from "../router.ts";
 import { linkToKey } from "./keys/link.ts";
 
 /** If there are at most this many locks, their rows start expanded. */
-const openedMax = 3;
-const example = "disco lock locks/deploy ./deploy.sh";
+const expandedMax = 3;
+const exampleCommand = "disco lock locks/deploy ./deploy.sh";
 
 /** Shows who holds each lock, and since when. */
 export function LocksPage() {
@@ -59,7 +59,7 @@ function Sessions({
 			{locks.length > 0 && <Locks locks={locks} />}
 			{locks.length === 0 && !isFiltered && !isPartial && !isAnonymous() && (
 				<p class="empty">
-					No locks are held. This command holds one while a program runs: <Command text={example} />
+					No locks are held. This command holds one while a program runs: <Command text={exampleCommand} />
 				</p>
 			)}
 			{idle.length > 0 && <IdleSessions sessions={idle} />}
@@ -81,31 +81,31 @@ const timeColumns: readonly Column<Pick<Lock, "session">>[] = [
 
 /** The table of locks. Expanding a row shows who is waiting for the lock. */
 function Locks({ locks }: { readonly locks: readonly Lock[] }) {
-	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= openedMax ? locks.map(lockKey) : []));
+	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= expandedMax ? locks.map(lockKey) : []));
 	return (
 		<Table<Lock>
 			label="Locks"
 			rows={locks}
-			keyOf={lockKey}
-			nameOf={({ name }) => name}
+			rowKey={lockKey}
+			rowName={({ name }) => name}
 			open={open}
-			details={(lock) => <Waiters {...lock} />}
+			details={(lock) => <LockDetails {...lock} />}
 			columns={[
 				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
 				{ label: "Held by", class: "below", cell: ({ session }) => <Holder session={session} /> },
 				...timeColumns,
-				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <Release {...lock} /> },
+				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <ReleaseButton {...lock} /> },
 			]}
 		/>
 	);
 }
 
-function Release({ name, session }: Lock) {
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
+function ReleaseButton({ name, session }: Lock) {
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
 		<Button
 			isSmall
-			refusal={refusal}
+			denial={denial}
 			shortcut="r"
 			label={`Release ${name}`}
 			onClick={() => askToRelease(name, session)}
@@ -116,7 +116,7 @@ function Release({ name, session }: Lock) {
 }
 
 /** The details of a lock: the programs that watch its key, and the actions for the key and the session. */
-function Waiters({ name, session }: Lock) {
+function LockDetails({ name, session }: Lock) {
 	return (
 		<div class="check">
 			<UsedBy of={{ key: name }} />
@@ -159,7 +159,7 @@ function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[]
 			<Table<Pick<Lock, "session">>
 				label="Sessions"
 				rows={sessions.map((session) => ({ session }))}
-				keyOf={({ session }) => session.ID}
+				rowKey={({ session }) => session.ID}
 				columns={[
 					{ label: "Session", cell: ({ session }) => <Holder session={session} /> },
 					...timeColumns,

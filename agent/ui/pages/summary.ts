@@ -7,12 +7,12 @@ export function summarizeStates(rows: readonly { readonly state: State }[], noun
 	if (rows.length === 0) return "";
 
 	const [down, degraded] = [countInState(rows, "critical"), countInState(rows, "warning")];
-	const are = (number: number) => (number === 1 ? "is" : "are");
-	const all = pluralize(rows.length, noun);
+	const beVerb = (number: number) => (number === 1 ? "is" : "are");
+	const total = pluralize(rows.length, noun);
 
-	if (down === 0 && degraded === 0) return `${all} ${are(rows.length)} listed.`;
-	if (down === 0) return `${degraded} of ${all} ${are(degraded)} degraded.`;
+	if (down === 0 && degraded === 0) return `${total} ${beVerb(rows.length)} listed.`;
+	if (down === 0) return `${degraded} of ${total} ${beVerb(degraded)} degraded.`;
 
-	const degradedClause = degraded === 0 ? "" : `, and ${degraded} ${are(degraded)} degraded`;
-	return `${down} of ${all} ${are(down)} down${degradedClause}.`;
+	const degradedClause = degraded === 0 ? "" : `, and ${degraded} ${beVerb(degraded)} degraded`;
+	return `${down} of ${total} ${beVerb(down)} down${degradedClause}.`;
 }

@@ -30,9 +30,9 @@ const newQueue = () => new FairQueue(loop);
 /** Makes the current turn long, so that the next requests have to wait. */
 function fillTurn(queue: FairQueue): void {
 	loop.atMs += 10;
-	expect(queue.isFree()).toBe(true);
+	expect(queue.canRunNow()).toBe(true);
 	loop.atMs += 5;
-	expect(queue.isFree()).toBe(false);
+	expect(queue.canRunNow()).toBe(false);
 }
 
 /** A connection that counts the results of its requests. */
@@ -41,7 +41,7 @@ class Connection implements QueuedRequest {
 	readonly costMs: number;
 	sizeBytes = 100;
 	isVital = false;
-	ranMs = Number.NEGATIVE_INFINITY;
+	lastRunAtMs = Number.NEGATIVE_INFINITY;
 	ran = 0;
 	refused = 0;
 	onEnd = () => {};
@@ -57,7 +57,7 @@ class Connection implements QueuedRequest {
 		this.onEnd();
 	}
 
-	refuse(): void {
+	reject(): void {
 		this.refused++;
 	}
 }
@@ -73,7 +73,7 @@ function keepSending(queue: FairQueue, all: readonly Connection[], durationMs: n
 	while (loop.atMs < endMs) {
 		for (const each of [...idle]) {
 			const before = each.refused;
-			queue.enter(each);
+			queue.enqueue(each);
 			if (each.refused === before) idle.delete(each);
 		}
 		loop.turn();
@@ -87,14 +87,14 @@ describe("FairQueue", () => {
 		const queue = newQueue();
 		fillTurn(queue);
 		loop.turn();
-		expect(queue.isFree()).toBe(true);
+		expect(queue.canRunNow()).toBe(true);
 	});
 
 	it("interrupts waiting requests, so that other tasks have their turn", () => {
 		const queue = newQueue();
 		fillTurn(queue);
 		const all = connections(100, "a");
-		for (const each of all) queue.enter(each);
+		for (const each of all) queue.enqueue(each);
 		const turns: number[] = [];
 		while (queue.length > 0) turns.push(loop.turn());
 		expect(Math.max(...turns)).toBeLessThanOrEqual(5);
@@ -109,7 +109,7 @@ describe("FairQueue", () => {
 			connections(1, "modest"),
 		];
 
-		for (const each of [...greedy, ...slow, ...modest]) queue.enter(each);
+		for (const each of [...greedy, ...slow, ...modest]) queue.enqueue(each);
 		const startMs = loop.atMs;
 		while (modest[0]?.ran === 0) loop.turn();
 		expect(loop.atMs - startMs).toBeLessThan(30);
@@ -127,8 +127,8 @@ describe("FairQueue", () => {
 		const busy = connections(300, "a");
 		keepSending(queue, busy, 1_000);
 		const rare = new Connection("a");
-		for (const each of busy) queue.enter(each);
-		queue.enter(rare);
+		for (const each of busy) queue.enqueue(each);
+		queue.enqueue(rare);
 		loop.turn();
 		expect(rare.ran).toBe(1);
 		while (queue.length > 0) loop.turn();
@@ -137,7 +137,7 @@ describe("FairQueue", () => {
 	it("refuses nothing of a burst that takes two seconds", () => {
 		const queue = newQueue();
 		const all = connections(2_000, "a");
-		for (const each of all) queue.enter(each);
+		for (const each of all) queue.enqueue(each);
 		while (queue.length > 0) loop.turn();
 		expect(all.every(({ ran }) => ran === 1)).toBe(true);
 	});
@@ -145,13 +145,13 @@ describe("FairQueue", () => {
 	it("refuses nothing of a burst that follows an earlier one, while others are waiting", () => {
 		const queue = newQueue();
 		const other = connections(50, "other");
-		for (const each of other) each.onEnd = () => queue.enter(each);
+		for (const each of other) each.onEnd = () => queue.enqueue(each);
 		fillTurn(queue);
-		for (const each of other) queue.enter(each);
+		for (const each of other) queue.enqueue(each);
 
 		for (let burst = 0; burst < 3; burst++) {
 			const all = connections(1_000, "a");
-			for (const each of all) queue.enter(each);
+			for (const each of all) queue.enqueue(each);
 			while (all.some(({ ran }) => ran === 0)) loop.turn();
 			expect(all.every(({ refused }) => refused === 0)).toBe(true);
 			const endMs = loop.atMs + 3_000;
@@ -170,7 +170,7 @@ describe("FairQueue", () => {
 	});
 
 	it("does not count the time in which other programs keep the machine busy", () => {
-		const queue = new FairQueue(loop, { usedMs: () => loop.atMs / 10 });
+		const queue = new FairQueue(loop, { cpuTimeMs: () => loop.atMs / 10 });
 		const all = connections(1_000, "a", 2);
 		keepSending(queue, all, 20_000);
 		expect(all.every(({ refused }) => refused === 0)).toBe(true);
@@ -191,7 +191,7 @@ describe("FairQueue", () => {
 
 		// Everything returns to normal as soon as the load ends.
 		const later = new Connection("greedy");
-		queue.enter(later);
+		queue.enqueue(later);
 		loop.turn();
 		expect(later).toMatchObject({ ran: 1, refused: 0 });
 	});
@@ -202,7 +202,7 @@ describe("FairQueue", () => {
 		for (const each of all) {
 			each.sizeBytes = 1024 * 1024;
 			each.isVital = true;
-			queue.enter(each);
+			queue.enqueue(each);
 		}
 		expect(all.map(({ refused }) => refused)).toEqual([...Array<number>(64).fill(0), ...Array<number>(6).fill(1)]);
 		while (queue.length > 0) loop.turn();

@@ -10,7 +10,7 @@ const turnMsMax = 4;
 /** Maximum number of requests that run in one turn of the event loop. */
 const runsPerTurnMax = 64;
 /** The CPU time that each client is credited with in each round. */
-const shareMs = 1;
+const quantumMs = 1;
 /**
  * The limit for a client's negative credit, so that one very slow request does not block the client for too many
  * rounds.
@@ -27,7 +27,7 @@ const priorityStreakMax = 3;
  * A connection counts as busy if its last queued request ran within this time. Requests from other connections get
  * priority.
  */
-const busyMs = 1_000;
+const busyWindowMs = 1_000;
 
 /**
  * A request that can be queued. A connection handles only one request at a time, so it can implement this interface
@@ -44,10 +44,10 @@ export interface QueuedRequest {
 	 */
 	readonly isVital: boolean;
 	/** When a queued request of this connection last ran. The queue sets this. */
-	ranMs: number;
+	lastRunAtMs: number;
 	run(): void;
 	/** Rejects the request. It is called instead of `run`, before `enqueue` returns. */
-	refuse(): void;
+	reject(): void;
 }
 
 /** The waiting requests from one address. */
@@ -73,12 +73,12 @@ class Client {
 	}
 
 	/** Removes the next request to run. Priority requests go first, but not so many in a row that the others starve. */
-	takeNext(usedMs: number): QueuedRequest | undefined {
+	takeNext(cpuTimeMs: number): QueuedRequest | undefined {
 		const mayUsePriority = this.normalLane.length === 0 || this.#priorityStreak < priorityStreakMax;
 		const isPriority = this.priorityLane.length > 0 && mayUsePriority;
 
 		this.#priorityStreak = isPriority ? this.#priorityStreak + 1 : 0;
-		return (isPriority ? this.priorityLane : this.normalLane).shift(usedMs);
+		return (isPriority ? this.priorityLane : this.normalLane).shift(cpuTimeMs);
 	}
 }
 
@@ -91,18 +91,18 @@ class Client {
  */
 export class FairQueue {
 	readonly #clock: Clock;
-	readonly #onRefused: (client: string) => void;
-	readonly #refusesSlow: boolean;
-	readonly #usedMs: () => number;
+	readonly #onRejected: (client: string) => void;
+	readonly #shedsLoad: boolean;
+	readonly #cpuTimeMs: () => number;
 	readonly #clients = new Map<string, Client>();
 	/** The number of clients at which the idle ones are next evicted. */
 	#evictAt = clientsMax;
 	/** The clients with waiting requests, in the order in which they are served. */
-	readonly #turns = new Fifo<Client>();
-	#count = 0;
-	#bytes = 0;
+	readonly #rotation = new Fifo<Client>();
+	#waitingCount = 0;
+	#waitingBytes = 0;
 	/** When the event loop was last known to be free for work other than requests. */
-	#freeMs = Number.NEGATIVE_INFINITY;
+	#lastYieldAtMs = Number.NEGATIVE_INFINITY;
 	/** When requests began to run in this turn of the event loop, or undefined if the turn is not being measured. */
 	#busySinceMs: number | undefined;
 	/** Number of scheduled calls of `#step`. */
@@ -116,68 +116,68 @@ export class FairQueue {
 	constructor(
 		clock: Clock,
 		options: {
-			readonly onRefused?: (client: string) => void;
+			readonly onRejected?: (client: string) => void;
 			/** Whether to reject requests that would wait too long (default: true). */
-			readonly refusesSlow?: boolean;
+			readonly shedsLoad?: boolean;
 			/** Returns the CPU time that this process has used (default: the clock's time). */
-			readonly usedMs?: () => number;
+			readonly cpuTimeMs?: () => number;
 		} = {},
 	) {
 		this.#clock = clock;
-		this.#onRefused = options.onRefused ?? (() => {});
-		this.#refusesSlow = options.refusesSlow ?? true;
-		this.#usedMs = options.usedMs ?? (() => clock.monotonicMs());
+		this.#onRejected = options.onRejected ?? (() => {});
+		this.#shedsLoad = options.shedsLoad ?? true;
+		this.#cpuTimeMs = options.cpuTimeMs ?? (() => clock.monotonicMs());
 	}
 
 	/** Number of waiting requests. */
 	get length(): number {
-		return this.#count;
+		return this.#waitingCount;
 	}
 
 	/**
 	 * Returns whether a request may run immediately, which requires an empty queue and time left in this turn. If not,
 	 * call `enqueue`.
 	 */
-	isFree(): boolean {
-		if (this.#count > 0) return false;
+	canRunNow(): boolean {
+		if (this.#waitingCount > 0) return false;
 
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#busySinceMs !== undefined) return nowMs - this.#busySinceMs < turnMsMax;
 
 		// Start measuring this turn only if the event loop has not been seen to yield recently. Measuring needs a timer,
 		// which would add noticeably to the cost of a small request if it were done in every turn.
-		if (nowMs - this.#freeMs >= turnMsMax) {
+		if (nowMs - this.#lastYieldAtMs >= turnMsMax) {
 			this.#busySinceMs = nowMs;
-			this.#clock.after(0, this.#onFree);
+			this.#clock.after(0, this.#onYield);
 		}
 		return true;
 	}
 
 	/** Queues a request, or rejects it if the queue is full or the request would wait too long. */
-	enter(request: QueuedRequest): void {
+	enqueue(request: QueuedRequest): void {
 		const nowMs = this.#clock.monotonicMs();
 		const client = this.#getOrCreateClient(request.client);
-		const isPriority = request.isVital || nowMs - request.ranMs > busyMs;
+		const isPriority = request.isVital || nowMs - request.lastRunAtMs > busyWindowMs;
 		const lane = isPriority ? client.priorityLane : client.normalLane;
 
-		const usedMs = this.#usedMs();
-		const isFull = this.#bytes + request.sizeBytes > waitingBytesMax;
-		if (isFull || (this.#refusesSlow && !request.isVital && lane.isOverloaded(usedMs))) {
-			this.#onRefused(request.client);
-			request.refuse();
+		const cpuTimeMs = this.#cpuTimeMs();
+		const isFull = this.#waitingBytes + request.sizeBytes > waitingBytesMax;
+		if (isFull || (this.#shedsLoad && !request.isVital && lane.isOverloaded(cpuTimeMs))) {
+			this.#onRejected(request.client);
+			request.reject();
 			return;
 		}
 
-		if (client.isEmpty) this.#turns.push(client);
-		lane.push(request, usedMs);
-		this.#count++;
-		this.#bytes += request.sizeBytes;
+		if (client.isEmpty) this.#rotation.push(client);
+		lane.push(request, cpuTimeMs);
+		this.#waitingCount++;
+		this.#waitingBytes += request.sizeBytes;
 		if (this.#pendingSteps === 0) this.#schedule();
 	}
 
-	readonly #onFree = (): void => {
+	readonly #onYield = (): void => {
 		this.#busySinceMs = undefined;
-		this.#freeMs = this.#clock.monotonicMs();
+		this.#lastYieldAtMs = this.#clock.monotonicMs();
 	};
 
 	#getOrCreateClient(address: string): Client {
@@ -203,7 +203,7 @@ export class FairQueue {
 	 */
 	#schedule(): void {
 		// Each step charges the previous request's time to its client, so one extra step is needed after the last request.
-		this.#pendingSteps = Math.min(this.#count, runsPerTurnMax) + 1;
+		this.#pendingSteps = Math.min(this.#waitingCount, runsPerTurnMax) + 1;
 		this.#isNewTurn = true;
 		for (let count = 0; count < this.#pendingSteps; count++) this.#clock.after(0, this.#step);
 	}
@@ -211,15 +211,15 @@ export class FairQueue {
 	/** Runs one queued request, unless the turn's time is up. The last step of a turn schedules the next turn. */
 	readonly #step = (): void => {
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#isNewTurn) this.#freeMs = nowMs;
+		if (this.#isNewTurn) this.#lastYieldAtMs = nowMs;
 		this.#isNewTurn = false;
 
 		this.#charge(nowMs);
 		this.#pendingSteps--;
-		if (this.#pendingSteps > 0 && nowMs - this.#freeMs < turnMsMax) this.#runNext(nowMs);
+		if (this.#pendingSteps > 0 && nowMs - this.#lastYieldAtMs < turnMsMax) this.#runNext(nowMs);
 
 		if (this.#pendingSteps > 0) return;
-		if (this.#count > 0) this.#schedule();
+		if (this.#waitingCount > 0) this.#schedule();
 		else this.#clients.clear();
 	};
 
@@ -234,23 +234,23 @@ export class FairQueue {
 	#runNext(nowMs: number): void {
 		// Skip the clients that have used up their credit. Each gets new credit and moves to the back, so the loop always
 		// ends.
-		let client = this.#turns.first;
+		let client = this.#rotation.first;
 		while (client !== undefined && client.creditMs <= 0) {
-			client.creditMs += shareMs;
-			this.#turns.shift();
-			this.#turns.push(client);
-			client = this.#turns.first;
+			client.creditMs += quantumMs;
+			this.#rotation.shift();
+			this.#rotation.push(client);
+			client = this.#rotation.first;
 		}
 
-		const request = client?.takeNext(this.#usedMs());
+		const request = client?.takeNext(this.#cpuTimeMs());
 		if (client === undefined || request === undefined) return;
 
-		if (client.isEmpty) this.#turns.shift();
-		this.#count--;
-		this.#bytes -= request.sizeBytes;
+		if (client.isEmpty) this.#rotation.shift();
+		this.#waitingCount--;
+		this.#waitingBytes -= request.sizeBytes;
 
 		this.#running = { client, startMs: nowMs };
-		request.ranMs = nowMs;
+		request.lastRunAtMs = nowMs;
 		request.run();
 	}
 }

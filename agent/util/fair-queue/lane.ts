@@ -19,7 +19,7 @@ const burstMsMax = 2_000;
  * For this long after a rejection, a lane makes no exception for bursts: it rejects requests as soon as waiting times
  * exceed `waitMsMax`.
  */
-const calmMs = 2_000;
+const strictPeriodMs = 2_000;
 
 interface Entry<Request> {
 	readonly request: Request;
@@ -67,7 +67,7 @@ export class Lane<Request> {
 		const isBurst = nowMs - this.#slowSinceMs < burstMsMax;
 		if (isBurst && nowMs >= this.#strictUntilMs) return false;
 
-		this.#strictUntilMs = nowMs + calmMs;
+		this.#strictUntilMs = nowMs + strictPeriodMs;
 		return true;
 	}
 

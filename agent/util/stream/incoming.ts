@@ -48,10 +48,10 @@ export class Incoming {
 
 	/** Yields the next `count` bytes as they arrive. The caller must read all of them. */
 	async *stream(count: number): AsyncGenerator<Uint8Array> {
-		for (let left = count; left > 0; ) {
+		for (let remaining = count; remaining > 0; ) {
 			if (this.#received.sizeBytes === 0 && !(await this.#readChunk())) throw streamEndedError();
-			const taken = this.#received.take(left);
-			left -= taken.length;
+			const taken = this.#received.take(remaining);
+			remaining -= taken.length;
 			yield taken;
 		}
 	}

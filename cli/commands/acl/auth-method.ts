@@ -94,8 +94,8 @@ const update = simpleCommand({
 		const updated = await withClient(values, io, async (client) => {
 			// The indexes are destructured only to leave them out of the update.
 			const { CreateIndex, ModifyIndex, ...current } = await readAuthMethod(client, name);
-			const kept = values["no-merge"] === true ? { Type: current.Type } : current;
-			return client.acl.updateAuthMethod(name, { ...kept, ...content });
+			const unchangedFields = values["no-merge"] === true ? { Type: current.Type } : current;
+			return client.acl.updateAuthMethod(name, { ...unchangedFields, ...content });
 		});
 		return printAclObject(updated, values, io, { text: formatMethod });
 	},
@@ -139,15 +139,15 @@ type ContentValues = { readonly [Name in Exclude<keyof typeof contentFlags, "max
 
 /** Returns the fields of an auth method that the options set. */
 async function readMethodFields(values: ContentValues, io: CommandIo): Promise<AclAuthMethodRequest> {
-	const given = {
+	const fields = {
 		DisplayName: values["display-name"],
 		Description: values.description,
 		MaxTokenTTL: values["max-token-ttl"] === undefined ? undefined : formatDuration(values["max-token-ttl"]),
 		TokenLocality: values["token-locality"],
 		Config:
-			values.config === undefined ? await kubernetesConfig(values, io) : await readConfigOption(values.config, io),
+			values.config === undefined ? await readKubernetesConfig(values, io) : await readConfigOption(values.config, io),
 	};
-	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
 async function readConfigOption(argument: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
@@ -165,19 +165,19 @@ async function readConfigOption(argument: string, io: CommandIo): Promise<Readon
 }
 
 /** Returns the Kubernetes settings, which only Consul's agents use, or undefined if none of their options was given. */
-async function kubernetesConfig(
+async function readKubernetesConfig(
 	values: ContentValues,
 	io: CommandIo,
 ): Promise<Readonly<Record<string, unknown>> | undefined> {
 	const certificate = values["kubernetes-ca-cert"];
 	const credential = values["kubernetes-service-account-jwt"];
-	const given = {
+	const fields = {
 		Host: values["kubernetes-host"],
 		CACert: certificate === undefined ? undefined : (await readDataArgument(certificate, io)).toString("utf8"),
 		ServiceAccountJWT: credential === undefined ? undefined : await readSecretArgument(credential, io),
 	};
 
-	const settings = Object.entries(given).filter(([, value]) => value !== undefined);
+	const settings = Object.entries(fields).filter(([, value]) => value !== undefined);
 	return settings.length === 0 ? undefined : Object.fromEntries(settings);
 }
 
@@ -188,7 +188,7 @@ async function readAuthMethod({ acl }: Client, name: string): Promise<AclAuthMet
 }
 
 /** Formats an auth method as text. `showsMeta` is the value of `-meta`. */
-function formatMethod(method: AclAuthMethod, meta: boolean): string {
+function formatMethod(method: AclAuthMethod, showsMeta: boolean): string {
 	const optional = (label: string, value: string | undefined) => (value === undefined ? [] : [[label, value] as const]);
 	const fields = [
 		["Name", method.Name],
@@ -197,19 +197,19 @@ function formatMethod(method: AclAuthMethod, meta: boolean): string {
 		["Description", method.Description ?? ""],
 		...optional("MaxTokenTTL", method.MaxTokenTTL),
 		...optional("TokenLocality", method.TokenLocality),
-		...metaFields(method, meta),
+		...metaFields(method, showsMeta),
 	] as const;
 
 	return `${fieldLines(fields, 15)}Config:\n${JSON.stringify(method.Config ?? {}, undefined, "  ")}\n`;
 }
 
-function formatMethods(methods: readonly AclAuthMethod[], meta: boolean): string {
+function formatMethods(methods: readonly AclAuthMethod[], showsMeta: boolean): string {
 	return methods
 		.map((method) => {
 			const fields = [
 				["Type", method.Type],
 				["Description", method.Description ?? ""],
-				...metaFields(method, meta),
+				...metaFields(method, showsMeta),
 			] as const;
 			return `${method.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
 		})

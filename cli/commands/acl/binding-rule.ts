@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { aclNotFoundError, requireOption, resolveBindingRuleId } from "./find.ts";
-import { templateVariables } from "./grants-options.ts";
+import { parseTemplateVariables } from "./grants-options.ts";
 import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
@@ -82,8 +82,8 @@ const update = simpleCommand({
 		const updated = await withClient(values, io, async (client) => {
 			// The indexes are destructured only to leave them out of the update.
 			const { ID, CreateIndex, ModifyIndex, ...current } = await readBindingRule(client, id);
-			const kept = isReplaced ? { AuthMethod: current.AuthMethod, BindType: "service" as const } : current;
-			return client.acl.updateBindingRule(ID, { ...kept, ...parseRuleFields(values) });
+			const unchangedFields = isReplaced ? { AuthMethod: current.AuthMethod, BindType: "service" as const } : current;
+			return client.acl.updateBindingRule(ID, { ...unchangedFields, ...parseRuleFields(values) });
 		});
 		return printAclObject(updated, values, io, { text: formatRule });
 	},
@@ -142,22 +142,22 @@ function parseRuleFields(values: {
 	readonly selector?: string;
 	readonly description?: string;
 }): AclBindingRuleRequest {
-	const given = {
+	const fields = {
 		BindType: values["bind-type"],
 		BindName: values["bind-name"],
-		BindVars: values["bind-vars"] === undefined ? undefined : templateVariables(values["bind-vars"]),
+		BindVars: values["bind-vars"] === undefined ? undefined : parseTemplateVariables(values["bind-vars"]),
 		Selector: values.selector,
 		Description: values.description,
 	};
 
-	if (given.BindType !== undefined && !bindTypes.some((each) => each === given.BindType)) {
+	if (fields.BindType !== undefined && !bindTypes.some((each) => each === fields.BindType)) {
 		const known = bindTypes.join(", ");
 		throw new DiscoError(
 			"FLAG_VALUE_INVALID",
-			`option -bind-type: invalid value "${given.BindType}"; expected one of ${known}`,
+			`option -bind-type: invalid value "${fields.BindType}"; expected one of ${known}`,
 		);
 	}
-	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
 async function readBindingRule(client: Client, idPrefix: string): Promise<AclBindingRule> {
@@ -167,15 +167,15 @@ async function readBindingRule(client: Client, idPrefix: string): Promise<AclBin
 	return value;
 }
 
-function formatRule(rule: AclBindingRule, meta: boolean): string {
-	return fieldLines([["ID", rule.ID], ...ruleFields(rule, meta)], 14);
+function formatRule(rule: AclBindingRule, showsMeta: boolean): string {
+	return fieldLines([["ID", rule.ID], ...ruleFields(rule, showsMeta)], 14);
 }
 
-function formatRules(rules: readonly AclBindingRule[], meta: boolean): string {
-	return rules.map((rule) => `${rule.ID}:\n${indented(fieldLines(ruleFields(rule, meta), 14), "   ")}`).join("");
+function formatRules(rules: readonly AclBindingRule[], showsMeta: boolean): string {
+	return rules.map((rule) => `${rule.ID}:\n${indented(fieldLines(ruleFields(rule, showsMeta), 14), "   ")}`).join("");
 }
 
-function ruleFields(rule: AclBindingRule, meta: boolean): readonly (readonly [string, string])[] {
+function ruleFields(rule: AclBindingRule, showsMeta: boolean): readonly (readonly [string, string])[] {
 	const variable = rule.BindVars?.Name;
 	return [
 		["AuthMethod", rule.AuthMethod],
@@ -184,6 +184,6 @@ function ruleFields(rule: AclBindingRule, meta: boolean): readonly (readonly [st
 		["BindName", rule.BindName],
 		...(variable === undefined ? [] : [["BindVars", `Name: ${variable}`] as const]),
 		["Selector", rule.Selector],
-		...metaFields(rule, meta),
+		...metaFields(rule, showsMeta),
 	];
 }

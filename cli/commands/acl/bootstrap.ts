@@ -9,7 +9,7 @@ import { readSecretArgument } from "../../input/secret-argument.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags } from "../../output/format.ts";
 import { printAclObject } from "./print.ts";
-import { tokenForm } from "./token-text.ts";
+import { tokenFormats } from "./token-text.ts";
 
 /**
  * The leader allows another bootstrap if its data directory has a file with this name that contains the "reset index".
@@ -39,7 +39,7 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 			const create = () => client.acl.bootstrap(secretId === undefined ? {} : { secretId });
 			return values.reset === true ? bootstrapWithReset(client, values["data-dir"], create) : create();
 		});
-		return printAclObject(token, values, io, tokenForm);
+		return printAclObject(token, values, io, tokenFormats);
 	},
 });
 

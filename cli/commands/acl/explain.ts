@@ -5,7 +5,7 @@ import { simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { outputWidth } from "../../output/wrap.ts";
-import { explanationText } from "./explanation-text.ts";
+import { formatExplanation } from "./explanation-text.ts";
 import { resolveAccessorId } from "./find.ts";
 import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
 import { loadPolicyOptions, policyFlags } from "./policies.ts";
@@ -71,7 +71,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 						return fetchExplanation(client, { ...token, ...body, ...request }, needs);
 					})
 				: explainNeeds(policies, defaultPolicy, needs);
-		io.stdout(json ? jsonText(explanation) : explanationText(explanation, outputWidth(io)));
+		io.stdout(json ? jsonText(explanation) : formatExplanation(explanation, outputWidth(io)));
 
 		const { Allowed, Needs, Lists = [], OtherError } = explanation;
 		// The request would fail before any permission is checked, so it is neither allowed nor denied.
@@ -87,10 +87,10 @@ function parseDefaultPolicy(text = "deny"): DefaultPolicy {
 
 /** Parses a request such as `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
 function parseRequest(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
-	const [method = "", path = "", ...more] = words;
+	const [method = "", path = "", ...extraWords] = words;
 	if (!/^[a-z]+$/i.test(method) || !/^(?:https?:\/)?\//i.test(path)) return undefined;
-	if (more.length > 0)
-		throw new DiscoError("ARGUMENT_INVALID", `unexpected argument "${more[0]}" after METHOD and PATH`);
+	if (extraWords.length > 0)
+		throw new DiscoError("ARGUMENT_INVALID", `unexpected argument "${extraWords[0]}" after METHOD and PATH`);
 	return { Method: method.toUpperCase(), Path: path };
 }
 

@@ -1,10 +1,10 @@
-import { hasName, permissionNames } from "../../../agent/security/policy/index.ts";
+import { isNamedPermission, permissionNames } from "../../../agent/security/policy/index.ts";
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
 import { wrapText } from "../../output/wrap.ts";
 import { indented } from "./print.ts";
 
-const partialText = `The request is not denied, but the response omits the entries that the anonymous token may not read.
+const partialResponseText = `The request is not denied, but the response omits the entries that the anonymous token may not read.
 To see which ones, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
 `;
 
@@ -13,19 +13,19 @@ To see which ones, use a token with acl:read and -accessor-id=00000000-0000-0000
  * "need"), and one for each list in the response that is filtered by permissions. Lines that contain rules are never
  * wrapped, so that they can be pasted into a policy.
  */
-export function explanationText(explanation: AclExplanation, width: number): string {
-	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallest } = explanation;
-	const parts = needs.map((need) => needText(need, explanation.DefaultPolicy, width));
-	parts.push(...lists.map(listText));
+export function formatExplanation(explanation: AclExplanation, width: number): string {
+	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallestPolicy } = explanation;
+	const parts = needs.map((need) => formatNeed(need, explanation.DefaultPolicy, width));
+	parts.push(...lists.map(formatList));
 	if (parts.length === 0 && otherError === undefined)
-		parts.push(explanation.Partial === true ? partialText : "Allowed: the request needs no permission\n");
+		parts.push(explanation.Partial === true ? partialResponseText : "Allowed: the request needs no permission\n");
 
 	// If several permissions are denied, print one policy that allows them all. That is impossible if a rule blocks one
 	// of them, because no additional rule can override it.
 	const denied = needs.filter(({ Allowed }) => !Allowed);
 	const canBeAllowed = denied.every(({ Blocking }) => Blocking.length === 0);
-	if (denied.length > 1 && canBeAllowed && smallest !== "")
-		parts.push(`Everything is allowed with\n${rulesText(smallest)}`);
+	if (denied.length > 1 && canBeAllowed && smallestPolicy !== "")
+		parts.push(`Everything is allowed with\n${indentRules(smallestPolicy)}`);
 
 	if (otherError !== undefined) {
 		const when = parts.length === 0 ? "before its permissions are checked" : "for another reason";
@@ -41,14 +41,14 @@ export function explanationText(explanation: AclExplanation, width: number): str
 }
 
 /** Describes how much of a list response a token can see. */
-function listText({
+function formatList({
 	Permission: name,
 	Shown: shown,
 	Hidden: hidden,
 	HiddenNames: names = [],
 }: AclExplainedList): string {
 	const permission = permissionNames.get(name);
-	if (permission !== undefined && !hasName(permission)) return `Parts of the response are hidden without ${name}\n`;
+	if (permission !== undefined && !isNamedPermission(permission)) return `Parts of the response are hidden without ${name}\n`;
 
 	const title = names.length < hidden ? "Some of the hidden entries" : "Hidden";
 	const hiddenText = names.length === 0 ? "" : `\n${title}\n${names.map((each) => `  ${quoteText(each)}\n`).join("")}`;
@@ -59,15 +59,15 @@ function listText({
  * Formats the decision for one permission: the rule that decided it, the rules that were overruled, and how to allow it
  * if it was denied.
  */
-function needText(need: AclExplainedNeed, defaultPolicy: string, width: number): string {
+function formatNeed(need: AclExplainedNeed, defaultPolicy: string, width: number): string {
 	const formatRule = (each: AclExplainedRule, reason = "") => {
-		const place = wrapText(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
-		return `  ${each.Text}\n${place}`;
+		const location = wrapText(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
+		return `  ${each.Text}\n${location}`;
 	};
 
 	const permission = permissionNames.get(need.Permission);
-	const on = permission === undefined || hasName(permission) ? ` on ${quoteText(need.Name)}` : "";
-	const lines = [`${need.Allowed ? "Allowed" : "Denied"}: ${need.Permission}${on}\n`];
+	const nameSuffix = permission === undefined || isNamedPermission(permission) ? ` on ${quoteText(need.Name)}` : "";
+	const lines = [`${need.Allowed ? "Allowed" : "Denied"}: ${need.Permission}${nameSuffix}\n`];
 	// An empty default policy means that the agent is Consul's, which reports only whether the permission is granted.
 	if (defaultPolicy === "") return lines.join("");
 
@@ -84,7 +84,7 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 		lines.push("\nDoes not match\n", formatRule(need.TooNarrow, `: ${cause}`));
 	}
 
-	if (need.Missing !== "") lines.push("\nAllowed with\n", rulesText(need.Missing));
+	if (need.Missing !== "") lines.push("\nAllowed with\n", indentRules(need.Missing));
 	if (need.Blocking.length > 0) {
 		lines.push(
 			"\nChange these rules first, because no other rule can override them\n",
@@ -95,6 +95,6 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 	return lines.join("");
 }
 
-function rulesText(rules: string): string {
+function indentRules(rules: string): string {
 	return indented(`${rules}\n`, "  ");
 }

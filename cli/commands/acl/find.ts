@@ -8,15 +8,15 @@ const idLength = 36;
  * Expands a unique prefix to the full ID, so that users need to type only the first characters. A full ID is returned
  * without a lookup.
  */
-async function resolveIdPrefix(given: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
-	if (given.length === idLength) return given;
+async function resolveIdPrefix(idArgument: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
+	if (idArgument.length === idLength) return idArgument;
 
-	const [match, another] = (await list()).filter((id) => id.startsWith(given));
-	if (match === undefined) throw new DiscoError("ACL_UNKNOWN", `no ${kind} has an ID that begins with "${given}"`);
+	const [match, another] = (await list()).filter((id) => id.startsWith(idArgument));
+	if (match === undefined) throw new DiscoError("ACL_UNKNOWN", `no ${kind} has an ID that begins with "${idArgument}"`);
 	if (another !== undefined) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			`more than one ${kind} has an ID that begins with "${given}"; use a longer prefix`,
+			`more than one ${kind} has an ID that begins with "${idArgument}"; use a longer prefix`,
 		);
 	}
 
@@ -29,22 +29,22 @@ const builtinIds: Readonly<Record<string, string>> = {
 	"global-management": "00000000-0000-0000-0000-000000000001",
 };
 
-export function resolveAccessorId({ acl }: Client, given: string): Promise<string> {
-	const idOrPrefix = given === "anonymous" ? (builtinIds[given] ?? "") : given;
+export function resolveAccessorId({ acl }: Client, idArgument: string): Promise<string> {
+	const idOrPrefix = idArgument === "anonymous" ? (builtinIds[idArgument] ?? "") : idArgument;
 	return resolveIdPrefix(idOrPrefix, "token", async () => (await acl.tokens()).value.map(({ AccessorID: id }) => id));
 }
 
-export function resolvePolicyId({ acl }: Client, given: string): Promise<string> {
-	const idOrPrefix = given === "global-management" ? (builtinIds[given] ?? "") : given;
+export function resolvePolicyId({ acl }: Client, idArgument: string): Promise<string> {
+	const idOrPrefix = idArgument === "global-management" ? (builtinIds[idArgument] ?? "") : idArgument;
 	return resolveIdPrefix(idOrPrefix, "policy", async () => (await acl.policies()).value.map(({ ID: id }) => id));
 }
 
-export function resolveRoleId({ acl }: Client, given: string): Promise<string> {
-	return resolveIdPrefix(given, "role", async () => (await acl.roles()).value.map(({ ID: id }) => id));
+export function resolveRoleId({ acl }: Client, idArgument: string): Promise<string> {
+	return resolveIdPrefix(idArgument, "role", async () => (await acl.roles()).value.map(({ ID: id }) => id));
 }
 
-export function resolveBindingRuleId({ acl }: Client, given: string): Promise<string> {
-	return resolveIdPrefix(given, "binding rule", async () => (await acl.bindingRules()).value.map(({ ID: id }) => id));
+export function resolveBindingRuleId({ acl }: Client, idArgument: string): Promise<string> {
+	return resolveIdPrefix(idArgument, "binding rule", async () => (await acl.bindingRules()).value.map(({ ID: id }) => id));
 }
 
 /** Returns the error for an object that does not exist. */
@@ -66,12 +66,12 @@ export async function readOrFail<Value>(
 		return await read();
 	} catch (error) {
 		const isMissing = isHttpStatus(error, 404) || (isHttpStatus(error, 403) && error.body.includes("ACL not found"));
-		if (isMissing && (await isOwnTokenKnown(client))) throw aclNotFoundError(kind, name);
+		if (isMissing && (await callerTokenExists(client))) throw aclNotFoundError(kind, name);
 		throw error;
 	}
 }
 
-async function isOwnTokenKnown({ acl }: Client): Promise<boolean> {
+async function callerTokenExists({ acl }: Client): Promise<boolean> {
 	try {
 		await acl.selfToken();
 		return true;

@@ -49,7 +49,7 @@ export interface GrantsValues {
 
 /** Returns the policies, identities and templated policies that the options grant. Kinds without any are left out. */
 export async function resolveGrants(client: Client, values: GrantsValues): Promise<AclGrants> {
-	const templated = await templatedPolicies(values);
+	const templated = await readTemplatedPolicyOptions(values);
 	const grants = {
 		Policies: [
 			...(values["policy-name"] ?? []).map((name): AclLink => ({ Name: name })),
@@ -66,29 +66,29 @@ export async function resolveGrants(client: Client, values: GrantsValues): Promi
 }
 
 /** Fails unless the options grant something, because a token or role without permissions is probably a mistake. */
-export function requireGrants(grants: object, what: string): void {
+export function requireGrants(grants: object, objectKind: string): void {
 	if (Object.keys(grants).length > 0) return;
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`the ${what} would have no permissions; add a policy, an identity or a templated policy (use -h to list the options)`,
+		`the ${objectKind} would have no permissions; add a policy, an identity or a templated policy (use -h to list the options)`,
 	);
 }
 
 function parseServiceIdentity(text: string): AclServiceIdentity {
-	const [name = "", datacenters, ...more] = text.split(":");
-	if (name === "" || more.length > 0) throw malformed("service-identity", text, identityForm);
+	const [name = "", datacenters, ...extraParts] = text.split(":");
+	if (name === "" || extraParts.length > 0) throw malformedOptionError("service-identity", text, identityForm);
 	return { ServiceName: name, ...(datacenters === undefined ? {} : { Datacenters: datacenters.split(",") }) };
 }
 
 function parseNodeIdentity(text: string): AclNodeIdentity {
-	const [name = "", datacenter = "", ...more] = text.split(":");
-	if (name === "" || datacenter === "" || more.length > 0) throw malformed("node-identity", text, "NAME:DATACENTER");
+	const [name = "", datacenter = "", ...extraParts] = text.split(":");
+	if (name === "" || datacenter === "" || extraParts.length > 0) throw malformedOptionError("node-identity", text, "NAME:DATACENTER");
 	return { NodeName: name, Datacenter: datacenter };
 }
 
-async function templatedPolicies(values: GrantsValues): Promise<readonly AclTemplatedPolicyLink[]> {
+async function readTemplatedPolicyOptions(values: GrantsValues): Promise<readonly AclTemplatedPolicyLink[]> {
 	const { "templated-policy": names = [], "templated-policy-file": file } = values;
-	const variables = templateVariables(values.var ?? []);
+	const variables = parseTemplateVariables(values.var ?? []);
 	if (variables.Name !== undefined && names.length === 0) {
 		throw new DiscoError("ARGUMENT_INVALID", "-var needs -templated-policy");
 	}
@@ -106,16 +106,16 @@ async function templatedPolicies(values: GrantsValues): Promise<readonly AclTemp
  * Parses the values of `-var`, which have the form `name:VALUE`, because `name` is the only variable that templated
  * policies have. The last value wins.
  */
-export function templateVariables(given: readonly string[]): { readonly Name?: string } {
+export function parseTemplateVariables(assignments: readonly string[]): { readonly Name?: string } {
 	let name: string | undefined;
-	for (const each of given) {
+	for (const each of assignments) {
 		const [, value] = /^name[:=](.+)$/i.exec(each) ?? [];
-		if (value === undefined) throw malformed("var", each, "name:VALUE");
+		if (value === undefined) throw malformedOptionError("var", each, "name:VALUE");
 		name = value;
 	}
 	return name === undefined ? {} : { Name: name };
 }
 
-function malformed(option: string, text: string, form: string): DiscoError {
+function malformedOptionError(option: string, text: string, form: string): DiscoError {
 	return new DiscoError("FLAG_VALUE_INVALID", `option -${option}: "${text}" must have the form ${form}`);
 }

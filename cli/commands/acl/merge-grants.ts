@@ -17,40 +17,40 @@ export type GrantKind = (typeof kinds)[number];
  */
 export function updateGrants(
 	current: Grants,
-	{ given, more }: { readonly given: Grants; readonly more: Grants },
-	{ isAddedTo, keepsOthers }: { readonly isAddedTo: (kind: GrantKind) => boolean; readonly keepsOthers: boolean },
+	{ specified, appended }: { readonly specified: Grants; readonly appended: Grants },
+	{ shouldMerge, keepsUnmentioned }: { readonly shouldMerge: (kind: GrantKind) => boolean; readonly keepsUnmentioned: boolean },
 ): Grants {
 	const keepsCurrent = (kind: GrantKind) => {
-		if (isAddedTo(kind)) return true;
-		if (given[kind] !== undefined) return false;
-		return keepsOthers || more[kind] !== undefined;
+		if (shouldMerge(kind)) return true;
+		if (specified[kind] !== undefined) return false;
+		return keepsUnmentioned || appended[kind] !== undefined;
 	};
 
 	const kept = Object.fromEntries(kinds.filter(keepsCurrent).map((kind) => [kind, current[kind]]));
-	return mergeGrants(mergeGrants(kept, given), more);
+	return mergeGrants(mergeGrants(kept, specified), appended);
 }
 
 /** Adds permissions to those that a token or role already has, without creating duplicates. */
-export function mergeGrants(current: Grants, more: Grants): Grants {
+export function mergeGrants(current: Grants, appended: Grants): Grants {
 	const grants: Grants = {
-		Policies: union(current.Policies, more.Policies, isSameLink),
-		Roles: union(current.Roles, more.Roles, isSameLink),
+		Policies: union(current.Policies, appended.Policies, isSameLink),
+		Roles: union(current.Roles, appended.Roles, isSameLink),
 		// A new service identity replaces the existing one for the same service, so that its datacenters can be changed.
 		ServiceIdentities: union(
 			current.ServiceIdentities?.filter(
-				({ ServiceName: name }) => !(more.ServiceIdentities ?? []).some((each) => each.ServiceName === name),
+				({ ServiceName: name }) => !(appended.ServiceIdentities ?? []).some((each) => each.ServiceName === name),
 			),
-			more.ServiceIdentities,
+			appended.ServiceIdentities,
 			() => false,
 		),
 		NodeIdentities: union(
 			current.NodeIdentities,
-			more.NodeIdentities,
+			appended.NodeIdentities,
 			(a, b) => a.NodeName === b.NodeName && a.Datacenter === b.Datacenter,
 		),
 		TemplatedPolicies: union(
 			current.TemplatedPolicies,
-			more.TemplatedPolicies,
+			appended.TemplatedPolicies,
 			(a, b) => a.TemplateName === b.TemplateName && a.TemplateVariables?.Name === b.TemplateVariables?.Name,
 		),
 	};
@@ -60,16 +60,16 @@ export function mergeGrants(current: Grants, more: Grants): Grants {
 
 function union<Item>(
 	current: readonly Item[] = [],
-	more: readonly Item[] = [],
+	appended: readonly Item[] = [],
 	isSame: (a: Item, b: Item) => boolean,
 ): readonly Item[] {
-	return [...current, ...more.filter((item) => !current.some((each) => isSame(each, item)))];
+	return [...current, ...appended.filter((item) => !current.some((each) => isSame(each, item)))];
 }
 
 /**
  * Returns whether two links refer to the same policy or role. A link from the command line has either an ID or a name,
  * so whichever it has is compared.
  */
-function isSameLink(current: AclLink, given: AclLink): boolean {
-	return given.ID === undefined ? current.Name === given.Name : current.ID === given.ID;
+function isSameLink(current: AclLink, specified: AclLink): boolean {
+	return specified.ID === undefined ? current.Name === specified.Name : current.ID === specified.ID;
 }

@@ -1,4 +1,4 @@
-import { hasName, type NamedNeed, permissionNames } from "../../../agent/security/policy/index.ts";
+import { isNamedPermission, type NamedNeed, permissionNames } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 
@@ -8,16 +8,16 @@ import { nearest } from "../../../lib/text/nearest.ts";
  */
 export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
 	const needs: NamedNeed[] = [];
-	for (let at = 0; at < words.length; at++) {
-		const typed = words[at] as string;
-		const permission = permissionNames.get(typed);
-		if (permission === undefined) throw unknownPermission(typed, needs.at(-1));
+	for (let index = 0; index < words.length; index++) {
+		const permissionText = words[index] as string;
+		const permission = permissionNames.get(permissionText);
+		if (permission === undefined) throw unknownPermissionError(permissionText, needs.at(-1));
 
-		const name = hasName(permission) ? words[++at] : "";
+		const name = isNamedPermission(permission) ? words[++index] : "";
 		if (name === undefined) {
-			throw new DiscoError("ARGUMENT_INVALID", `${typed} needs a name, as in ${typed} web`);
+			throw new DiscoError("ARGUMENT_INVALID", `${permissionText} needs a name, as in ${permissionText} web`);
 		}
-		needs.push({ permissionName: typed, permission, name });
+		needs.push({ permissionName: permissionText, permission, name });
 	}
 
 	if (needs.length === 0) {
@@ -31,23 +31,23 @@ export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
 
 /** Returns whether each word that begins with a dash is the name after a permission, and therefore not an option. */
 export function hasDashesOnlyInNames(words: readonly string[]): boolean {
-	return words.every((word, at) => {
-		const before = permissionNames.get(words[at - 1] ?? "");
-		return !word.startsWith("-") || (before !== undefined && hasName(before));
+	return words.every((word, index) => {
+		const preceding = permissionNames.get(words[index - 1] ?? "");
+		return !word.startsWith("-") || (preceding !== undefined && isNamedPermission(preceding));
 	});
 }
 
-function unknownPermission(word: string, before: NamedNeed | undefined): DiscoError {
+function unknownPermissionError(word: string, preceding: NamedNeed | undefined): DiscoError {
 	if (word.startsWith("-")) {
 		return new DiscoError("ARGUMENT_INVALID", `"${word}" is misplaced: options come before the permissions`);
 	}
 
 	const suggestion = nearest(word, permissionNames.keys());
 	const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
-	const previous =
-		before === undefined ? "" : ` (after ${before.permissionName}${hasName(before.permission) ? " and its name" : ""})`;
+	const position =
+		preceding === undefined ? "" : ` (after ${preceding.permissionName}${isNamedPermission(preceding.permission) ? " and its name" : ""})`;
 	return new DiscoError(
 		"ARGUMENT_INVALID",
-		`"${word}"${previous} is not a permission such as key:write, service:read or operator:read${advice}`,
+		`"${word}"${position} is not a permission such as key:write, service:read or operator:read${advice}`,
 	);
 }

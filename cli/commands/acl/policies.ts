@@ -51,14 +51,14 @@ export async function loadPolicyOptions(values: PolicyValues, io: CommandIo): Pr
 async function readPolicies(options: readonly string[], io: CommandIo): Promise<Policy[]> {
 	const policies: Policy[] = [];
 	for (const each of options) {
-		const { place, text } = await readRulesOption(each, io);
+		const { sourceName, text } = await readRulesOption(each, io);
 		// The text can also be the output of `acl policy read`, which contains the rules among other fields.
 		const printed = parsePrintedPolicy(text);
 		const policy =
-			printed === undefined ? parsePolicy(text, place) : parsePolicy(printed.rules, `policy ${printed.name}`);
+			printed === undefined ? parsePolicy(text, sourceName) : parsePolicy(printed.rules, `policy ${printed.name}`);
 
 		if (policy.rules.length === 0 && policy.warnings.length === 0) {
-			io.stderr(`Warning: ${place} has no rules that take effect\n`);
+			io.stderr(`Warning: ${sourceName} has no rules that take effect\n`);
 		}
 		policies.push(policy);
 	}
@@ -70,17 +70,17 @@ async function readPolicies(options: readonly string[], io: CommandIo): Promise<
  * `@FILE`, `-` for standard input, or the rules themselves, which are recognized by a brace or an equals sign.
  */
 async function readRulesOption(
-	given: string,
+	option: string,
 	io: CommandIo,
-): Promise<{ readonly place: string; readonly text: string }> {
-	if (given === "-") {
-		const place = "standard input";
-		return { place, text: decodeText(await io.stdin(rulesBytesMax), place) };
+): Promise<{ readonly sourceName: string; readonly text: string }> {
+	if (option === "-") {
+		const sourceName = "standard input";
+		return { sourceName, text: decodeText(await io.stdin(rulesBytesMax), sourceName) };
 	}
 
-	if (!given.startsWith("@") && /[{=]/.test(given)) return { place: "-rules", text: given };
-	const place = given.replace(/^@/, "");
-	return { place, text: await readRulesFile(place) };
+	if (!option.startsWith("@") && /[{=]/.test(option)) return { sourceName: "-rules", text: option };
+	const sourceName = option.replace(/^@/, "");
+	return { sourceName, text: await readRulesFile(sourceName) };
 }
 
 async function readRulesFile(path: string): Promise<string> {

@@ -41,7 +41,7 @@ const create = simpleCommand({
 		requireArguments(rest, 0, 0, "options only");
 		const Name = requireOption(values.name, "-name");
 		const policy = { Name, ...(await readPolicyFields(values, io)) };
-		return printAclObject(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyForm);
+		return printAclObject(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyFormats);
 	},
 });
 
@@ -56,7 +56,7 @@ const read = simpleCommand({
 			await withClient(values, io, (client) => readSelectedPolicy(client, values)),
 			values,
 			io,
-			policyForm,
+			policyFormats,
 		);
 	},
 });
@@ -81,10 +81,10 @@ const update = simpleCommand({
 		const updated = await withClient(values, io, async (client) => {
 			const current = await readSelectedPolicy(client, values);
 			const { Name, Description, Rules = "", Datacenters = null } = current;
-			const kept = values["no-merge"] === true ? {} : { Description, Rules, Datacenters };
-			return client.acl.updatePolicy(current.ID, { Name: values.name ?? Name, ...kept, ...content });
+			const unchangedFields = values["no-merge"] === true ? {} : { Description, Rules, Datacenters };
+			return client.acl.updatePolicy(current.ID, { Name: values.name ?? Name, ...unchangedFields, ...content });
 		});
-		return printAclObject(updated, values, io, policyForm);
+		return printAclObject(updated, values, io, policyFormats);
 	},
 });
 
@@ -114,7 +114,7 @@ const list = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const policies = await withClient(values, io, async ({ acl }, options) => (await acl.policies(options)).value);
-		return printAclObject(policies, values, io, { text: policiesText });
+		return printAclObject(policies, values, io, { text: formatPolicies });
 	},
 });
 
@@ -144,11 +144,11 @@ async function readPolicyFields(
  * it usually comes from a failed command and would revoke all of the policy's permissions. An explicit `-rules ''` is
  * accepted.
  */
-async function readRules(given: string, io: CommandIo): Promise<string> {
-	const rules = decodeText(await readDataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
-	if (rules.trim() !== "" || given.trim() === "" || isCompatible(io)) return rules;
+async function readRules(option: string, io: CommandIo): Promise<string> {
+	const rules = decodeText(await readDataArgument(option, io, { maxBytes: rulesBytesMax }), "option -rules");
+	if (rules.trim() !== "" || option.trim() === "" || isCompatible(io)) return rules;
 
-	const source = given === "-" ? "standard input" : given.slice(1);
+	const source = option === "-" ? "standard input" : option.slice(1);
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
 		`option -rules: ${source} is empty, so nothing was changed; for a policy without rules, use -rules ''`,
@@ -170,14 +170,14 @@ async function readSelectedPolicy(
 }
 
 /** The text and JSON formats of a policy, for `printAclObject`. */
-export const policyForm = {
-	text: (policy: AclPolicy, meta: boolean) => {
+export const policyFormats = {
+	text: (policy: AclPolicy, showsMeta: boolean) => {
 		const fields = [
 			["ID", policy.ID],
 			["Name", policy.Name],
 			["Description", policy.Description],
 			["Datacenters", (policy.Datacenters ?? []).join(", ")],
-			...metaFields(policy, meta),
+			...metaFields(policy, showsMeta),
 		] as const;
 		return `${fieldLines(fields, 14)}Rules:\n${policy.Rules ?? ""}\n`;
 	},
@@ -189,14 +189,14 @@ export const policyForm = {
 	},
 };
 
-function policiesText(policies: readonly AclPolicy[], meta: boolean): string {
+function formatPolicies(policies: readonly AclPolicy[], showsMeta: boolean): string {
 	return policies
 		.map((policy) => {
 			const fields = [
 				["ID", policy.ID],
 				["Description", policy.Description],
 				["Datacenters", (policy.Datacenters ?? []).join(", ")],
-				...metaFields(policy, meta),
+				...metaFields(policy, showsMeta),
 			] as const;
 			return `${policy.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
 		})

@@ -23,10 +23,10 @@ export function printAclObject<Value>(
 	value: Value,
 	{ format, meta = false }: OutputValues,
 	io: CommandIo,
-	form: { readonly text: (value: Value, meta: boolean) => string; readonly json?: (value: Value) => unknown },
+	formats: { readonly text: (value: Value, meta: boolean) => string; readonly json?: (value: Value) => unknown },
 ): number {
-	if (wantsJson(format)) io.stdout(jsonText(form.json === undefined ? value : form.json(value)));
-	else io.stdout(form.text(value, meta));
+	if (wantsJson(format)) io.stdout(jsonText(formats.json === undefined ? value : formats.json(value)));
+	else io.stdout(formats.text(value, meta));
 	return 0;
 }
 
@@ -52,8 +52,8 @@ export function metaFields(value: Meta, meta: boolean): readonly (readonly [stri
 }
 
 /** Indents every line that is not empty. */
-export function indented(text: string, by: string): string {
-	return text.replace(/^(?=.)/gm, by);
+export function indented(text: string, prefix: string): string {
+	return text.replace(/^(?=.)/gm, prefix);
 }
 
 /** Formats an API timestamp as Go prints it: `2026-12-24 03:00:55.34 +0000 UTC`. */

@@ -4,7 +4,7 @@ import { commandGroup, requireArguments, simpleCommand } from "../../command.ts"
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { aclNotFoundError, requireOption, resolveRoleId } from "./find.ts";
 import { grantsFlags, requireGrants, resolveGrants } from "./grants-options.ts";
-import { grantsText } from "./grants-text.ts";
+import { formatGrants } from "./grants-text.ts";
 import { mergeGrants } from "./merge-grants.ts";
 import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
@@ -33,7 +33,7 @@ const create = simpleCommand({
 			requireGrants(grants, "role");
 			return client.acl.createRole({ Name, Description: values.description ?? "", ...grants });
 		});
-		return printAclObject(created, values, io, { text: roleText });
+		return printAclObject(created, values, io, { text: formatRole });
 	},
 });
 
@@ -45,7 +45,7 @@ const read = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const role = await withClient(values, io, (client) => readSelectedRole(client, values));
-		return printAclObject(role, values, io, { text: roleText });
+		return printAclObject(role, values, io, { text: formatRole });
 	},
 });
 
@@ -74,7 +74,7 @@ const update = simpleCommand({
 				...(isReplaced ? grants : mergeGrants(extractGrants(current), grants)),
 			});
 		});
-		return printAclObject(updated, values, io, { text: roleText });
+		return printAclObject(updated, values, io, { text: formatRole });
 	},
 });
 
@@ -102,7 +102,7 @@ const list = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const roles = await withClient(values, io, async ({ acl }, options) => (await acl.roles(options)).value);
-		return printAclObject(roles, values, io, { text: rolesText });
+		return printAclObject(roles, values, io, { text: formatRoles });
 	},
 });
 
@@ -134,21 +134,21 @@ function extractGrants({ Policies, ServiceIdentities, NodeIdentities, TemplatedP
 	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items !== undefined));
 }
 
-function roleText(role: AclRole, meta: boolean): string {
+function formatRole(role: AclRole, showsMeta: boolean): string {
 	const fields = [
 		["ID", role.ID],
 		["Name", role.Name],
 		["Description", role.Description],
-		...metaFields(role, meta),
+		...metaFields(role, showsMeta),
 	] as const;
-	return fieldLines(fields, 14) + grantsText(role);
+	return fieldLines(fields, 14) + formatGrants(role);
 }
 
-function rolesText(roles: readonly AclRole[], meta: boolean): string {
+function formatRoles(roles: readonly AclRole[], showsMeta: boolean): string {
 	return roles
 		.map((role) => {
-			const fields = [["ID", role.ID], ["Description", role.Description], ...metaFields(role, meta)] as const;
-			return `${role.Name}:\n${indented(fieldLines(fields, 14) + grantsText(role), "   ")}`;
+			const fields = [["ID", role.ID], ["Description", role.Description], ...metaFields(role, showsMeta)] as const;
+			return `${role.Name}:\n${indented(fieldLines(fields, 14) + formatGrants(role), "   ")}`;
 		})
 		.join("");
 }

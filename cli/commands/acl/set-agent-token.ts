@@ -26,7 +26,7 @@ recovery (its API while no server can be reached) or replication. An empty TOKEN
 	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "a TYPE and a TOKEN");
-		const [type = "", given = ""] = rest;
+		const [type = "", tokenArgument = ""] = rest;
 		const name = Object.hasOwn(tokenNamesByType, type) ? tokenNamesByType[type] : undefined;
 		if (name === undefined) {
 			throw new DiscoError(
@@ -35,7 +35,7 @@ recovery (its API while no server can be reached) or replication. An empty TOKEN
 			);
 		}
 
-		const secret = given === "" ? "" : await readSecretArgument(given, io);
+		const secret = tokenArgument === "" ? "" : await readSecretArgument(tokenArgument, io);
 		await withClient(values, io, ({ agent }) => agent.setToken(name, secret));
 		io.stdout(`${secret === "" ? "Removed" : "Set"}: the agent's token "${type}"\n`);
 		return 0;

@@ -1,4 +1,4 @@
-import { ruleText, suggestedPolicy } from "../../../agent/security/policy/index.ts";
+import { formatRule, suggestedPolicy } from "../../../agent/security/policy/index.ts";
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
@@ -28,10 +28,10 @@ them before you create them.`,
 		const json = wantsJson(values.format);
 
 		const { uses, tokens } = await withClient(values, io, async (client) => {
-			const given = values["accessor-id"];
-			const wanted = given === undefined ? undefined : await resolveAccessorId(client, given);
+			const idOrPrefix = values["accessor-id"];
+			const selectedId = idOrPrefix === undefined ? undefined : await resolveAccessorId(client, idOrPrefix);
 			return {
-				uses: (await client.acl.uses()).filter(({ AccessorID: id }) => wanted === undefined || id === wanted),
+				uses: (await client.acl.uses()).filter(({ AccessorID: id }) => selectedId === undefined || id === selectedId),
 				tokens: new Map((await client.acl.tokens()).value.map((token) => [token.AccessorID, token])),
 			};
 		});
@@ -39,9 +39,9 @@ them before you create them.`,
 		// Skip tokens that have been deleted since their requests were recorded.
 		const suggestions = uses
 			.filter(({ AccessorID: id }) => tokens.has(id))
-			.map((seen) => buildSuggestion(seen, tokens));
+			.map((tokenUses) => buildSuggestion(tokenUses, tokens));
 		if (json) io.stdout(jsonText(suggestions));
-		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
+		else if (suggestions.length > 0) io.stdout(suggestions.map(formatSuggestion).join("\n"));
 		else io.stderr("No token needs another rule for the requests that the agents have observed\n");
 		return 0;
 	},
@@ -63,13 +63,13 @@ function buildSuggestion(
 		names: Names,
 		hasMore: HasMore,
 	}));
-	const Rules = suggestedPolicy(uses).map(ruleText).join("\n");
+	const Rules = suggestedPolicy(uses).map(formatRule).join("\n");
 	const Description = tokens.get(AccessorID)?.Description ?? "";
 	return { AccessorID, ...(Address === undefined ? {} : { Address }), Description, Rules };
 }
 
 /** Formats a policy as HCL. The token is named in a comment, so that the output can be used as a policy file. */
-function suggestionText({
+function formatSuggestion({
 	AccessorID: id,
 	Address: address,
 	Description: description,

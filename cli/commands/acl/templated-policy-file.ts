@@ -31,7 +31,7 @@ function parseEntry({ key, at, value }: ConfigEntry, path: string): readonly Acl
 function parsePolicyBlock(name: string, block: ConfigNode): AclTemplatedPolicyLink {
 	const fields = Object.entries(plainValue(block) ?? {});
 	// Field names are case-insensitive.
-	const field = (wanted: string) => fields.find(([each]) => each.toLowerCase() === wanted)?.[1];
+	const field = (fieldName: string) => fields.find(([each]) => each.toLowerCase() === fieldName)?.[1];
 	const variable = field("name");
 	const datacenters = field("datacenters");
 	return {

@@ -3,8 +3,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
 import { aclNotFoundError, requireOption } from "./find.ts";
-import { templateVariables } from "./grants-options.ts";
-import { policyForm } from "./policy.ts";
+import { parseTemplateVariables } from "./grants-options.ts";
+import { policyFormats } from "./policy.ts";
 import { aclOutputFlags, fieldLines, printAclObject } from "./print.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
@@ -37,7 +37,7 @@ const read = simpleCommand({
 		const name = requireOption(values.name, "-name");
 		const policy = await withClient(values, io, ({ acl }) => acl.templatedPolicy(name));
 		if (policy === undefined) throw aclNotFoundError("templated policy", name);
-		return printAclObject(policy, values, io, { text: templateText });
+		return printAclObject(policy, values, io, { text: formatTemplatedPolicy });
 	},
 });
 
@@ -55,7 +55,7 @@ const preview = simpleCommand({
 		requireArguments(rest, 0, 0, "options only");
 		const { name, variables } = await selectTemplate(values);
 		const policy = await withClient(values, io, ({ acl }) => acl.previewTemplatedPolicy(name, variables));
-		return printAclObject(policy, values, io, policyForm);
+		return printAclObject(policy, values, io, policyFormats);
 	},
 });
 
@@ -72,7 +72,7 @@ async function selectTemplate(values: {
 	readonly file?: string;
 }): Promise<{ readonly name: string; readonly variables: { readonly Name?: string } }> {
 	if (values.file === undefined) {
-		return { name: requireOption(values.name, "-name or -file"), variables: templateVariables(values.var ?? []) };
+		return { name: requireOption(values.name, "-name or -file"), variables: parseTemplateVariables(values.var ?? []) };
 	}
 
 	const [policy, another] = await readTemplatedPolicies(values.file);
@@ -82,7 +82,7 @@ async function selectTemplate(values: {
 	return { name: policy.TemplateName, variables: policy.TemplateVariables ?? {} };
 }
 
-function templateText(policy: AclTemplatedPolicy, meta: boolean): string {
+function formatTemplatedPolicy(policy: AclTemplatedPolicy, showsMeta: boolean): string {
 	const { TemplateName: name, Schema: schema, Template: rules, Description: about = "" } = policy;
 	const needsName = schema !== "";
 	const fields = [
@@ -93,6 +93,6 @@ function templateText(policy: AclTemplatedPolicy, meta: boolean): string {
 	] as const;
 
 	const schemaText = needsName ? `Schema:\n${schema}\n` : "";
-	const details = meta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : "";
+	const details = showsMeta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : "";
 	return `${fieldLines(fields, 17)}${details}`;
 }

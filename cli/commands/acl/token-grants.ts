@@ -42,7 +42,7 @@ type AppendValues = { readonly [Name in keyof typeof appendFlags]?: readonly str
  * Returns the permissions that the `-append-...` options grant. It treats each of them like the option without that
  * prefix. `-var` is used only if `-append-templated-policy` was specified.
  */
-export function appendedGrants(
+export function resolveAppendedGrants(
 	client: Client,
 	values: AppendValues & { readonly var?: readonly string[] },
 ): Promise<Grants> {
@@ -50,9 +50,9 @@ export function appendedGrants(
 		option.replace("append-", ""),
 		values[option as keyof AppendValues],
 	]);
-	const given = Object.fromEntries(unprefixed.filter(([, value]) => value !== undefined));
+	const grantValues = Object.fromEntries(unprefixed.filter(([, value]) => value !== undefined));
 
 	const { "append-templated-policy": templates, var: variables } = values;
 	const usesVariables = templates !== undefined && variables !== undefined;
-	return resolveTokenGrants(client, usesVariables ? { ...given, var: variables } : given);
+	return resolveTokenGrants(client, usesVariables ? { ...grantValues, var: variables } : grantValues);
 }

@@ -1,16 +1,16 @@
 import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../../agent/security/policy/index.ts";
 import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
-import { datacentersText, grantsText } from "./grants-text.ts";
-import { policyForm } from "./policy.ts";
+import { formatDatacenters, formatGrants } from "./grants-text.ts";
+import { policyFormats } from "./policy.ts";
 import { fieldLines, formatGoTime, indented, metaFields } from "./print.ts";
 
 const labelWidth = 18;
 
 /** The text and JSON formats of a token, for `printAclObject`. */
-export const tokenForm = { text: tokenText, json: tokenJson };
+export const tokenFormats = { text: formatToken, json: tokenJson };
 
-function tokenText(token: AclToken, meta: boolean): string {
-	return fieldLines(tokenFields(token, meta), labelWidth) + grantsText(token);
+function formatToken(token: AclToken, showsMeta: boolean): string {
+	return fieldLines(tokenFields(token, showsMeta), labelWidth) + formatGrants(token);
 }
 
 /** Returns a token with its fields in the order in which Consul's CLI prints them. */
@@ -22,18 +22,18 @@ function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
  * The formats of a list of tokens. Consul's list has a `Legacy` field, so it is printed too, although it is always
  * false.
  */
-export const tokensForm = {
-	text: (tokens: readonly AclToken[], meta: boolean) => tokens.map((token) => listEntryText(token, meta)).join("\n"),
+export const tokenListFormats = {
+	text: (tokens: readonly AclToken[], showsMeta: boolean) => tokens.map((token) => formatListEntry(token, showsMeta)).join("\n"),
 	json: (tokens: readonly AclToken[]) => tokens.map((token) => ({ ...tokenJson(token), Legacy: false })),
 };
 
-function listEntryText(token: AclToken, meta: boolean): string {
+function formatListEntry(token: AclToken, showsMeta: boolean): string {
 	// In a list, the fields from `-meta` come after `Legacy`.
-	const fields = [...tokenFields(token), ["Legacy", "false"] as const, ...metaFields(token, meta)];
-	return fieldLines(fields, labelWidth) + grantsText(token);
+	const fields = [...tokenFields(token), ["Legacy", "false"] as const, ...metaFields(token, showsMeta)];
+	return fieldLines(fields, labelWidth) + formatGrants(token);
 }
 
-function tokenFields(token: AclToken, meta = false): readonly (readonly [string, string])[] {
+function tokenFields(token: AclToken, showsMeta = false): readonly (readonly [string, string])[] {
 	return [
 		["AccessorID", token.AccessorID],
 		["SecretID", token.SecretID],
@@ -43,15 +43,15 @@ function tokenFields(token: AclToken, meta = false): readonly (readonly [string,
 		...(token.AuthMethod === undefined ? [] : [["Auth Method", token.AuthMethod] as const]),
 		["Create Time", formatGoTime(token.CreateTime)],
 		...(token.ExpirationTime === undefined ? [] : [["Expiration Time", formatGoTime(token.ExpirationTime)] as const]),
-		...metaFields(token, meta),
+		...metaFields(token, showsMeta),
 	];
 }
 
 /** The formats for `acl token read -expanded`. */
-export const expandedTokenForm = { text: expandedText, json: expandedJson };
+export const expandedTokenFormats = { text: formatExpandedToken, json: expandedJson };
 
 /** Formats a token together with the rules of its policies, identities and roles. */
-function expandedText(token: AclToken, meta: boolean): string {
+function formatExpandedToken(token: AclToken, showsMeta: boolean): string {
 	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
 	const roles = (token.ExpandedRoles ?? []).map(
 		(role) =>
@@ -59,7 +59,7 @@ function expandedText(token: AclToken, meta: boolean): string {
 	);
 
 	return [
-		fieldLines(tokenFields(token, meta), labelWidth),
+		fieldLines(tokenFields(token, showsMeta), labelWidth),
 		formatGrantRules(token, policies),
 		...(roles.length === 0 ? [] : [`Roles:\n${roles.join("")}`]),
 		`Defaults when no rule matches (from agent ${token.ResolvedByAgent ?? ""}):\n`,
@@ -79,40 +79,40 @@ function expandedText(token: AclToken, meta: boolean): string {
  */
 function formatGrantRules(grants: AclToken | AclRole, policies: ReadonlyMap<string, AclPolicy>): string {
 	return [
-		section("Policies", grants.Policies, ({ ID: id = "", Name: name = "" }) => {
+		formatSection("Policies", grants.Policies, ({ ID: id = "", Name: name = "" }) => {
 			const policy = policies.get(id);
 			const head = `Policy Name: ${name}\n\tID: ${id}\n\tDescription: ${policy?.Description ?? ""}\n`;
-			return head + rulesText(policy?.Rules ?? "");
+			return head + formatRules(policy?.Rules ?? "");
 		}),
-		section(
+		formatSection(
 			"Service Identities",
 			grants.ServiceIdentities,
 			({ ServiceName: name, Datacenters: datacenters }) =>
-				`Name: ${name} (Datacenters: ${datacentersText(datacenters)})\n${rulesText(serviceIdentityRules(name))}`,
+				`Name: ${name} (Datacenters: ${formatDatacenters(datacenters)})\n${formatRules(serviceIdentityRules(name))}`,
 		),
-		section(
+		formatSection(
 			"Node Identities",
 			grants.NodeIdentities,
 			({ NodeName: name, Datacenter: datacenter }) =>
-				`Name: ${name} (Datacenter: ${datacenter})\n${rulesText(nodeIdentityRules(name))}`,
+				`Name: ${name} (Datacenter: ${datacenter})\n${formatRules(nodeIdentityRules(name))}`,
 		),
-		section("Templated Policies", grants.TemplatedPolicies, ({ TemplateName: name, TemplateVariables: variables }) => {
+		formatSection("Templated Policies", grants.TemplatedPolicies, ({ TemplateName: name, TemplateVariables: variables }) => {
 			const template = policyTemplates.find((each) => each.name === name);
-			return `Name: ${name}\n${rulesText(template?.rules(variables?.Name ?? "") ?? "")}`;
+			return `Name: ${name}\n${formatRules(template?.rules(variables?.Name ?? "") ?? "")}`;
 		}),
 	].join("");
 }
 
-function section<Item>(title: string, items: readonly Item[] | undefined, text: (item: Item) => string): string {
+function formatSection<Item>(title: string, items: readonly Item[] | undefined, text: (item: Item) => string): string {
 	if (items === undefined || items.length === 0) return "";
 	return `${title}:\n${items.map((item) => indented(text(item), "\t")).join("\n")}\n`;
 }
 
-function rulesText(rules: string): string {
+function formatRules(rules: string): string {
 	return `\tRules:\n${indented(rules.trim(), "\t\t")}\n`;
 }
 
 function expandedJson(token: AclToken): object {
 	const { ExpandedPolicies = null, ...others } = token;
-	return { ExpandedPolicies: ExpandedPolicies?.map(policyForm.json) ?? null, ...tokenJson(others) };
+	return { ExpandedPolicies: ExpandedPolicies?.map(policyFormats.json) ?? null, ...tokenJson(others) };
 }

@@ -8,8 +8,8 @@ import { readOrFail, requireOption, resolveAccessorId } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
 import { type GrantKind, updateGrants } from "./merge-grants.ts";
 import { aclOutputFlags, printAclObject } from "./print.ts";
-import { appendedGrants, appendFlags, resolveTokenGrants, tokenGrantsFlags } from "./token-grants.ts";
-import { expandedTokenForm, tokenForm, tokensForm } from "./token-text.ts";
+import { resolveAppendedGrants, appendFlags, resolveTokenGrants, tokenGrantsFlags } from "./token-grants.ts";
+import { expandedTokenFormats, tokenFormats, tokenListFormats } from "./token-text.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 
@@ -61,7 +61,7 @@ const create = simpleCommand({
 				...(values["expires-ttl"] === undefined ? {} : { ExpirationTTL: formatDuration(values["expires-ttl"]) }),
 			});
 		});
-		return printAclObject(created, values, io, tokenForm);
+		return printAclObject(created, values, io, tokenFormats);
 	},
 });
 
@@ -77,19 +77,19 @@ const read = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const { "accessor-id": given, self = false, expanded = false } = values;
-		if (given === undefined && !self) {
+		const { "accessor-id": idOrPrefix, self = false, expanded = false } = values;
+		if (idOrPrefix === undefined && !self) {
 			throw new DiscoError("ARGUMENT_INVALID", "no token given; add -accessor-id, or -self for your own");
 		}
 
 		const token = await withClient(values, io, async (client, options) => {
 			// With -self and -expanded, the token is read again by its ID, because only that endpoint can expand it.
-			const own = self ? (await client.acl.selfToken(options)).value : undefined;
-			if (own !== undefined && !expanded) return own;
-			const id = own?.AccessorID ?? (await resolveAccessorId(client, given ?? ""));
+			const selfToken = self ? (await client.acl.selfToken(options)).value : undefined;
+			if (selfToken !== undefined && !expanded) return selfToken;
+			const id = selfToken?.AccessorID ?? (await resolveAccessorId(client, idOrPrefix ?? ""));
 			return readOrFail(client, "token", id, async () => (await client.acl.token(id, { ...options, expanded })).value);
 		});
-		return printAclObject(token, values, io, expanded ? expandedTokenForm : tokenForm);
+		return printAclObject(token, values, io, expanded ? expandedTokenFormats : tokenFormats);
 	},
 });
 
@@ -101,7 +101,7 @@ const mergeFlags = {
 	"merge-node-identities": { kind: "bool", usage: "Add nodes instead of replacing them", hidden: true },
 } as const;
 
-const mergeOptions: Readonly<Record<GrantKind, keyof typeof mergeFlags | undefined>> = {
+const mergeFlagByKind: Readonly<Record<GrantKind, keyof typeof mergeFlags | undefined>> = {
 	Policies: "merge-policies",
 	Roles: "merge-roles",
 	ServiceIdentities: "merge-service-identities",
@@ -127,44 +127,44 @@ them. Everything else stays as it is.`,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const idOrPrefix = requireOption(values["accessor-id"], "-accessor-id");
 
 		const updated = await withClient(values, io, async (client) => {
-			const id = await resolveAccessorId(client, given);
+			const id = await resolveAccessorId(client, idOrPrefix);
 			const token = await readOrFail(client, "token", id, async () => (await client.acl.token(id)).value);
 
 			// `-var` belongs to `-append-templated-policy` if that is specified, and to `-templated-policy` otherwise.
-			const hasAppended = values["append-templated-policy"] !== undefined;
-			const { var: variables, ...others } = values;
+			const appendsTemplate = values["append-templated-policy"] !== undefined;
+			const { var: variables, ...valuesWithoutVar } = values;
 			const grants = updateGrants(
 				token,
 				{
-					given: await resolveTokenGrants(client, hasAppended ? others : values),
-					more: await appendedGrants(client, { ...others, ...(variables === undefined ? {} : { var: variables }) }),
+					specified: await resolveTokenGrants(client, appendsTemplate ? valuesWithoutVar : values),
+					appended: await resolveAppendedGrants(client, { ...valuesWithoutVar, ...(variables === undefined ? {} : { var: variables }) }),
 				},
 				{
-					isAddedTo: (kind) => {
-						const option = mergeOptions[kind];
+					shouldMerge: (kind) => {
+						const option = mergeFlagByKind[kind];
 						return option !== undefined && values[option] === true;
 					},
 					// Consul removes the kinds of permissions that the command line does not mention, so do that only in
 					// compatibility mode.
-					keepsOthers: !isCompatible(io),
+					keepsUnmentioned: !isCompatible(io),
 				},
 			);
 
 			return client.acl.updateToken(id, {
-				...withoutGrants(token),
+				...unchangedFields(token),
 				Description: values.description ?? token.Description,
 				...grants,
 			});
 		});
-		return printAclObject(updated, values, io, tokenForm);
+		return printAclObject(updated, values, io, tokenFormats);
 	},
 });
 
 /** Returns the fields of a token that an update must send again unchanged. */
-function withoutGrants({ SecretID, Name, Local, ExpirationTime, AuthMethod }: AclToken) {
+function unchangedFields({ SecretID, Name, Local, ExpirationTime, AuthMethod }: AclToken) {
 	return {
 		SecretID,
 		...(Name === undefined ? {} : { Name }),
@@ -180,12 +180,12 @@ const clone = simpleCommand({
 	flags: { ...accessorFlag, description: descriptionFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const idOrPrefix = requireOption(values["accessor-id"], "-accessor-id");
 		const cloned = await withClient(values, io, async (client) => {
-			const id = await resolveAccessorId(client, given);
+			const id = await resolveAccessorId(client, idOrPrefix);
 			return readOrFail(client, "token", id, () => client.acl.cloneToken(id, values.description ?? ""));
 		});
-		return printAclObject(cloned, values, io, tokenForm);
+		return printAclObject(cloned, values, io, tokenFormats);
 	},
 });
 
@@ -195,10 +195,10 @@ const remove = simpleCommand({
 	flags: { ...accessorFlag, ...serverFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const idOrPrefix = requireOption(values["accessor-id"], "-accessor-id");
 
 		const id = await withClient(values, io, async (client) => {
-			const fullId = await resolveAccessorId(client, given);
+			const fullId = await resolveAccessorId(client, idOrPrefix);
 			await client.acl.deleteToken(fullId);
 			return fullId;
 		});
@@ -214,7 +214,7 @@ const list = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const tokens = await withClient(values, io, async ({ acl }, options) => (await acl.tokens(options)).value);
-		return printAclObject(tokens, values, io, tokensForm);
+		return printAclObject(tokens, values, io, tokenListFormats);
 	},
 });
 

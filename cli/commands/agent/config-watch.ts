@@ -24,8 +24,8 @@ export interface ConfigWatch {
 }
 
 export function watchConfig(paths: readonly string[]): ConfigWatch {
-	let reported = fingerprint(paths);
-	let previous = reported;
+	let lastReported = fingerprint(paths);
+	let previous = lastReported;
 	let timer: NodeJS.Timeout | undefined;
 
 	return {
@@ -33,8 +33,8 @@ export function watchConfig(paths: readonly string[]): ConfigWatch {
 			timer = setInterval(() => {
 				const current = fingerprint(paths);
 				// Files are often written in several steps, so report a change only when two polls in a row agree.
-				if (current !== reported && current === previous) {
-					reported = current;
+				if (current !== lastReported && current === previous) {
+					lastReported = current;
 					onChange();
 				}
 				previous = current;

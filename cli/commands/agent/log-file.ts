@@ -29,9 +29,9 @@ interface OpenFile {
 	readonly fd: number;
 	readonly inode: number;
 	/** When the file was created, by the monotonic clock. */
-	readonly sinceMs: number;
+	readonly createdAtMs: number;
 	sizeBytes: number;
-	checkedAtMs: number;
+	moveCheckedAtMs: number;
 }
 
 /**
@@ -66,8 +66,8 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 		// rotation. Some file systems do not store the creation time.
 		const ageMs = size > 0 && birthtimeMs > 0 ? Math.max(0, clock.nowMs() - birthtimeMs) : 0;
 		const nowMs = clock.monotonicMs();
-		current = { path, fd, inode: ino, sinceMs: nowMs - ageMs, sizeBytes: size, checkedAtMs: nowMs };
-		removeOld();
+		current = { path, fd, inode: ino, createdAtMs: nowMs - ageMs, sizeBytes: size, moveCheckedAtMs: nowMs };
+		removeOldFiles();
 	}
 
 	function rotate(): void {
@@ -76,12 +76,12 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	}
 
 	/** Removes all but the newest `filesMax` rotated files. With 0, all are kept, and with a negative number, none. */
-	function removeOld(): void {
+	function removeOldFiles(): void {
 		if (settings.filesMax === 0) return;
 		const names = rotatedFileNames(readdirSync(dir), stem, extension);
 		// With `compat`, the current file also has a timestamp, so it is among these names.
-		const keep = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
-		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(dir, name));
+		const keepCount = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
+		for (const name of names.slice(0, Math.max(0, names.length - keepCount))) unlinkSync(join(dir, name));
 	}
 
 	/**
@@ -90,13 +90,13 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	 */
 	function wasMoved(file: OpenFile): boolean {
 		const nowMs = clock.monotonicMs();
-		if (nowMs - file.checkedAtMs < moveCheckIntervalMs) return false;
-		file.checkedAtMs = nowMs;
+		if (nowMs - file.moveCheckedAtMs < moveCheckIntervalMs) return false;
+		file.moveCheckedAtMs = nowMs;
 		return statSync(file.path, { throwIfNoEntry: false })?.ino !== file.inode;
 	}
 
-	function needsRotation({ sinceMs, sizeBytes }: OpenFile): boolean {
-		const isOld = clock.monotonicMs() - sinceMs >= settings.ageMsMax;
+	function needsRotation({ createdAtMs, sizeBytes }: OpenFile): boolean {
+		const isOld = clock.monotonicMs() - createdAtMs >= settings.ageMsMax;
 		const isLarge = settings.sizeBytesMax > 0 && sizeBytes >= settings.sizeBytesMax;
 		return sizeBytes > 0 && (isOld || isLarge);
 	}

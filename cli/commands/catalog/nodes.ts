@@ -46,17 +46,17 @@ export const catalogNodes = simpleCommand({
 		}
 
 		if (json) io.stdout(jsonText(nodes));
-		else io.stdout(values.detailed === true ? detailedTable(nodes, io.columns) : briefTable(nodes, io.columns));
+		else io.stdout(values.detailed === true ? formatDetailedTable(nodes, io.columns) : formatBriefTable(nodes, io.columns));
 		return 0;
 	},
 });
 
-function briefTable(nodes: readonly NodeRecord[], width: number | undefined): string {
+function formatBriefTable(nodes: readonly NodeRecord[], width: number | undefined): string {
 	const rows = nodes.map((node) => [node.Node, node.ID.slice(0, 8), node.Address, node.Datacenter]);
 	return fittedColumns([["Node", "ID", "Address", "DC"], ...rows], { width, expendable: ["ID", "DC"] });
 }
 
-function detailedTable(nodes: readonly NodeRecord[], width: number | undefined): string {
+function formatDetailedTable(nodes: readonly NodeRecord[], width: number | undefined): string {
 	const rows = nodes.map((node) => [
 		node.Node,
 		node.ID,

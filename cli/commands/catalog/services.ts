@@ -29,7 +29,7 @@ export const catalogServices = simpleCommand({
 		const services = await withClient(values, io, async (client, read) =>
 			values.node === undefined
 				? Object.entries((await client.catalog.services({ ...read, nodeMeta })).value)
-				: servicesOfNode(client, values.node, read),
+				: listNodeServices(client, values.node, read),
 		);
 
 		if (services.length === 0) {
@@ -50,7 +50,7 @@ export const catalogServices = simpleCommand({
 });
 
 /** Returns the name of each service on a node, together with the tags of all its instances on that node. */
-async function servicesOfNode(
+async function listNodeServices(
 	client: Client,
 	node: string,
 	read: ReadOptions,
@@ -59,9 +59,9 @@ async function servicesOfNode(
 	const tags = new Map<string, Set<string>>();
 
 	for (const service of Object.values(found?.Services ?? {})) {
-		const known = tags.get(service.Service) ?? new Set();
-		for (const tag of service.Tags) known.add(tag);
-		tags.set(service.Service, known);
+		const serviceTags = tags.get(service.Service) ?? new Set();
+		for (const tag of service.Tags) serviceTags.add(tag);
+		tags.set(service.Service, serviceTags);
 	}
 
 	return [...tags].map(([name, all]) => [name, [...all]] as const);

@@ -27,7 +27,7 @@ const visibleFlags: ReadonlySet<string> = new Set([
  * The options that the cluster commands pass on to `disco agent`. `-data-dir` has its own help text, because these
  * commands have a default for it and `disco agent` does not.
  */
-export const passedFlags: FlagSpecs = {
+export const forwardedAgentFlags: FlagSpecs = {
 	...Object.fromEntries(
 		Object.entries(agentFlags).map(([name, spec]) => [name, visibleFlags.has(name) ? spec : { ...spec, hidden: true }]),
 	),
@@ -44,24 +44,24 @@ export const passedFlags: FlagSpecs = {
  */
 export function agentArguments(
 	inOrder: readonly { readonly name: string; readonly text: string }[],
-	own: FlagSpecs,
+	commandFlags: FlagSpecs,
 	io: CommandIo,
 ): { readonly args: readonly string[]; readonly config: RuntimeConfig } {
-	const args = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
+	const args = inOrder.filter(({ name }) => !Object.hasOwn(commandFlags, name)).map(({ name, text }) => `-${name}=${text}`);
 
 	// A configuration file may set the data directory, so try without the default first.
 	try {
-		const config = load(args, io);
+		const config = loadPersistentConfig(args, io);
 		if (config.dataDir !== "") return { args, config };
 	} catch (error) {
 		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
 	}
 
 	const withDataDir = [...args, `-data-dir=${defaultDataDir(io)}`];
-	return { args: withDataDir, config: load(withDataDir, io) };
+	return { args: withDataDir, config: loadPersistentConfig(withDataDir, io) };
 }
 
-function load(args: readonly string[], io: CommandIo): RuntimeConfig {
+function loadPersistentConfig(args: readonly string[], io: CommandIo): RuntimeConfig {
 	const config = loadAgentConfig(args, { hostName: deriveNodeName(hostname()), env: io.env });
 	if (config === undefined || config.dev)
 		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; remove -dev");

@@ -12,12 +12,12 @@ import {
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { firstServer, requireNewServer } from "./first-server.ts";
+import { createFirstServerIdentity, requireNewServer } from "./first-server.ts";
 import {
 	type PreviousCluster,
 	readBackup,
 	readPreviousCluster,
-	requireFreeName,
+	requireUnusedNodeName,
 	requireLostServers,
 } from "./previous-cluster.ts";
 
@@ -62,7 +62,7 @@ export async function beginCluster(
 	const previous = previousIdentity === undefined ? undefined : await readPreviousCluster(previousIdentity, snapshot);
 	// With the lost cluster's CA and gossip key, that cluster's agents can rejoin.
 	const keepsAgents = previous !== undefined;
-	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
+	if (keepsAgents) requireUnusedNodeName(config.nodeName, snapshot);
 	if (keepsAgents && values.force !== true) await requireLostServers(previous);
 
 	const identity = existing ?? newCluster(config, routes, previous, { isRestoring: true });
@@ -87,9 +87,9 @@ function newCluster(
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
 	// `servers` is dropped, because it lists the servers of the lost cluster.
-	const { join, servers: _, ...shared } = previous ?? generateClusterKeys(config);
+	const { join, servers: _, ...clusterKeys } = previous ?? generateClusterKeys(config);
 	const managementToken = uuid(nodeRandom);
-	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
+	return { ...createFirstServerIdentity(config, { ...routes, ...clusterKeys, founding: { managementToken, ...founding } }), join };
 }
 
 /** Generates a new CA and gossip key. The result has the same shape as the data that a lost cluster provides. */

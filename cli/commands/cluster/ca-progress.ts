@@ -6,7 +6,7 @@ export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthor
 	if (step === "none") return "";
 
 	const connected = waiting.filter((each) => each.Reachable).map((each) => each.Node);
-	const others = waiting.filter((each) => !each.Reachable && !each.Consul);
+	const offline = waiting.filter((each) => !each.Reachable && !each.Consul);
 	const consul = waiting.filter((each) => each.Consul).map((each) => each.Node);
 
 	const lines = [
@@ -17,8 +17,8 @@ export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthor
 	];
 	if (connected.length > 0) lines.push(`Not ready yet: ${connected.join(", ")}`);
 
-	if (others.length > 0) {
-		const rows = others.map((each) => [each.Node, each.CertificateExpires.slice(0, 10)]);
+	if (offline.length > 0) {
+		const rows = offline.map((each) => [each.Node, each.CertificateExpires.slice(0, 10)]);
 		lines.push(
 			"",
 			"These agents are not connected. Start them, or remove them with disco cluster remove NODE:",

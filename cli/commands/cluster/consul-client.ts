@@ -21,14 +21,14 @@ export async function createConsulClient(
 	},
 	io: CommandIo,
 ): Promise<number> {
-	const { node, ttl, uses, "config-dir": given = dirDefault } = values;
+	const { node, ttl, uses, "config-dir": configDir = dirDefault } = values;
 	if (kind !== "client") throw invalid("Consul agents can join this cluster only as clients; specify client");
 	if (node === undefined) throw invalid("specify the Consul agent's node with -node=NAME");
 	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses cannot be used with -consul");
-	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
+	if (!isAbsolute(configDir)) throw invalid(`option -config-dir: "${configDir}" is not an absolute path`);
 
 	// Remove trailing slashes, unless the path is just "/".
-	const dir = given.replace(/(?<=.)\/+$/, "");
+	const dir = configDir.replace(/(?<=.)\/+$/, "");
 	const usesAutoEncrypt = values["auto-encrypt"] === true;
 	const isJson = wantsJson(values.format);
 

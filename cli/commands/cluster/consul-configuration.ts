@@ -41,7 +41,7 @@ function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertifi
 	const { CertificateExpires: expires, Join: join, Servers: servers } = admission;
 	const path = (name: string) => JSON.stringify(`${dir}/${name}`);
 	const serverPort = Number(/:(\d+)$/.exec(servers[0] ?? "")?.[1] ?? serverPortDefault);
-	const renewal = `disco cluster token create -consul -node=${node} client`;
+	const renewalCommand = `disco cluster token create -consul -node=${node} client`;
 
 	return [
 		`# Made by disco for the client agent "${node}". It contains secrets.`,
@@ -50,7 +50,7 @@ function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertifi
 		`node_name = ${JSON.stringify(node)}`,
 		"server = false",
 		`encrypt = ${JSON.stringify(gossipKey)}`,
-		...gossipLines(admission),
+		...plainGossipSettings(admission),
 		`retry_join = ${JSON.stringify(join)}`,
 		...(serverPort === serverPortDefault ? [] : [`ports { server = ${serverPort} }`]),
 		"acl {",
@@ -63,7 +63,7 @@ function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertifi
 		"  }",
 		"}",
 		...(hasCertificate
-			? [`# The certificate is valid until ${expires.slice(0, 10)}. For a new one, run this again: ${renewal}`]
+			? [`# The certificate is valid until ${expires.slice(0, 10)}. For a new one, run this again: ${renewalCommand}`]
 			: ["# The agent gets its certificate from the servers, and renews it.", "auto_encrypt { tls = true }"]),
 		"tls {",
 		"  internal_rpc {",
@@ -85,7 +85,7 @@ function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertifi
  * others require encryption. Other Consul agents that do not have the key yet reach it indirectly, through disco's
  * agents.
  */
-function gossipLines({ Stage: stage }: ConsulAgentAdmission): readonly string[] {
+function plainGossipSettings({ Stage: stage }: ConsulAgentAdmission): readonly string[] {
 	if (stage === undefined || includesStage(stage, "required")) return [];
 	return [
 		"# Remove these lines when disco cluster secure has reached the last stage.",
@@ -98,7 +98,7 @@ export function installScript(
 	files: ConsulFiles,
 	{ dir, node }: { readonly dir: string; readonly node: string },
 ): string {
-	const { [fileNames.data]: data = "", ...others } = files;
+	const { [fileNames.data]: dataDirSetting = "", ...otherFiles } = files;
 
 	return [
 		"#!/bin/sh",
@@ -107,11 +107,11 @@ export function installScript(
 		"# It contains secrets.",
 		"set -eu",
 		"umask 077",
-		`mkdir -p ${quoted(`${dir}/disco`)}`,
-		`cd ${quoted(dir)}`,
-		...Object.entries(others).map(([name, text]) => fileLines(name, text)),
+		`mkdir -p ${quoteForShell(`${dir}/disco`)}`,
+		`cd ${quoteForShell(dir)}`,
+		...Object.entries(otherFiles).map(([name, text]) => writeFileCommand(name, text)),
 		"if ! grep -qs data_dir -- *.hcl *.json; then",
-		fileLines(fileNames.data, data),
+		writeFileCommand(fileNames.data, dataDirSetting),
 		"fi",
 		"# The agent may run as the user to whom the folder belongs.",
 		'owner=$(stat -c %u:%g . 2>/dev/null) && chown -R "$owner" disco*',
@@ -120,11 +120,11 @@ export function installScript(
 	].join("\n");
 }
 
-function fileLines(name: string, text: string): string {
+function writeFileCommand(name: string, text: string): string {
 	return `cat > ${name} <<'EOF'\n${text}EOF`;
 }
 
 /** Quotes a word for the shell. */
-function quoted(text: string): string {
+function quoteForShell(text: string): string {
 	return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -8,10 +8,10 @@ import { type Command, type CommandIo, helpText, requireArguments } from "../../
 import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { writeProfile } from "../profile.ts";
-import { agentArguments, passedFlags } from "./agent-arguments.ts";
+import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";
 import { beginCluster, restoreFlags } from "./begin-cluster.ts";
-import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
-import { machineLines } from "./machine-lines.ts";
+import { addServersAdvice, formatJoinInstructions, localAddress, retryUntilInitialized } from "./first-start.ts";
+import { formatMachineInfo } from "./machine-lines.ts";
 import { portsNote } from "./network-notes.ts";
 
 const ownFlags = {
@@ -29,10 +29,10 @@ const about = `Create a cluster, and run its first server. Connections between a
 output includes the join commands for other machines. If the data directory already belongs to a cluster, the command only runs the agent.`;
 
 export const init: Command = {
-	flags: { ...ownFlags, ...passedFlags },
-	async run(given, io, path) {
-		const flags = { ...passedFlags, ...ownFlags };
-		const { inOrder, rest, help, values } = parseFlags(given, flags);
+	flags: { ...ownFlags, ...forwardedAgentFlags },
+	async run(commandArgs, io, path) {
+		const flags = { ...forwardedAgentFlags, ...ownFlags };
+		const { inOrder, rest, help, values } = parseFlags(commandArgs, flags);
 		if (help) {
 			const examples = ["disco cluster init", "disco cluster init -datacenter=home -data-dir=/srv/disco"];
 			io.stdout(helpText(`${path} [options]`, { about, examples, flags }, outputWidth(io)));
@@ -48,7 +48,7 @@ export const init: Command = {
 
 		// The token is missing once the first start has completed, and empty on the first server of a secondary datacenter.
 		const managementToken = identity?.founding?.managementToken || undefined;
-		const keepsProfile = values["no-profile"] !== true;
+		const savesProfile = values["no-profile"] !== true;
 
 		if (values.prepare === true) {
 			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
@@ -58,13 +58,13 @@ export const init: Command = {
 			const http = addresses.filter((host) => !host.startsWith("unix://")).map((host) => ({ host, port }));
 			const authorities = identity?.authorities ?? [];
 			const profile = { address: localAddress({ http }), token: managementToken, authorities };
-			io.stdout(`${(await saveToken(profile, keepsProfile, io)).line}\n`);
+			io.stdout(`${(await saveToken(profile, savesProfile, io)).line}\n`);
 			return 0;
 		}
 
 		const onReady = async (running: RunningAgent) => {
 			if (identity === undefined || managementToken === undefined) return;
-			await finishInit(identity, { running, config, managementToken, keepsProfile }, io);
+			await finishInit(identity, { running, config, managementToken, savesProfile }, io);
 		};
 		return runAgent(args, io, path, onReady);
 	},
@@ -80,25 +80,25 @@ async function finishInit(
 		readonly running: RunningAgent;
 		readonly config: RuntimeConfig;
 		readonly managementToken: string;
-		readonly keepsProfile: boolean;
+		readonly savesProfile: boolean;
 	},
 	io: CommandIo,
 ): Promise<void> {
-	const { running, config, managementToken, keepsProfile } = options;
+	const { running, config, managementToken, savesProfile } = options;
 	const address = localAddress(running);
 	const client = createClient({ address, token: managementToken });
 	try {
 		// Any request that needs the management token shows whether the cluster is ready.
-		await untilFounded(() => client.membership.joinTokens());
+		await retryUntilInitialized(() => client.membership.joinTokens());
 		const { authorities } = identity;
-		const { line, isShown } = await saveToken({ address, token: managementToken, authorities }, keepsProfile, io);
+		const { line, showsToken } = await saveToken({ address, token: managementToken, authorities }, savesProfile, io);
 
 		const headline = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
-		const lines = await joinLines(client, isShown);
+		const lines = await formatJoinInstructions(client, showsToken);
 		// A single-machine disco-edge needs no join instructions, but a token that is shown only once must be printed.
 		const isSingleMachine = io.env[edgeQuietVariable] === "single";
-		if (!isSingleMachine || isShown)
-			io.stdout(`\n${[headline, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
+		if (!isSingleMachine || showsToken)
+			io.stdout(`\n${[headline, line, ...formatMachineInfo(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
 
 		// This comes last, so that the tokens are printed again if the command is killed before this point.
 		await changeIdentity(config.dataDir, ({ founding: _, ...founded }) => founded);
@@ -114,15 +114,15 @@ async function finishInit(
  */
 async function saveToken(
 	profile: Profile,
-	keepsProfile: boolean,
+	savesProfile: boolean,
 	io: CommandIo,
-): Promise<{ readonly line: string; readonly isShown: boolean }> {
+): Promise<{ readonly line: string; readonly showsToken: boolean }> {
 	const advice = "set HOME, or run the command again with -no-profile, which prints the token";
-	const path = keepsProfile ? await writeProfile(io.env, profile, advice) : undefined;
+	const path = savesProfile ? await writeProfile(io.env, profile, advice) : undefined;
 
 	const isTerminal = io.columns !== undefined;
-	if (!isTerminal && path !== undefined) return { line: `The management token is in ${path}.`, isShown: false };
+	if (!isTerminal && path !== undefined) return { line: `The management token is in ${path}.`, showsToken: false };
 
-	const place = path === undefined ? "" : `  (saved for this user in ${path})`;
-	return { line: `Management token, shown once:      ${profile.token}${place}`, isShown: true };
+	const savedNote = path === undefined ? "" : `  (saved for this user in ${path})`;
+	return { line: `Management token, shown once:      ${profile.token}${savedNote}`, showsToken: true };
 }

@@ -6,7 +6,7 @@ import { join as joinPath } from "node:path";
 import { createServer, type Server } from "node:tls";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { read, startServer, write } from "../../../agent/datacenter/testing/test-server.ts";
-import { storedServers } from "../../../agent/raft/index.ts";
+import { readStoredServers } from "../../../agent/raft/index.ts";
 import { caHash, encodeJoinToken, joinProtocol, readIdentity } from "../../../agent/security/identity/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeDisk, nodeRandom } from "../../../lib/node/index.ts";
@@ -165,7 +165,7 @@ it("continues an interrupted restore, and never runs with a part of the data", a
 		const identity = readIdentity(dataDir);
 		expect(identity?.founding).toEqual({ managementToken: expect.any(String) });
 		const options = { disk: nodeDisk, dir: joinPath(dataDir, "raft"), random: nodeRandom };
-		const servers = await storedServers({ ...options, onRepaired: (text) => silentLogger.error(text) });
+		const servers = await readStoredServers({ ...options, onRepaired: (text) => silentLogger.error(text) });
 		expect(servers).toMatchObject([{ id: identity?.nodeId, address: `${host}:8300`, voter: true }]);
 	});
 

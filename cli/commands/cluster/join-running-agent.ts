@@ -9,10 +9,10 @@ import { localAddress } from "./first-start.ts";
  * while an open cluster is being secured. Returns false if no agent is running there.
  */
 export async function joinRunningAgent(token: string, { http }: RuntimeConfig, io: CommandIo): Promise<boolean> {
-	const listen = http.addresses
+	const listeners = http.addresses
 		.filter((host) => !host.startsWith("unix://"))
 		.map((host) => ({ host, port: http.port }));
-	const address = localAddress({ http: listen });
+	const address = localAddress({ http: listeners });
 
 	try {
 		await withClient({ "http-addr": address }, io, ({ membership }) => membership.join(token));

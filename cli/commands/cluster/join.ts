@@ -1,6 +1,6 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import {
-	askToJoin,
+	requestJoin,
 	decodeJoinToken,
 	forgetNewAgent,
 	type Identity,
@@ -14,12 +14,12 @@ import { type Command, type CommandIo, helpText, requireArguments } from "../../
 import { readDataArgument } from "../../input/data-argument.ts";
 import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
-import { agentArguments, passedFlags } from "./agent-arguments.ts";
+import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";
 import { requireNewServer } from "./first-server.ts";
 import { joinRunningAgent } from "./join-running-agent.ts";
-import { machineLines } from "./machine-lines.ts";
+import { formatMachineInfo } from "./machine-lines.ts";
 import { portsNote, secondServerNote } from "./network-notes.ts";
-import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
+import { completeDatacenter, createDatacenterIdentity } from "./new-datacenter.ts";
 import { saveReadOnlyProfile } from "./read-only-profile.ts";
 
 const ownFlags = {
@@ -38,22 +38,22 @@ DISCO_JOIN_TOKEN. If the agent is already running and its cluster is being secur
 const tokenBytesMax = 16 * 1024;
 
 export const join: Command = {
-	flags: { ...ownFlags, ...passedFlags },
-	async run(given, io, path) {
-		const flags = { ...passedFlags, ...ownFlags };
-		const first = parseFlags(given, flags);
+	flags: { ...ownFlags, ...forwardedAgentFlags },
+	async run(input, io, path) {
+		const flags = { ...forwardedAgentFlags, ...ownFlags };
+		const beforeToken = parseFlags(input, flags);
 		// Parsing stops at the token, so the options that follow it need a second pass.
-		const [token, ...after] = first.rest;
-		const second = parseFlags(after, flags);
-		if (first.help || second.help) {
+		const [token, ...remainingArgs] = beforeToken.rest;
+		const afterToken = parseFlags(remainingArgs, flags);
+		if (beforeToken.help || afterToken.help) {
 			const examples = ["disco cluster join disco-join-1-AQFk...", "disco cluster join -token-file=/run/secrets/join"];
 			io.stdout(helpText(`${path} [options] [TOKEN]`, { about, examples, flags }, outputWidth(io)));
 			return 0;
 		}
-		requireArguments(second.rest, 0, 0, "one join token");
+		requireArguments(afterToken.rest, 0, 0, "one join token");
 
-		const values = { ...first.values, ...second.values };
-		const inOrder = [...first.inOrder, ...second.inOrder];
+		const values = { ...beforeToken.values, ...afterToken.values };
+		const inOrder = [...beforeToken.inOrder, ...afterToken.inOrder];
 		const { args, config } = agentArguments(inOrder, ownFlags, io);
 
 		const isNew = config.identity === undefined;
@@ -82,7 +82,7 @@ export const join: Command = {
 			if (!isNew) return;
 
 			// Load the configuration again, because the new identity changes it.
-			const lines = machineLines(running, agentArguments(inOrder, ownFlags, io).config);
+			const lines = formatMachineInfo(running, agentArguments(inOrder, ownFlags, io).config);
 			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
 		});
 	},
@@ -92,14 +92,14 @@ export const join: Command = {
 async function readJoinToken(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
 	// `readDataArgument` treats "-" as standard input, and "@PATH" as a file.
 	const fromFile = file === undefined || file === "-" ? file : `@${file}`;
-	const given = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
-	if (given === undefined || given === "")
+	const input = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
+	if (input === undefined || input === "")
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
 			"the join token is missing; to get one, run disco cluster token create client on a server",
 		);
 
-	const text = (await readDataArgument(given, io, { maxBytes: tokenBytesMax })).toString("utf8");
+	const text = (await readDataArgument(input, io, { maxBytes: tokenBytesMax })).toString("utf8");
 	// Some users save the whole command that a server prints, not just the token.
 	return /disco-join-[\w-]+/.exec(text)?.[0] ?? text;
 }
@@ -114,9 +114,9 @@ function isForDatacenter(text: string): boolean {
 async function requestIdentity(text: string, config: RuntimeConfig): Promise<Identity> {
 	const token = decodeJoinToken(text);
 	requireNewServer(config, "of another cluster");
-	if (token.kind === "datacenter") return newDatacenter(token, config);
+	if (token.kind === "datacenter") return createDatacenterIdentity(token, config);
 
 	const { dataDir, nodeName, nodeId } = config;
 	const agent = await loadOrCreateNewAgent(dataDir, nodeId);
-	return joinedIdentity(nodeName, agent, await askToJoin(token, { node: nodeName, ...agent }));
+	return joinedIdentity(nodeName, agent, await requestJoin(token, { node: nodeName, ...agent }));
 }

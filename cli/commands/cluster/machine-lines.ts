@@ -6,18 +6,18 @@ import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
 import { localAddress } from "./first-start.ts";
 
 /** Returns the lines that show where to find this machine's web UI and the tokens of its tools. */
-export function machineLines(running: RunningAgent, { dataDir, ui, uiPath }: RuntimeConfig): readonly string[] {
+export function formatMachineInfo(running: RunningAgent, { dataDir, ui, uiPath }: RuntimeConfig): readonly string[] {
 	// disco-edge sets this variable. It starts the tools itself, so the user does not need their tokens.
 	if (process.env[edgeQuietVariable]) return [];
 
-	const hasHttp = running.http.some((each) => !("path" in each) && each.secure !== true);
-	const tokens = tools
+	const hasPlainHttp = running.http.some((each) => !("path" in each) && each.secure !== true);
+	const secretLines = tools
 		.map((tool) => ({ tool, path: toolTokenPath(dataDir, tool) }))
 		.filter(({ path }) => existsSync(path))
 		.map(({ tool, path }) => `${`Token for ${toolName(tool)}:`.padEnd(35)}${path}`);
-	const key = routesKeyPath(dataDir);
-	if (existsSync(key)) tokens.push(`${"Key file for the balancer:".padEnd(35)}${key}`);
+	const keyPath = routesKeyPath(dataDir);
+	if (existsSync(keyPath)) secretLines.push(`${"Key file for the balancer:".padEnd(35)}${keyPath}`);
 
-	if (!ui || !hasHttp) return tokens;
-	return [`${"Web UI (disco ui logs you in):".padEnd(35)}http://${localAddress(running)}${uiPath}`, ...tokens];
+	if (!ui || !hasPlainHttp) return secretLines;
+	return [`${"Web UI (disco ui logs you in):".padEnd(35)}http://${localAddress(running)}${uiPath}`, ...secretLines];
 }

@@ -20,10 +20,10 @@ export function portsNote({ advertiseAddress, ports, identity }: Machine, env: C
 	const linkPort = Number(env["DISCO_LINK_PORT"] || linkPortDefault);
 	const usesLink = identity.routesKey !== undefined && linkPort !== 0;
 	const isServer = identity.kind === "server";
-	const tcp = [...(isServer ? [ports.server] : []), ports.serfLan, ...(usesLink ? [linkPort] : [])];
+	const tcpPorts = [...(isServer ? [ports.server] : []), ports.serfLan, ...(usesLink ? [linkPort] : [])];
 
-	return `This machine uses its public address ${advertiseAddress}. Open TCP ${tcp.join(", ")} and UDP ${ports.serfLan} for each of the other machines:
-  ufw allow proto tcp from OTHER_MACHINE to any port ${tcp.join(",")}
+	return `This machine uses its public address ${advertiseAddress}. Open TCP ${tcpPorts.join(", ")} and UDP ${ports.serfLan} for each of the other machines:
+  ufw allow proto tcp from OTHER_MACHINE to any port ${tcpPorts.join(",")}
   ufw allow proto udp from OTHER_MACHINE to any port ${ports.serfLan}
 `;
 }

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import {
-	askToJoin,
+	requestJoin,
 	changeIdentity,
 	datacenterEntry,
 	datacenterSigner,
@@ -14,17 +14,17 @@ import {
 import { createClient } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
-import { firstServer } from "./first-server.ts";
-import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
+import { createFirstServerIdentity } from "./first-server.ts";
+import { addServersAdvice, formatJoinInstructions, localAddress, retryUntilInitialized } from "./first-start.ts";
 
 /**
  * Creates the CA of a new datacenter, has the primary datacenter sign it, and returns the identity of the first server.
  * The CA's private key never leaves this machine.
  */
-export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
+export async function createDatacenterIdentity(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
 	const { nodeId, privateKey } = await loadOrCreateNewAgent(config.dataDir, "", "datacenter");
 	const node = datacenterEntry(token.newDatacenter ?? "");
-	const admission = await askToJoin(token, { node, nodeId, privateKey });
+	const admission = await requestJoin(token, { node, nodeId, privateKey });
 
 	const { datacenter, domain, authorities, certificate, gossipKey, primary, tokens } = admission;
 
@@ -35,7 +35,7 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
 			`the servers of ${token.datacenter} cannot admit datacenters; update disco on all of them`,
 		);
 
-	return firstServer(config, {
+	return createFirstServerIdentity(config, {
 		datacenter,
 		domain,
 		authorities,
@@ -58,10 +58,10 @@ export async function completeDatacenter(running: RunningAgent, dataDir: string,
 
 	const client = createClient({ address: localAddress(running), token: tokens?.replication ?? "" });
 	try {
-		await untilFounded(() => client.membership.joinTokens());
+		await retryUntilInitialized(() => client.membership.joinTokens());
 		const lines = [
 			`Datacenter ${datacenter} is ready. The tokens of ${primary.datacenter} work here, too.`,
-			...(await joinLines(client, io.columns !== undefined)),
+			...(await formatJoinInstructions(client, io.columns !== undefined)),
 			addServersAdvice,
 		];
 		io.stdout(`\n${lines.join("\n")}\n\n`);

@@ -9,7 +9,7 @@ import {
 import {
 	caId,
 	type Identity,
-	ownSigner,
+	signerFromIdentity,
 	parseIdentity,
 	type Signer,
 	signerAccess,
@@ -63,21 +63,21 @@ export async function readPreviousCluster(
 	const identity = parseIdentity(file, text);
 
 	const access = signerAccess(identity);
-	const own = ownSigner(identity);
-	if (own === undefined)
+	const fileSigner = signerFromIdentity(identity);
+	if (fileSigner === undefined)
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} belongs to a client; use a server's file, which contains the CA key`,
 		);
 
-	const stored = records.find(({ kind }) => kind === "membership");
-	const content = stored?.kind === "membership" ? stored.value : undefined;
-	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
-	const trusted = new Set(identity.authorities.map(caId));
+	const membershipRecord = records.find(({ kind }) => kind === "membership");
+	const membership = membershipRecord?.kind === "membership" ? membershipRecord.value : undefined;
+	const isAdmitted = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
+	const trustedCaIds = new Set(identity.authorities.map(caId));
 
 	// The file matches the snapshot if the snapshot lists its server, or if both trust the same CA.
-	const sharesCa = () => content?.authorities?.some((each) => trusted.has(caId(each))) === true;
-	if (mustMatch && !isListed && !sharesCa())
+	const sharesCa = () => membership?.authorities?.some((each) => trustedCaIds.has(caId(each))) === true;
+	if (mustMatch && !isAdmitted && !sharesCa())
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} does not belong to the cluster of this snapshot; copy the file from one of that cluster's servers`,
@@ -85,12 +85,12 @@ export async function readPreviousCluster(
 
 	// The CA may have been rotated between the writing of the two files. Use the snapshot's CA if the identity file can
 	// decrypt its key, and otherwise the identity file's CA.
-	const signer = content?.signer !== undefined && canUnseal(content.signer, access) ? content.signer : own;
+	const signer = membership?.signer !== undefined && canUnseal(membership.signer, access) ? membership.signer : fileSigner;
 	const { sealKey } = toCaKey(signer, access);
 
 	const { datacenter, domain, gossipKey } = identity;
-	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
-	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
+	const routesKey = unsealRoutesKey(membership?.routesKey, access) ?? identity.routesKey;
+	const nodeAddresses = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
 
 	return {
 		datacenter,
@@ -98,8 +98,8 @@ export async function readPreviousCluster(
 		gossipKey,
 		...(routesKey === undefined ? {} : { routesKey }),
 		signer: { ...signer, sealKey },
-		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
-		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),
+		authorities: signer === fileSigner ? identity.authorities : (membership?.authorities ?? identity.authorities),
+		join: [...new Set([...identity.join, ...nodeAddresses])].slice(0, joinMax),
 		servers: [...new Set([...savedServers(snapshot).map(({ Address }) => Address), ...identity.servers])],
 		// Agents follow the servers with the highest incarnation, so each restore must use a higher number than the last.
 		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
@@ -130,7 +130,7 @@ function canUnseal(signer: Signer, access: Parameters<typeof unlockSealKey>[1]):
 }
 
 /** Fails with `ARGUMENT_INVALID` if a client that is going to rejoin has the same name as the new server. */
-export function requireFreeName(node: string, { records }: SnapshotContent): void {
+export function requireUnusedNodeName(node: string, { records }: SnapshotContent): void {
 	const isTaken = records.some(
 		({ kind, value }) => kind === "admission" && value.node === node && value.kind !== "server" && !value.isRemoved,
 	);

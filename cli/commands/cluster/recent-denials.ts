@@ -15,20 +15,20 @@ const namesMax = 3;
 export function describeRecentDenials(uses: readonly AclTokenUses[], tokens: readonly AclToken[]): readonly string[] {
 	const descriptions = new Map(tokens.map(({ AccessorID: id, Description }) => [id, Description ?? ""]));
 	const lines = uses.flatMap(({ AccessorID: id, Address: address, Uses }) => {
-		const who = (descriptions.get(id) || `token ${id}`).replaceAll(/\s+/g, " ");
+		const tokenName = (descriptions.get(id) || `token ${id}`).replaceAll(/\s+/g, " ");
 		const from = address === undefined ? "" : ` from ${address}`;
 
 		return Uses.flatMap(({ Permission: permission, Names, SecondsAgo: ages }) => {
-			const recent = Names.map((name, at) => ({ name, age: ages[at] ?? 0 }))
+			const recent = Names.map((name, index) => ({ name, age: ages[index] ?? 0 }))
 				.filter(({ age }) => age <= recentSeconds)
 				.sort((a, b) => a.age - b.age);
-			const [last] = recent;
-			if (last === undefined) return [];
+			const [newest] = recent;
+			if (newest === undefined) return [];
 
 			const names = recent.filter(({ name }) => name !== "").map(({ name }) => JSON.stringify(name));
 			const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
-			const on = names.length === 0 ? "" : ` on ${names.slice(0, namesMax).join(", ")}${more}`;
-			return [`${who}${from}: ${permission}${on}, ${last.age} s ago`];
+			const resources = names.length === 0 ? "" : ` on ${names.slice(0, namesMax).join(", ")}${more}`;
+			return [`${tokenName}${from}: ${permission}${resources}, ${newest.age} s ago`];
 		});
 	});
 

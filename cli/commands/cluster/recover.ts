@@ -5,7 +5,7 @@ import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 import { type Command, helpText, requireArguments } from "../../command.ts";
 import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
-import { agentArguments, passedFlags } from "./agent-arguments.ts";
+import { agentArguments, forwardedAgentFlags } from "./agent-arguments.ts";
 
 const ownFlags = {
 	prepare: { kind: "bool", usage: "Only write the files; start the server later with disco agent -data-dir=DIR" },
@@ -17,10 +17,10 @@ before it changes anything. The lost servers cannot return with their old data; 
 instead of using this command.`;
 
 export const recover: Command = {
-	flags: { ...ownFlags, ...passedFlags },
-	async run(given, io, path) {
-		const flags = { ...passedFlags, ...ownFlags };
-		const { inOrder, rest, help, values } = parseFlags(given, flags);
+	flags: { ...ownFlags, ...forwardedAgentFlags },
+	async run(commandArgs, io, path) {
+		const flags = { ...forwardedAgentFlags, ...ownFlags };
+		const { inOrder, rest, help, values } = parseFlags(commandArgs, flags);
 		if (help) {
 			const examples = ["disco cluster recover", "disco cluster recover -data-dir=/srv/disco"];
 			io.stdout(helpText(`${path} [options]`, { about, examples, flags }, outputWidth(io)));

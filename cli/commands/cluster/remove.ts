@@ -27,8 +27,8 @@ datacenter dc2 with all its agents.`,
 		requireArguments(rest, 1, 1, "the name of a node, or '*.NAME' for a datacenter");
 		const [node = ""] = rest;
 		await withClient(values, io, async (client) => {
-			const { Config: own } = await client.agent.self();
-			if (own.NodeName === node)
+			const { Config: self } = await client.agent.self();
+			if (self.NodeName === node)
 				throw new DiscoError(
 					"AGENT_SELF",
 					`this agent is "${node}", and would lose its connection during the removal; run the command on another machine, or use -http-addr`,
@@ -36,14 +36,14 @@ datacenter dc2 with all its agents.`,
 
 			await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
 			await removeAgent(client, node);
-			await closeLink(client, node, io);
-			if (values["keep-gossip-key"] !== true) await replaceKey(client, node, io);
+			await deleteLinkCertificate(client, node, io);
+			if (values["keep-gossip-key"] !== true) await replaceGossipKeyOrWarn(client, node, io);
 			// This comes after the key rotation, because a running agent that still has the gossip key could rejoin the pool.
-			await forceOut(client, node);
+			await removeFromGossip(client, node);
 
-			await releaseNames(client, node, io);
+			await releaseInternalNames(client, node, io);
 			await deleteLoginToken(client, node, io);
-			await warnAboutToken(client, node, io);
+			await warnAboutJoinToken(client, node, io);
 			await warnAboutCa(client, node, io);
 		});
 
@@ -71,7 +71,7 @@ async function removeAgent({ membership }: Client, node: string): Promise<void> 
  * Deletes the certificate with which the node's balancer authenticates on the mTLS link. Otherwise, a removed agent
  * that still has the gossip key could register its node again and regain access to the link.
  */
-async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<void> {
+async function deleteLinkCertificate({ kv }: Client, node: string, io: CommandIo): Promise<void> {
 	const key = routeKeys.links + node;
 	try {
 		await kv.delete(key);
@@ -83,7 +83,7 @@ async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<v
 }
 
 /** Releases the internal names that point to the node's containers, so that other containers can take them over. */
-async function releaseNames(client: Client, node: string, io: CommandIo): Promise<void> {
+async function releaseInternalNames(client: Client, node: string, io: CommandIo): Promise<void> {
 	try {
 		await releasePrimaries(client, (each) => each === node);
 	} catch (error) {
@@ -106,8 +106,8 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 		const token = tokens.find((each) => each.Description === description);
 		if (token === undefined) return;
 
-		const { value: own } = await acl.selfToken();
-		if (own.AccessorID === token.AccessorID) warn("you are logged in with it; run disco login on another server first");
+		const { value: self } = await acl.selfToken();
+		if (self.AccessorID === token.AccessorID) warn("you are logged in with it; run disco login on another server first");
 		else await acl.deleteToken(token.AccessorID);
 	} catch (error) {
 		warn(errorMessage(error));
@@ -115,7 +115,7 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 }
 
 /** Removes an agent, or all servers of a datacenter (`*.NAME`), from the gossip pools. */
-async function forceOut({ agent }: Client, node: string): Promise<void> {
+async function removeFromGossip({ agent }: Client, node: string): Promise<void> {
 	const wan = node.startsWith("*.");
 	const members = wan ? (await agent.members({ wan })).map(({ Name: name }) => name) : [node];
 
@@ -129,12 +129,12 @@ async function forceOut({ agent }: Client, node: string): Promise<void> {
 	}
 }
 
-async function replaceKey(client: Client, node: string, io: CommandIo): Promise<void> {
+async function replaceGossipKeyOrWarn(client: Client, node: string, io: CommandIo): Promise<void> {
 	try {
-		const sentByGossip = await replaceGossipKey(client);
-		if (sentByGossip === undefined) return;
+		const gossipNotice = await replaceGossipKey(client);
+		if (gossipNotice === undefined) return;
 		io.stderr(
-			`${sentByGossip} If "${node}" still runs, it may know the new key: stop that agent, then run disco cluster rotate gossip\n`,
+			`${gossipNotice} If "${node}" still runs, it may know the new key: stop that agent, then run disco cluster rotate gossip\n`,
 		);
 	} catch (error) {
 		io.stderr(
@@ -153,10 +153,10 @@ async function warnAboutCa({ membership }: Client, node: string, io: CommandIo):
 /**
  * Warns if the node's join token is still usable, because a stolen machine may have the join command in a unit file.
  */
-async function warnAboutToken({ membership }: Client, node: string, io: CommandIo): Promise<void> {
-	const used = new Set((await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken));
+async function warnAboutJoinToken({ membership }: Client, node: string, io: CommandIo): Promise<void> {
+	const usedTokenIds = new Set((await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken));
 	for (const { ID: id, UsesLeft: usesLeft, Expires: expires } of await membership.joinTokens()) {
-		if (!used.has(id) || usesLeft === 0 || Date.parse(expires) < nodeClock.nowMs()) continue;
+		if (!usedTokenIds.has(id) || usesLeft === 0 || Date.parse(expires) < nodeClock.nowMs()) continue;
 		io.stderr(
 			`The join token ${id}, which admitted "${node}", can still admit ${usesLeft} more ${usesLeft === 1 ? "agent" : "agents"}. If others may know the token, run disco cluster token revoke ${id}\n`,
 		);

@@ -19,7 +19,7 @@ const aliveStatus = 1;
  * Matches the `build` tag of agents that can fetch a key from a server, which is possible since disco 0.2.0. Only these
  * agents include disco's own version in the tag.
  */
-const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
+const keyFetchingBuildPattern = /^[^:]+:\d[^:]*:disco$/;
 
 /**
  * Installs a new key on every agent, makes it the primary key, and removes the others. Fails before any step that would
@@ -33,13 +33,13 @@ const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
  */
 export async function replaceGossipKey(client: Client, { byGossip = false } = {}): Promise<string | undefined> {
 	const { operator, membership } = client;
-	const reason = byGossip ? "-by-gossip was given" : await withRetries(() => reasonForGossip(client));
+	const reason = byGossip ? "-by-gossip was given" : await withRetries(() => findReasonToUseGossip(client));
 
-	const ownKey = randomBytes(32).toString("base64");
+	const localKey = randomBytes(32).toString("base64");
 	const key = await withRetries(async () => {
 		// Unless the key is sent by gossip, the leader creates it and returns only a reference. Each attempt requests a new
 		// key, because only the server that created a key has it, and the leader may have changed.
-		const next = reason === undefined ? (await membership.createGossipKey()).Reference : ownKey;
+		const next = reason === undefined ? (await membership.createGossipKey()).Reference : localKey;
 		await operator.installKey(next);
 		return next;
 	});
@@ -49,20 +49,20 @@ export async function replaceGossipKey(client: Client, { byGossip = false } = {}
 	await waitForAllAgents(operator, key, "PrimaryKeys");
 
 	const rings = await withRetries(() => operator.keyrings());
-	const old = new Set(
+	const oldKeys = new Set(
 		rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSameKey(each, key)),
 	);
-	for (const each of old) await withRetries(() => operator.removeKey(each));
+	for (const each of oldKeys) await withRetries(() => operator.removeKey(each));
 
 	return reason === undefined ? undefined : `The new gossip key was sent by gossip, because ${reason}.`;
 }
 
 /** Returns why the agents cannot fetch a key from a server, or undefined if they can. */
-async function reasonForGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
+async function findReasonToUseGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
 	const { Config: config } = await agent.self();
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
 	const olderMembers = members.filter(
-		({ Status, Tags }) => Status === aliveStatus && !fetchingBuild.test(Tags["build"] ?? ""),
+		({ Status, Tags }) => Status === aliveStatus && !keyFetchingBuildPattern.test(Tags["build"] ?? ""),
 	);
 
 	const localAgents = await membership.agents().catch((error: unknown) => {
@@ -129,6 +129,6 @@ async function waitForAllAgents(
 }
 
 /** Returns whether a key from a keyring equals `keyOrReference`, which is either a key or a reference to one. */
-function isSameKey(listed: string, wanted: string): boolean {
-	return listed === wanted || Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === wanted;
+function isSameKey(listed: string, keyOrReference: string): boolean {
+	return listed === keyOrReference || Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === keyOrReference;
 }

@@ -4,7 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { followCaCerts } from "../profile.ts";
+import { prepareProfileCaUpdate } from "../profile.ts";
 import { formatCaProgress } from "./ca-progress.ts";
 
 const pauseMs = 1_000;
@@ -29,16 +29,16 @@ link to the old one, offline agents have to join again, and all join tokens are 
 		requireArguments(rest, 0, 0, "options only");
 		const isUrgent = values.now === true;
 
-		const last = await withClient(values, io, async (client) => {
-			const keepCaCerts = await followCaCerts(client, io.env);
+		const finalStatus = await withClient(values, io, async (client) => {
+			const updateProfileCaCerts = await prepareProfileCaUpdate(client, io.env);
 			await client.membership.rotateAuthority({ Now: isUrgent });
-			const status = await untilReady(client);
-			await keepCaCerts();
+			const status = await waitForRotation(client);
+			await updateProfileCaCerts();
 			return status;
 		});
 
 		io.stdout(
-			last.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : formatCaProgress(last),
+			finalStatus.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : formatCaProgress(finalStatus),
 		);
 		if (isUrgent)
 			io.stdout(
@@ -49,8 +49,8 @@ link to the old one, offline agents have to join again, and all join tokens are 
 });
 
 /** Waits until the old CA is removed, or until only disconnected agents still need it. */
-async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
-	const untilMs = nodeClock.monotonicMs() + waitMsMax;
+async function waitForRotation({ membership }: Client): Promise<ClusterAuthority> {
+	const deadlineMs = nodeClock.monotonicMs() + waitMsMax;
 	for (let failures = 0; ; ) {
 		await pause(pauseMs, nodeClock);
 
@@ -70,7 +70,7 @@ async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
 		const waitsOnlyForOffline =
 			step === "renew" && !isUrgent && waiting.length > 0 && !waiting.some((each) => each.Reachable);
 		if (waitsOnlyForOffline) return status;
-		if (nodeClock.monotonicMs() < untilMs) continue;
+		if (nodeClock.monotonicMs() < deadlineMs) continue;
 
 		const names = waiting.map((each) => each.Node).join(", ");
 		throw new DiscoError(

@@ -31,9 +31,9 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = values["key-file"];
-		const keyFile = await findKeyFile(given === undefined ? defaultKeyFiles(io.env) : [given]);
-		const isShared = belongsToAgent(keyFile);
+		const keyFileOption = values["key-file"];
+		const keyFile = await findKeyFile(keyFileOption === undefined ? defaultKeyFiles(io.env) : [keyFileOption]);
+		const isManagedByAgent = belongsToAgent(keyFile);
 
 		const rotation = await withClient(values, io, (client) =>
 			rotateRouteKeys({
@@ -44,12 +44,12 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 				force: values.force === true,
 				// A file that no agent manages is overwritten in place, which keeps its owner and also works for a bind mount.
 				distribute: (key) =>
-					isShared ? sendToAgents(key, keyFile, client) : writeFile(keyFile, `${key}\n`, { flush: true }),
+					isManagedByAgent ? sendToAgents(key, keyFile, client) : writeFile(keyFile, `${key}\n`, { flush: true }),
 			}),
 		);
 
-		const others = isShared ? "Offline machines fetch it when they return." : "Copy the file to all other balancers.";
-		io.stdout(`Replaced the secret in ${keyFile}. ${others}\n${formatSummary(rotation)}`);
+		const otherMachinesNote = isManagedByAgent ? "Offline machines fetch it when they return." : "Copy the file to all other balancers.";
+		io.stdout(`Replaced the secret in ${keyFile}. ${otherMachinesNote}\n${formatSummary(rotation)}`);
 		return 0;
 	},
 });
@@ -74,9 +74,9 @@ function belongsToAgent(keyFile: string): boolean {
 async function sendToAgents(key: string, keyFile: string, { membership }: Client): Promise<void> {
 	await membership.replaceRoutesKey(key);
 
-	const endMs = nodeClock.monotonicMs() + fetchMsMax;
+	const deadlineMs = nodeClock.monotonicMs() + fetchMsMax;
 	while ((await readFile(keyFile, "utf8")).trim() !== key) {
-		if (nodeClock.monotonicMs() > endMs) {
+		if (nodeClock.monotonicMs() > deadlineMs) {
 			throw new DiscoError(
 				"ROUTES_SECRET",
 				"this machine's agent has not fetched the new secret; check its log for the cause, then run this command again",

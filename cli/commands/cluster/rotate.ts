@@ -13,10 +13,10 @@ server when they start again.`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const byGossip = values["by-gossip"] === true;
-		const sentByGossip = await withClient(values, io, (client) => replaceGossipKey(client, { byGossip }));
-		if (sentByGossip !== undefined)
+		const gossipNotice = await withClient(values, io, (client) => replaceGossipKey(client, { byGossip }));
+		if (gossipNotice !== undefined)
 			io.stderr(
-				`${sentByGossip} A removed agent that is still running may know the new key: stop that agent, then run this command again.\n`,
+				`${gossipNotice} A removed agent that is still running may know the new key: stop that agent, then run this command again.\n`,
 			);
 		io.stdout("Every agent uses the new key.\n");
 		return 0;

@@ -14,7 +14,7 @@ import { writeProfile } from "../profile.ts";
 import { describeRecentDenials } from "./recent-denials.ts";
 
 /** How long the command waits for the agents to switch to a new stage, which they do automatically. */
-const movingMsMax = 60_000;
+const stageChangeMsMax = 60_000;
 const pauseMs = 500;
 const pemBytesMax = 1024 * 1024;
 
@@ -62,7 +62,7 @@ leader. Later calls print the current stage, and which agents are not ready for 
 			if (!next && !back) return (await readStage(client)) ?? beginSecuring(client, values, io);
 			if (next && !force) {
 				await waitUntilSettled(client);
-				await requireNoRefusals(client);
+				await requireNoRecentDenials(client);
 			}
 
 			await client.membership.changeStage({ Direction: next ? "next" : "back", Force: force });
@@ -86,10 +86,10 @@ async function readStage({ membership }: Client): Promise<ClusterStageReport | u
 /** Creates the CA, and saves the management token in the user's profile. */
 async function beginSecuring(
 	client: Client,
-	given: { readonly "ca-file"?: string; readonly "ca-key-file"?: string; readonly "http-addr"?: string },
+	flagValues: { readonly "ca-file"?: string; readonly "ca-key-file"?: string; readonly "http-addr"?: string },
 	io: CommandIo,
 ): Promise<ClusterStageReport> {
-	const { "ca-file": caFile, "ca-key-file": keyFile } = given;
+	const { "ca-file": caFile, "ca-key-file": keyFile } = flagValues;
 	const readPem = async (path: string) =>
 		(await readDataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
@@ -104,16 +104,16 @@ async function beginSecuring(
 	const previous = readProfile(io.env);
 	// Save the token first: if the command is killed or gets no response, the CA may already exist, and there is no other
 	// copy of the token.
-	const path = await writeProfile(io.env, { address: agentAddress(given, io), token });
+	const path = await writeProfile(io.env, { address: agentAddress(flagValues, io), token });
 
 	try {
 		await client.membership.secure({ ManagementToken: token, ...ca });
 	} catch (error) {
 		// Restore the previous profile only after a definite rejection. After any other error, the CA may still get stored,
 		// and the new token would then be needed.
-		const isRefused = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
-		if (isRefused && previous !== undefined) await writeProfile(io.env, previous);
-		else if (isRefused) await rm(path, { force: true });
+		const isRejected = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
+		if (isRejected && previous !== undefined) await writeProfile(io.env, previous);
+		else if (isRejected) await rm(path, { force: true });
 		throw error;
 	}
 
@@ -121,12 +121,12 @@ async function beginSecuring(
 	return client.membership.stage({ token });
 }
 
-function agentAddress(given: { readonly "http-addr"?: string }, { env }: CommandIo): string {
-	return given["http-addr"] ?? env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1:8500";
+function agentAddress(flagValues: { readonly "http-addr"?: string }, { env }: CommandIo): string {
+	return flagValues["http-addr"] ?? env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1:8500";
 }
 
 /** Fails if access control would deny requests that programs are still making. */
-async function requireNoRefusals({ membership, acl }: Client): Promise<void> {
+async function requireNoRecentDenials({ membership, acl }: Client): Promise<void> {
 	if ((await membership.stage()).Stage !== "counted") return;
 	const lines = describeRecentDenials(await acl.uses(), (await acl.tokens()).value);
 	if (lines.length === 0) return;
@@ -141,20 +141,20 @@ Run disco acl suggest to get policies that allow them. The next stage can begin 
 
 /** Waits for the agents that are still moving to the current stage. */
 async function waitUntilSettled({ membership }: Client): Promise<ClusterStageReport> {
-	const untilMs = nodeClock.monotonicMs() + movingMsMax;
+	const deadlineMs = nodeClock.monotonicMs() + stageChangeMsMax;
 	for (;;) {
 		const report = await membership.stage();
-		if (!report.Agents.some(({ Moving }) => Moving) || nodeClock.monotonicMs() > untilMs) return report;
+		if (!report.Agents.some(({ Moving }) => Moving) || nodeClock.monotonicMs() > deadlineMs) return report;
 		await pause(pauseMs, nodeClock);
 	}
 }
 
 function formatReport({ Stage: stage, Agents: agents }: ClusterStageReport): string {
 	const head = `Stage ${clusterStages.indexOf(stage) + 1} of ${clusterStages.length}, ${stage}: ${stageDescriptions[stage]}\n`;
-	const unready = agents.filter(({ Lacks: lacks }) => lacks !== "");
+	const unready = agents.filter(({ Lacks: reason }) => reason !== "");
 
 	if (unready.length > 0) {
-		const rows = unready.map(({ Node: node, Lacks: lacks }) => [node, lacks]);
+		const rows = unready.map(({ Node: node, Lacks: reason }) => [node, reason]);
 		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;
 	}
 	if (stage === "counted")

@@ -12,8 +12,8 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
 	let word: string | undefined;
 	let quote = "";
 
-	for (let at = 0; at < line.length; at++) {
-		const char = line.charAt(at);
+	for (let index = 0; index < line.length; index++) {
+		const char = line.charAt(index);
 		if (quote === "" && /[ \t\n]/.test(char)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
@@ -21,12 +21,12 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
 		}
 
 		// Outside of quotes, a backslash escapes any character. Inside double quotes, it escapes only a few.
-		const isEscape = char === "\\" && (quote === "" || (quote === '"' && /["$`\\]/.test(line.charAt(at + 1))));
+		const isEscape = char === "\\" && (quote === "" || (quote === '"' && /["$`\\]/.test(line.charAt(index + 1))));
 
 		word ??= "";
 		if (char === quote) quote = "";
 		else if (quote === "" && (char === "'" || char === '"')) quote = char;
-		else if (isEscape) word += line.charAt(++at);
+		else if (isEscape) word += line.charAt(++index);
 		else word += char;
 	}
 
@@ -39,12 +39,12 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
  * Bash also breaks words at `=`, `:` and an open quotation mark, so `word` may be only the end of the last argument.
  * For `-service=we`, it is `we`, and the completion `-service=web` becomes `web`.
  */
-export function bashReplacements(found: readonly string[], line: string, word: string): readonly string[] {
+export function bashReplacements(completions: readonly string[], line: string, word: string): readonly string[] {
 	const { words, quote } = splitLine(line.slice(0, line.length - word.length));
-	const keptLength = words.at(-1)?.length ?? 0;
+	const prefixLength = words.at(-1)?.length ?? 0;
 
-	return found.flatMap((each) => {
-		const text = each.slice(keptLength);
+	return completions.flatMap((each) => {
+		const text = each.slice(prefixLength);
 		if (quote === "") return text.replace(/[^\w@%+=:,./\u0080-\uffff-]/g, "\\$&");
 
 		// Skip a completion with a character that cannot be escaped inside the open quotation marks.

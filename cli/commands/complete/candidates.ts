@@ -5,7 +5,7 @@ import type { Command, CommandEntry } from "../../command.ts";
 export type NameKind = "service" | "id" | "key";
 
 /** Returns the names of one kind. `options` contains the values of the options on the command line. */
-export type LookUp = (
+export type NameLookup = (
 	kind: NameKind,
 	partialWord: string,
 	options: Readonly<Record<string, string>>,
@@ -46,22 +46,22 @@ const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = 
 export async function findCompletions(
 	words: readonly string[],
 	commands: Readonly<Record<string, CommandEntry>>,
-	lookUp: LookUp,
+	lookUp: NameLookup,
 ): Promise<readonly string[]> {
 	const partialWord = words.at(-1) ?? "";
 	// `disco help kv get` has the same subcommands as `disco kv get`.
 	const isHelp = words[0] === "help" && words.length > 1;
-	const before = words.slice(isHelp ? 1 : 0, -1);
-	const { path, command, rest } = await findCommand(before, commands);
+	const finishedWords = words.slice(isHelp ? 1 : 0, -1);
+	const { path, command, rest } = await findCommand(finishedWords, commands);
 	const flags = command.flags ?? {};
-	const { options, argumentCount, waiting, isEnded } = readWords(rest, flags);
+	const { options, argumentCount, pendingOption, isAfterOptions } = parsePartialLine(rest, flags);
 
-	const lookUpNames = async (place: string, prefix = "") => {
-		const kind = nameKinds[path]?.[place];
+	const lookUpNames = async (position: string, prefix = "") => {
+		const kind = nameKinds[path]?.[position];
 		const found = kind === undefined ? [] : await lookUp(kind, partialWord.slice(prefix.length), options);
 		// A line break or an escape sequence must not reach the shell, and a name that starts with a dash would become an
 		// option.
-		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isEnded || !name.startsWith("-"));
+		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isAfterOptions || !name.startsWith("-"));
 		return found.filter(isUsable).map((name) => `${prefix}${name}`);
 	};
 
@@ -69,10 +69,10 @@ export async function findCompletions(
 		[...new Set(all)].filter((each) => each.startsWith(start));
 
 	// The word is the value of the preceding option, as in `-service we`.
-	if (waiting !== undefined) return matching(await lookUpNames(`-${waiting}`));
+	if (pendingOption !== undefined) return matching(await lookUpNames(`-${pendingOption}`));
 
 	// The word is an option with its value, as in `-service=we`, or the start of an option's name.
-	if (partialWord.startsWith("-") && !isEnded) {
+	if (partialWord.startsWith("-") && !isAfterOptions) {
 		const [prefix, name] = /^--?([^=]+)=/.exec(partialWord) ?? [];
 		if (prefix !== undefined) return matching(await lookUpNames(`-${name}`, prefix));
 		return matching(
@@ -94,8 +94,8 @@ async function findCommand(words: readonly string[], commands: Readonly<Record<s
 	let command: Pick<Command, "flags" | "commands"> = { commands };
 	let depth = 0;
 	for (const word of words) {
-		const known = command.commands ?? {};
-		const entry = Object.hasOwn(known, word) ? known[word] : undefined;
+		const subcommands = command.commands ?? {};
+		const entry = Object.hasOwn(subcommands, word) ? subcommands[word] : undefined;
 		if (entry === undefined) break;
 		command = await entry.load();
 		depth++;
@@ -107,23 +107,23 @@ async function findCommand(words: readonly string[], commands: Readonly<Record<s
  * Parses an unfinished command line, which `parseFlags` would reject. `pendingOption` is the option whose value comes
  * next, and `isAfterOptions` is true after `--`.
  */
-function readWords(words: readonly string[], flags: FlagSpecs) {
+function parsePartialLine(words: readonly string[], flags: FlagSpecs) {
 	const options: Record<string, string> = {};
 	let argumentCount = 0;
-	let waiting: string | undefined;
-	let isEnded = false;
+	let pendingOption: string | undefined;
+	let isAfterOptions = false;
 
 	for (const word of words) {
 		const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-		if (waiting !== undefined) {
-			options[waiting] = word;
-			waiting = undefined;
-		} else if (word === "--" && !isEnded) isEnded = true;
-		else if (name === undefined || isEnded) argumentCount++;
+		if (pendingOption !== undefined) {
+			options[pendingOption] = word;
+			pendingOption = undefined;
+		} else if (word === "--" && !isAfterOptions) isAfterOptions = true;
+		else if (name === undefined || isAfterOptions) argumentCount++;
 		else if (!Object.hasOwn(flags, name) || flags[name]?.kind === "bool") continue;
-		else if (value === undefined) waiting = name;
+		else if (value === undefined) pendingOption = name;
 		else options[name] = value;
 	}
 
-	return { options, argumentCount, waiting, isEnded };
+	return { options, argumentCount, pendingOption, isAfterOptions };
 }

@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { kv } from "../kv.ts";
 import { services } from "../services.ts";
 import { bashReplacements, splitLine } from "./bash-line.ts";
-import { findCompletions, type LookUp } from "./candidates.ts";
+import { findCompletions, type NameLookup } from "./candidates.ts";
 
 const commands = { kv: { summary: "", load: async () => kv }, services: { summary: "", load: async () => services } };
-const lookUp: LookUp = async (kind, _, options) => [
+const lookUp: NameLookup = async (kind, _, options) => [
 	`${kind}${options["token"] ?? ""}`,
 	"-dash",
 	"two\nlines",

@@ -1,7 +1,7 @@
 import type { Command, CommandEntry, CommandIo } from "../../command.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { bashReplacements, splitLine } from "./bash-line.ts";
-import { findCompletions, type LookUp } from "./candidates.ts";
+import { findCompletions, type NameLookup } from "./candidates.ts";
 
 /** The timeout is short because the shell is unresponsive while it waits for the agent. */
 const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
@@ -14,9 +14,9 @@ const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
  * A call without either option may come from the bash script of disco 0.2.0, which evaluates the output as shell code.
  * In that case, the names of services and keys are omitted, because other people choose them.
  */
-export function completeFor(commands: Readonly<Record<string, CommandEntry>>): Command {
+export function createCompleteCommand(commands: Readonly<Record<string, CommandEntry>>): Command {
 	const complete = async ([mode, ...rest]: readonly string[], io: CommandIo) => {
-		if (mode === "-names") return findCompletions(rest.slice(1), commands, agentNames(io));
+		if (mode === "-names") return findCompletions(rest.slice(1), commands, createNameLookup(io));
 
 		if (mode !== "-bash") {
 			const words = mode === "--" ? rest : [mode ?? "", ...rest];
@@ -25,7 +25,7 @@ export function completeFor(commands: Readonly<Record<string, CommandEntry>>): C
 		}
 
 		const { DISCO_LINE: line = "", DISCO_WORD: word = "" } = io.env;
-		const completions = await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io));
+		const completions = await findCompletions(splitLine(line).words.slice(1), commands, createNameLookup(io));
 		return bashReplacements(completions, line, word);
 	};
 
@@ -41,11 +41,11 @@ export function completeFor(commands: Readonly<Record<string, CommandEntry>>): C
  * Returns a function that looks up names on the agent that the command being typed would use. After a failure it
  * returns no names, because an error message would garble the user's command line.
  */
-function agentNames(io: CommandIo): LookUp {
-	return async (kind, begun, options) => {
+function createNameLookup(io: CommandIo): NameLookup {
+	return async (kind, partialWord, options) => {
 		const { withClient } = await import("../../input/client-flags.ts");
 		return withClient(options, io, async ({ agent, catalog, kv }): Promise<readonly string[]> => {
-			if (kind === "key") return (await kv.keys(begun, { ...readOptions, separator: "/" })).value;
+			if (kind === "key") return (await kv.keys(partialWord, { ...readOptions, separator: "/" })).value;
 			if (kind === "service") return Object.keys((await catalog.services(readOptions)).value);
 
 			// With -node, the command refers to another node's services, whose IDs this agent does not know.

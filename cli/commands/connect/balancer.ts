@@ -35,11 +35,11 @@ const avoidMs = 5_000;
  * warnings. Draining and maintenance are critical checks, so such instances get no new connections.
  */
 export function selectTargets(entries: readonly ServiceEntry[]): readonly Target[] {
-	const withStatus = (wanted: "passing" | "warning") =>
+	const withStatus = (status: "passing" | "warning") =>
 		entries.flatMap(({ Node, Service, Checks }) => {
-			if (worstStatus(Checks) !== wanted) return [];
+			if (worstStatus(Checks) !== status) return [];
 
-			const weight = wanted === "passing" ? Service.Weights?.Passing : Service.Weights?.Warning;
+			const weight = status === "passing" ? Service.Weights?.Passing : Service.Weights?.Warning;
 			return {
 				id: `${Node.Node}/${Service.ID}`,
 				host: Service.Address === "" ? Node.Address : Service.Address,
@@ -60,7 +60,7 @@ function worstStatus(checks: ServiceEntry["Checks"]): "critical" | "warning" | "
 
 export function createBalancer(nowMs: () => number, random: () => number): Balancer {
 	let targets: readonly Target[] = [];
-	const open = new Map<string, number>();
+	const openCounts = new Map<string, number>();
 	const avoidedUntilMs = new Map<string, number>();
 
 	return {
@@ -76,18 +76,18 @@ export function createBalancer(nowMs: () => number, random: () => number): Balan
 			const candidates = reachable.length > 0 ? reachable : untried;
 
 			// Include the new connection in each load, so that weights also matter while all instances are idle.
-			const loads = candidates.map(({ id, weight }) => ((open.get(id) ?? 0) + 1) / weight);
+			const loads = candidates.map(({ id, weight }) => ((openCounts.get(id) ?? 0) + 1) / weight);
 			const least = Math.min(...loads);
 			const leastLoaded = candidates.filter((_, index) => loads[index] === least);
 			return leastLoaded[Math.floor(random() * leastLoaded.length)];
 		},
 
-		opened: (id) => void open.set(id, (open.get(id) ?? 0) + 1),
+		opened: (id) => void openCounts.set(id, (openCounts.get(id) ?? 0) + 1),
 
 		closed(id) {
-			const rest = (open.get(id) ?? 0) - 1;
-			if (rest > 0) open.set(id, rest);
-			else open.delete(id);
+			const remaining = (openCounts.get(id) ?? 0) - 1;
+			if (remaining > 0) openCounts.set(id, remaining);
+			else openCounts.delete(id);
 		},
 
 		failed: (id) => void avoidedUntilMs.set(id, nowMs() + avoidMs),

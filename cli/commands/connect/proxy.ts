@@ -22,7 +22,7 @@ export interface PortProxy {
 	 * Stops accepting connections. Open ones may continue for `graceMs` or until `skipGrace` is aborted, and are then
 	 * closed. May be called several times.
 	 */
-	close(graceMs: number, hurry?: AbortSignal): Promise<void>;
+	close(graceMs: number, skipGrace?: AbortSignal): Promise<void>;
 }
 
 /** Number of instances to try for one connection. */
@@ -50,7 +50,7 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 
 			open.add(client);
 			client.on("close", () => open.delete(client));
-			void serve(client, options);
+			void forwardConnection(client, options);
 		},
 	);
 
@@ -62,16 +62,16 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 			return open.size;
 		},
 
-		close(graceMs, hurry) {
+		close(graceMs, skipGrace) {
 			closing ??= new Promise((resolve) => {
 				const destroyAll = () => {
 					for (const socket of open) socket.destroy();
 				};
 				const timer = setTimeout(destroyAll, graceMs);
-				hurry?.addEventListener("abort", destroyAll, { once: true });
+				skipGrace?.addEventListener("abort", destroyAll, { once: true });
 				server.close(() => {
 					clearTimeout(timer);
-					hurry?.removeEventListener("abort", destroyAll);
+					skipGrace?.removeEventListener("abort", destroyAll);
 					resolve();
 				});
 			});
@@ -81,7 +81,7 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 }
 
 /** Forwards a client's connection to an instance, and tries other instances if that one cannot be reached. */
-async function serve(client: Socket, options: ProxyOptions): Promise<void> {
+async function forwardConnection(client: Socket, options: ProxyOptions): Promise<void> {
 	const { balancer, connectTimeoutMs, onRefused } = options;
 	const tried = new Set<string>();
 	let reason = "no instance is healthy";
@@ -149,7 +149,7 @@ function pipeBothWays(client: Socket, upstream: Socket): void {
 	upstream.pipe(client);
 }
 
-const listenReasons: Readonly<Record<string, string>> = {
+const listenErrorTexts: Readonly<Record<string, string>> = {
 	EADDRINUSE: "another program is listening there",
 	EADDRNOTAVAIL: "this machine does not have that address",
 	EACCES: "only root may use this port",
@@ -158,7 +158,7 @@ const listenReasons: Readonly<Record<string, string>> = {
 function listen(server: Server, { host, port }: ProxyOptions["listen"]): Promise<number> {
 	return new Promise((resolve, reject) => {
 		server.once("error", (error) => {
-			const reason = listenReasons[errorCode(error) ?? ""] ?? errorMessage(error);
+			const reason = listenErrorTexts[errorCode(error) ?? ""] ?? errorMessage(error);
 			reject(new DiscoError("LISTEN_FAILED", `cannot listen on ${host}:${port}: ${reason}`, { cause: error }));
 		});
 		server.listen(port, host, () => {

@@ -44,10 +44,10 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 	const { f: files = [], H: hosts = [], "env-file": envFiles = [], profile: profiles = [], timeout = 60_000 } = values;
 
 	// Without -http-addr, the agent in each host's disco container is used, so the other client options would be ignored.
-	const hasAgent = values["http-addr"] !== undefined;
-	const unused = Object.keys(clientFlags).find((name) => name in values && !hasAgent);
-	if (unused !== undefined) throw invalid(`-${unused} needs -http-addr`);
-	if (hasAgent && hosts.length > 1)
+	const hasSeparateAgent = values["http-addr"] !== undefined;
+	const unusableFlag = Object.keys(clientFlags).find((name) => name in values && !hasSeparateAgent);
+	if (unusableFlag !== undefined) throw invalid(`-${unusableFlag} needs -http-addr`);
+	if (hasSeparateAgent && hosts.length > 1)
 		throw invalid("-http-addr cannot be combined with several -H options, because an agent belongs to one host");
 	if ([...hosts, ...files, values.p].includes("")) throw invalid("-H, -f and -p must not be empty");
 	if (files.includes("-")) throw invalid("-f cannot be standard input, because Compose reads the file several times");
@@ -77,13 +77,13 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 		allowsNewMounts: values["allow-new-mounts"] === true,
 		isDryRun: values["dry-run"] === true,
 		isJson: wantsJson(values.format),
-		selection: formatSelection(values),
+		selectionFlags: formatSelectionFlags(values),
 		...taskDefaults,
 		...task,
 	};
 
 	const { runDeploy } = await import("./run.ts");
-	if (!hasAgent) return runDeploy({ ...options, separateAgent: undefined }, io);
+	if (!hasSeparateAgent) return runDeploy({ ...options, separateAgent: undefined }, io);
 	return withClient(values, io, (client) =>
 		runDeploy({ ...options, separateAgent: new DirectAgent(client, new Maintenance(client)) }, io),
 	);
@@ -93,7 +93,7 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
  * Formats the options that select the project and its hosts, for use in the commands that error messages suggest.
  * `-token` is omitted, because the result is printed.
  */
-function formatSelection(values: Values): string {
+function formatSelectionFlags(values: Values): string {
 	const names = ["f", "p", "env-file", "profile", "H", "http-addr"] as const;
 	return names.flatMap((name) => [values[name] ?? []].flat().map((value) => `-${name} ${shellWord(value)}`)).join(" ");
 }

@@ -28,6 +28,6 @@ export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGene
 }
 
 /** Returns a copy of the context whose signal is never aborted, for steps that Ctrl-C must not cut short. */
-export function uninterrupted<Given extends Context>(context: Given): Given {
+export function uninterrupted<AnyContext extends Context>(context: AnyContext): AnyContext {
 	return { ...context, signal: new AbortController().signal };
 }

@@ -8,26 +8,26 @@ import { onAllHosts, type Session } from "./session.ts";
 import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
-import { planProject, settleRecreations } from "./steps/survey.ts";
+import { planProject, cleanUpRecreations } from "./steps/survey.ts";
 
 /** Brings the project's containers in line with its Compose file. */
 export async function deployProject(session: Session): Promise<Report> {
-	const { project, hosts, journal, choices, output } = session;
+	const { project, hosts, journal, userOptions, output } = session;
 	const releases = await Releases.read(project, hosts, journal);
 
-	const elsewhere = releases.findElsewhere();
-	if (elsewhere.length > 0)
+	const onUnlistedHosts = releases.findOnUnlistedHosts();
+	if (onUnlistedHosts.length > 0)
 		output.warn(
-			`not updating ${elsewhere.join(", ")}, which ran in the last release, because only the hosts listed with -H are changed`,
+			`not updating ${onUnlistedHosts.join(", ")}, which ran in the last release, because only the hosts listed with -H are changed`,
 		);
 
-	if (!choices.isDryRun) {
-		await releases.keepRunning();
-		await onAllHosts(hosts, (host) => fetchImages(project, host, choices, session));
-		await onAllHosts(hosts, (host) => settleRecreations(project, host, session));
+	if (!userOptions.isDryRun) {
+		await releases.preserveRunningImages();
+		await onAllHosts(hosts, (host) => fetchImages(project, host, userOptions, session));
+		await onAllHosts(hosts, (host) => cleanUpRecreations(project, host, session));
 	}
 
-	const plan = { ...(await planProject(session, () => project)), ahead: await releases.findAhead() };
+	const plan = { ...(await planProject(session, () => project)), unreleased: await releases.findUnreleased() };
 	const { report, isCommitted } = await executePlan(plan, session);
 	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan), session), session);
 	return report;
@@ -48,17 +48,17 @@ function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
 	const listKeys = ({ node }: Host, containers: readonly Container[]) =>
 		containers.map((each) => `${serviceName(each)}@${node}`);
 	// Pairs the key of each obsolete container with the key of its replacement. They differ if the service was renamed.
-	const successors = targets.flatMap(({ host, obsolete, key }) =>
-		listKeys(host, obsolete).map((old) => [old, key] as const),
+	const keyPairs = targets.flatMap(({ host, obsolete, key }) =>
+		listKeys(host, obsolete).map((previousKey) => [previousKey, key] as const),
 	);
 	const replaced = targets.filter(({ action }) => isReplacement(action));
 
 	return {
 		removed: [
-			...successors.map(([old]) => old),
+			...keyPairs.map(([previousKey]) => previousKey),
 			...orphans.flatMap(({ host, containers }) => listKeys(host, containers)),
 		],
-		renamed: new Map(successors),
+		renamed: new Map(keyPairs),
 		hasNewSettings: replaced.length > 0 && !replaced.some(({ hasNewImage }) => hasNewImage),
 	};
 }

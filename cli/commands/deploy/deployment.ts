@@ -1,7 +1,7 @@
 import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { uninterrupted } from "./context.ts";
-import { describeContainers, describeOutages, describeRollback, reportService, summarizeTargets } from "./describe.ts";
+import { describeContainers, describeOutages, describeRollback, createServiceReport, summarizeTargets } from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
 import { formatSeconds, type Report, type ServiceReport } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
@@ -29,14 +29,14 @@ export class Deployment {
 	readonly #run: Run;
 	readonly #recovery: Recovery;
 	/** The command-line options that select this project and its hosts, for use in suggested commands. */
-	readonly #selection: string;
+	readonly #selectionFlags: string;
 
 	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
 		this.#plan = plan;
 		this.#sequence = new Sequence(plan, run);
 		this.#run = uninterrupted(this.#sequence.run);
-		this.#recovery = new Recovery(this.#sequence.begun, this.#run);
-		this.#selection = selection;
+		this.#recovery = new Recovery(this.#sequence.startedRollouts, this.#run);
+		this.#selectionFlags = selection;
 	}
 
 	/** Whether the deployment has passed the point at which it could still be rolled back. */
@@ -59,18 +59,18 @@ export class Deployment {
 
 	async #succeed(startMs: number): Promise<Report> {
 		const { routes, output, clock } = this.#run;
-		const ignored = this.#sequence.begun.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
+		const toleratedFailure = this.#sequence.startedRollouts.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
 
-		const { outages, doubts, gone } = await routes.findOutages(settleMs, this.#run);
-		for (const route of gone) output.line(`Warning: no container serves ${route} any more`);
-		for (const { route, reason } of doubts)
+		const { outages, failingProbes, removedRoutes } = await routes.findOutages(settleMs, this.#run);
+		for (const route of removedRoutes) output.line(`Warning: no container serves ${route} any more`);
+		for (const { route, reason } of failingProbes)
 			output.warn(
 				`${route} works for visitors, but its probe fails, as it did before the deployment (${reason}); specify another path with ROUTE_PROBE`,
 			);
 
-		if (ignored !== undefined) {
-			const text = `Deployed, although ${ignored.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
-			return this.#finish("failed", text, ignored.message);
+		if (toleratedFailure !== undefined) {
+			const text = `Deployed, although ${toleratedFailure.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
+			return this.#finish("failed", text, toleratedFailure.message);
 		}
 		if (outages.length > 0) {
 			const advice = "Fix it, or specify a working path with ROUTE_PROBE.";
@@ -81,7 +81,7 @@ export class Deployment {
 
 	/** Rolls back after a failure, as far as that is safe, and reports the state in which the project is left. */
 	async #fail(error: DiscoError): Promise<Report> {
-		const { begun, isCommitted } = this.#sequence;
+		const { startedRollouts, isCommitted } = this.#sequence;
 		const { output, journal, routes } = this.#run;
 		printError(error, output);
 
@@ -91,17 +91,17 @@ export class Deployment {
 		const cause = isSafeToStore ? error.message : "a host or a balancer failed";
 		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
 
-		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
-		const mustPause = culprits.some(({ target }) => target.service.failureAction === "pause");
+		const failedRollouts = startedRollouts.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
+		const mustPause = failedRollouts.some(({ target }) => target.service.failureAction === "pause");
 		routes.forgetNewVersion();
-		await this.#attempt(() =>
-			mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets, culprits),
+		await this.#tryStep(() =>
+			mustPause ? this.#recovery.pause(failedRollouts) : this.#recovery.rollBack(this.#plan.targets, failedRollouts),
 		);
-		await this.#attempt(() => this.#restoreRoutes());
+		await this.#tryStep(() => this.#restoreRoutes());
 
-		const services = begun.filter(({ target }) => !isTask(target)).map(({ target }) => target);
+		const services = startedRollouts.filter(({ target }) => !isTask(target)).map(({ target }) => target);
 		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
-		const outages = await this.#attempt(() => this.#findOutages());
+		const outages = await this.#tryStep(() => this.#findOutages());
 		if (outages === undefined)
 			return this.#finish("failed", `${unfinishedAdvice} The state of the routes is unknown.`, cause);
 		if (outages.length > 0)
@@ -109,13 +109,13 @@ export class Deployment {
 
 		// Check for a failed version that was not rolled back, although a previous version exists that the user could
 		// return to.
-		const hasReplaced = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
-		const keptFailure = culprits
+		const hasStoppedPrevious = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
+		const notRolledBack = failedRollouts
 			.filter(({ target }) => target.key in journal.pending)
-			.find((rollout) => hasReplaced(rollout) || this.#plan.ahead?.includes(rollout.target.key));
-		if (keptFailure !== undefined) {
+			.find((rollout) => hasStoppedPrevious(rollout) || this.#plan.unreleased?.includes(rollout.target.key));
+		if (notRolledBack !== undefined) {
 			const pauseNote = mustPause ? "Paused because failure_action is set to pause. " : "";
-			const state = `${pauseNote}The failed version of ${keptFailure.target.service.name} is still deployed.`;
+			const state = `${pauseNote}The failed version of ${notRolledBack.target.service.name} is still deployed.`;
 			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
 		}
 
@@ -142,20 +142,20 @@ export class Deployment {
 
 		// A restored version needs time to start, so wait for it as long as for a new one. If nothing was restored, there
 		// is no reason to wait that long.
-		const isRestored = [...this.#recovery.fates.values()].some((fate) => fate === "rolled back");
-		const { outages, worse } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
+		const isRestored = [...this.#recovery.rollbackResults.values()].some((result) => result === "rolled back");
+		const { outages, degraded } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
 
 		// Keep one entry per route. An outage takes precedence.
-		const found = [...new Map([...worse, ...outages].map((outage) => [outage.route, outage])).values()];
+		const found = [...new Map([...degraded, ...outages].map((outage) => [outage.route, outage])).values()];
 		if (found.length > 0) return found;
 
 		// The balancers know no route for a service that has never run, so look for such services separately.
 		const missing: Outage[] = [];
-		for (const { target } of this.#sequence.begun) {
-			const isRolledBack = this.#recovery.fates.get(target) === "rolled back";
+		for (const { target } of this.#sequence.startedRollouts) {
+			const isRolledBack = this.#recovery.rollbackResults.get(target) === "rolled back";
 			const shouldServe = !isRolledBack && target.hasRoute && target.service.replicas > 0;
 			if (shouldServe && !(await readContainers(target)).some(isRunning))
-				missing.push({ route: target.service.name + target.where, reason: "it has no running container" });
+				missing.push({ route: target.service.name + target.onHost, reason: "it has no running container" });
 		}
 		return missing;
 	}
@@ -165,34 +165,34 @@ export class Deployment {
 	 * `disco deploy`.
 	 */
 	#advise(outages: readonly Outage[], isUnfinished: boolean): string {
-		const command = (name: string, ...words: readonly string[]) =>
-			["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
+		const formatCommand = (name: string, ...words: readonly string[]) =>
+			["disco", name, this.#selectionFlags, ...words].filter(Boolean).join(" ");
 
-		const kept = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
-		const replaced = kept.filter(({ previous, obsolete }) =>
+		const unfinished = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
+		const replaced = unfinished.filter(({ previous, obsolete }) =>
 			previous.some((each) => isRunning(each) && isAmong(obsolete, each)),
 		);
-		const withNewImage = kept.filter(
-			(target) => (target.hasNewImage && replaced.includes(target)) || this.#plan.ahead?.includes(target.key),
+		const withNewImage = unfinished.filter(
+			(target) => (target.hasNewImage && replaced.includes(target)) || this.#plan.unreleased?.includes(target.key),
 		);
 		const upgraded = [...new Set(withNewImage.map(({ service }) => service.name))];
 
-		if (upgraded.length > 0) return `To run the previous image again: ${command("rollback", ...upgraded)}`;
+		if (upgraded.length > 0) return `To run the previous image again: ${formatCommand("rollback", ...upgraded)}`;
 		if (replaced.length > 0)
-			return `To return to the previous version, restore the previous Compose file, and run: ${command("deploy")}`;
-		if (isUnfinished) return `No working version exists. Fix the cause, and run: ${command("deploy")}`;
+			return `To return to the previous version, restore the previous Compose file, and run: ${formatCommand("deploy")}`;
+		if (isUnfinished) return `No working version exists. Fix the cause, and run: ${formatCommand("deploy")}`;
 
 		const wasDown = outages.every(({ route }) => this.#run.routes.baseline.routes.get(route)?.probe?.State === "fails");
 		const reason = wasDown
 			? "The outage began before this deployment."
 			: "The previous version is running, but its data may have changed.";
-		return `${reason} Fix the cause, and run: ${command("deploy")}`;
+		return `${reason} Fix the cause, and run: ${formatCommand("deploy")}`;
 	}
 
 	/** Warns about failed requests if a stop-first update made the balancers hold requests, which may have timed out. */
 	async #reportFailedRequests(): Promise<void> {
-		const hasHeld = this.#sequence.begun.some((rollout) => rollout instanceof StopFirst);
-		const failed = hasHeld ? await this.#run.routes.countFailures() : 0;
+		const hasHeldRequests = this.#sequence.startedRollouts.some((rollout) => rollout instanceof StopFirst);
+		const failed = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
 		if (failed > 0)
 			this.#run.output.warn(
 				`${failed} ${failed === 1 ? "request" : "requests"} failed during this deployment; if requests timed out while waiting for a container to start, raise ROUTE_HOLD`,
@@ -200,7 +200,7 @@ export class Deployment {
 	}
 
 	/** Runs a step and prints its error instead of throwing it, because the remaining steps are still needed. */
-	async #attempt<Result>(step: () => Promise<Result>): Promise<Result | undefined> {
+	async #tryStep<Result>(step: () => Promise<Result>): Promise<Result | undefined> {
 		try {
 			return await step();
 		} catch (error) {
@@ -224,7 +224,7 @@ export class Deployment {
 			.finish(outcome, cause === undefined ? `${verb} ${change}` : `${verb}: ${cause}. Change: ${change}`)
 			.catch((error: unknown) => output.warn(`failed to record the result: ${errorMessage(error)}`));
 
-		await this.#attempt(() => this.#reportFailedRequests());
+		await this.#tryStep(() => this.#reportFailedRequests());
 
 		const needsOverview = outcome === "failed" || (outcome === "rolled-back" && changed.length > 1);
 		if (needsOverview) output.line("Current state:");
@@ -232,13 +232,13 @@ export class Deployment {
 		const services: ServiceReport[] = [];
 		for (const target of targets) {
 			// If the host does not respond, the report lists the containers as unknown.
-			const report = reportService(target, await readContainers(target).catch(() => undefined));
+			const report = createServiceReport(target, await readContainers(target).catch(() => undefined));
 			services.push(report);
 			if (!needsOverview || target.action === "none") continue;
 
-			const hasBegun = this.#sequence.begun.some((each) => each.target === target);
-			const fate = this.#recovery.fates.get(target) ?? (hasBegun ? "not rolled back" : "untouched");
-			output.line(`  ${target.service.name}${target.where}: ${describeContainers(report.Containers)}; ${fate}`);
+			const hasBegun = this.#sequence.startedRollouts.some((each) => each.target === target);
+			const result = this.#recovery.rollbackResults.get(target) ?? (hasBegun ? "not rolled back" : "untouched");
+			output.line(`  ${target.service.name}${target.onHost}: ${describeContainers(report.Containers)}; ${result}`);
 		}
 		return { Outcome: outcome, Text: text, Services: services };
 	}

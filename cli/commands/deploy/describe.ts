@@ -1,7 +1,7 @@
 import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
 import { isReplacement, rollbackObstacle } from "./plan/plan.ts";
-import { keptRepository } from "./plan/releases.ts";
+import { releaseRepository } from "./plan/releases.ts";
 import type { Outage } from "./steps/routes.ts";
 import type { Target } from "./steps/target.ts";
 
@@ -13,7 +13,7 @@ const outagesMax = 3;
  * happens after a failure. `all` is used only to align the headings.
  */
 export function describeTarget(target: Target, all: readonly Target[]): readonly string[] {
-	const title = ({ service, where }: Target) => service.name + where;
+	const title = ({ service, onHost }: Target) => service.name + onHost;
 	const width = Math.max(...all.map((each) => title(each).length));
 	const heading = `${title(target).padEnd(width)}   ${describeChange(target)}`;
 	if (!isReplacement(target.action)) return [heading];
@@ -22,15 +22,15 @@ export function describeTarget(target: Target, all: readonly Target[]): readonly
 	const previousNames = [...new Set(obsolete.map(serviceName))].filter((name) => name !== service.name);
 	const details = [
 		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the Compose file no longer defines`,
-		changes.variables.length > 0 && `changed variables: ${listSome(changes.variables)}`,
-		changes.mounts.length > 0 && `changed mounts: ${listSome(changes.mounts)}`,
+		changes.variables.length > 0 && `changed variables: ${formatShortList(changes.variables)}`,
+		changes.mounts.length > 0 && `changed mounts: ${formatShortList(changes.mounts)}`,
 		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
 		`after a failure: ${describeFailureAction(target)}`,
 	];
 	return [heading, ...details.flatMap((line) => (line ? `  ${line}` : []))];
 }
 
-function listSome(names: readonly string[]): string {
+function formatShortList(names: readonly string[]): string {
 	return names.slice(0, namesMax).join(", ") + (names.length > namesMax ? ` and ${names.length - namesMax} more` : "");
 }
 
@@ -81,12 +81,12 @@ export function describeRollback(targets: readonly Target[]): string {
 	const retagged = targets.filter(
 		({ previous, service }) => previous.length > 0 && listImages(previous) !== service.image,
 	);
-	const wanted = [...new Set(retagged.map(({ service }) => service.image))];
+	const newImages = [...new Set(retagged.map(({ service }) => service.image))];
 	const serving = listImages(retagged.flatMap(({ previous }) => previous));
-	if (wanted.length !== 1 || serving.includes(`${keptRepository}/`))
+	if (newImages.length !== 1 || serving.includes(`${releaseRepository}/`))
 		return "Rolled back: the previous version is serving. Your files still describe the new one.";
 
-	return `Rolled back: ${serving} is serving. The Compose project still names ${wanted[0]}.`;
+	return `Rolled back: ${serving} is serving. The Compose project still names ${newImages[0]}.`;
 }
 
 export function describeOutages(outages: readonly Outage[]): string {
@@ -102,7 +102,7 @@ export function describeContainers(containers: ServiceReport["Containers"]): str
 	return containers.map(({ Name, Image, State }) => `${Name} (${Image}, ${State})`).join(", ") || "no container";
 }
 
-export function reportService(
+export function createServiceReport(
 	{ service, host, action, reason }: Target,
 	containers: readonly Container[] | undefined,
 ): ServiceReport {

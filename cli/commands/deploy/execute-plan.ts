@@ -1,5 +1,5 @@
 import { Deployment } from "./deployment.ts";
-import { describeOutages, describeTarget, reportService } from "./describe.ts";
+import { describeOutages, describeTarget, createServiceReport } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import type { Session } from "./session.ts";
@@ -14,7 +14,7 @@ import type { Plan } from "./steps/sequence.ts";
  * plan.
  */
 export async function executePlan(plan: Plan, session: Session): Promise<{ report: Report; isCommitted: boolean }> {
-	const { project, journal, choices, output } = session;
+	const { project, journal, userOptions, output } = session;
 	const { hosts, targets } = plan;
 	const changes = targets.filter(({ action }) => action !== "none");
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
@@ -25,7 +25,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	if (changes.some(({ hasRoute }) => hasRoute)) await readCompleteReport(hosts[0].agent, [project.name], session);
 
 	const hasWork = changes.length + orphans.length > 0;
-	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
+	if (userOptions.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
 
 	// Containers that an interrupted run has started may be broken, so they must not be part of the baseline.
 	const unproven = targets.flatMap(({ containers, previous }) => containers.filter((each) => !isAmong(previous, each)));
@@ -49,18 +49,18 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 
 	const { clock, signal, readyMs, startMs } = session;
 	const run = { clock, signal, readyMs, output, journal, routes, project: project.name };
-	const deployment = new Deployment(plan, run, choices.selection);
+	const deployment = new Deployment(plan, run, userOptions.selectionFlags);
 	return { report: await deployment.run(startMs), isCommitted: deployment.isCommitted };
 }
 
 function printPlan({ targets, orphans }: Plan, hasWork: boolean, { output }: Session): Report {
 	for (const line of targets.flatMap((target) => describeTarget(target, targets))) output.line(line);
-	for (const { containers, where } of orphans) output.line(`Would remove ${listNames(containers)}${where}.`);
+	for (const { containers, onHost } of orphans) output.line(`Would remove ${listNames(containers)}${onHost}.`);
 
 	const isUpToDate = !hasWork && !targets.some(({ isImageUnknown }) => isImageUnknown);
 	return {
 		Outcome: isUpToDate ? "unchanged" : "planned",
 		Text: isUpToDate ? "Everything is up to date." : "This was a dry run. Nothing was pulled, built or changed.",
-		Services: targets.map((target) => reportService(target, target.containers)),
+		Services: targets.map((target) => createServiceReport(target, target.containers)),
 	};
 }

@@ -10,7 +10,7 @@ import { deployError } from "./errors.ts";
  * Signals within this time of the first one are treated as duplicates. Under `npx`, each Ctrl-C arrives twice: once
  * from the terminal, and once forwarded by `npx`.
  */
-const duplicateMs = 500;
+const duplicateSignalMs = 500;
 
 /** The errors of a write to a terminal, pipe or socket whose other end is closed. */
 const closedOutputCodes = ["EIO", "EPIPE", "ECONNRESET"];
@@ -34,12 +34,12 @@ export interface Interruption {
 export function watchInterruption(io: CommandIo): Interruption {
 	const controller = new AbortController();
 	const interrupt = () => controller.abort(deployError("the command was interrupted"));
-	let firstMs: number | undefined;
+	let firstSignalAtMs: number | undefined;
 
 	function onStop(signal: NodeJS.Signals): void {
-		firstMs ??= performance.now();
+		firstSignalAtMs ??= performance.now();
 		interrupt();
-		if (performance.now() - firstMs < duplicateMs) return;
+		if (performance.now() - firstSignalAtMs < duplicateSignalMs) return;
 
 		release();
 		process.kill(process.pid, signal);

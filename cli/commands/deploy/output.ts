@@ -41,7 +41,7 @@ export class Output {
 	readonly #io: CommandIo;
 	readonly #isJson: boolean;
 	readonly #lines: string[] = [];
-	#waiting: { end(): void } | undefined;
+	#progressTimer: { end(): void } | undefined;
 
 	constructor(io: CommandIo, isJson: boolean) {
 		this.#io = io;
@@ -49,7 +49,7 @@ export class Output {
 	}
 
 	line(text: string): void {
-		this.#waiting?.end();
+		this.#progressTimer?.end();
 		const line = oneLine(text);
 		this.#lines.push(line);
 
@@ -62,17 +62,17 @@ export class Output {
 	 * commands.
 	 */
 	details(texts: readonly string[]): void {
-		for (const line of texts.flatMap((text) => this.#clean(text))) this.line(`    | ${line.slice(0, detailLengthMax)}`);
+		for (const line of texts.flatMap((text) => this.#sanitize(text))) this.line(`    | ${line.slice(0, detailLengthMax)}`);
 	}
 
 	warn(text: string): void {
-		this.line(`Warning: ${this.#clean(text).join(" ")}`);
+		this.line(`Warning: ${this.#sanitize(text).join(" ")}`);
 	}
 
 	/** On a terminal, shows the current activity and a running timer until the next line is printed. */
-	waiting(what: string): void {
-		this.#waiting?.end();
-		this.#waiting = showElapsedTime(oneLine(what).slice(0, (this.#io.columns || 80) - 10));
+	showWaiting(activity: string): void {
+		this.#progressTimer?.end();
+		this.#progressTimer = showElapsedTime(oneLine(activity).slice(0, (this.#io.columns || 80) - 10));
 	}
 
 	finish(report: Report): void {
@@ -81,9 +81,9 @@ export class Output {
 	}
 
 	/** Reports the error of a run that stopped before changing anything. */
-	refuse(reason: string): void {
-		this.#waiting?.end();
-		const text = this.#clean(reason).map(oneLine).join("\n  ");
+	reportRejection(reason: string): void {
+		this.#progressTimer?.end();
+		const text = this.#sanitize(reason).map(oneLine).join("\n  ");
 		this.#io.stderr(`Error: ${text}\n`);
 		this.#printJson({ Outcome: "refused", Text: text, Services: [] });
 	}
@@ -93,7 +93,7 @@ export class Output {
 	}
 
 	/** Removes secrets and terminal escape sequences from another program's text, and splits it into lines. */
-	#clean(text: string): readonly string[] {
+	#sanitize(text: string): readonly string[] {
 		return this.redactor.redact(stripVTControlCharacters(text)).replaceAll("\t", "  ").trimEnd().split(/\r?\n/);
 	}
 }

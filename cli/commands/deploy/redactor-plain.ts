@@ -39,7 +39,7 @@ const domainPattern = /(?:[a-z\d-]+\.)+[a-z][a-z\d-]*/gi;
 const readableDomainPattern = /^(?:[a-z-]+\d{0,2}\.)+[a-z]+$/;
 
 /** Decides which variable values are safe to show, so that redacted errors and log lines stay readable. */
-export class PlainValues {
+export class SafeValues {
 	/** The names of the project, its services and their images. */
 	readonly #projectNames = new Set<string>();
 	/** The domains at which the project's routes are published. */

@@ -50,7 +50,7 @@ it("shows the project's images and the domains in its labels", () => {
 	const labels = { "traefik.http.routers.web.rule": "Host(`shop.example.net`) && Header(`X`, `sword.fish`)" };
 	const redactor = new Redactor();
 	redactor.add({ TAG: "2024.10.1", SITE: "shop.example.net", GATE: "sword.fish" });
-	redactor.showNamesOf(
+	redactor.allowProjectNames(
 		parseProject(JSON.stringify({ name: "shop", services: { web: { image: "shop:2024.10.1", labels } } })),
 	);
 

@@ -1,7 +1,7 @@
 import { unescape as percentDecode } from "node:querystring";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import type { Project, Variables } from "./plan/project.ts";
-import { PlainValues } from "./redactor-plain.ts";
+import { SafeValues } from "./redactor-plain.ts";
 
 /** Shorter values, such as `1` or `true`, are not hidden, because they also occur in unrelated text. */
 const lengthMin = 8;
@@ -9,14 +9,14 @@ const lengthMin = 8;
 const secretLengthMin = 3;
 
 /** Words that contain `key` or `pass`, but do not indicate a secret when they occur in a variable's name. */
-const lookalikes = /keycloak|keyboard|passenger|bypass/gi;
-const switchValue = /^(?:true|false|yes|off)$/i;
+const harmlessWordsPattern = /keycloak|keyboard|passenger|bypass/gi;
+const booleanValuePattern = /^(?:true|false|yes|off)$/i;
 
 /** Returns whether a variable's name suggests that its value is a secret. */
 export const isSecretName = (name: string) =>
-	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name.replace(lookalikes, ""));
+	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name.replace(harmlessWordsPattern, ""));
 
-interface Value {
+interface VariableValue {
 	readonly name: string;
 	readonly text: string;
 	/** True if the value must be hidden even if it looks harmless. */
@@ -28,18 +28,18 @@ interface Value {
  * may contain a secret, so all values are hidden except very short ones and those that `SafeValues` recognizes.
  */
 export class Redactor {
-	readonly #values = new Map<string, Value>();
-	readonly #plain = new PlainValues();
+	readonly #values = new Map<string, VariableValue>();
+	readonly #safeValues = new SafeValues();
 
 	/** Registers variables whose values `redact` must hide. Each line of a multi-line value is hidden separately. */
 	add(variables: Partial<Variables> = {}): void {
-		this.#plain.addRoutes(variables);
+		this.#safeValues.addRoutes(variables);
 
 		for (const [name, value] of Object.entries(variables)) {
 			const isSecret = isSecretName(name);
 			const hiddenLengthMin = isSecret ? secretLengthMin : lengthMin;
 			for (const text of (value ?? "").split(/\r?\n/)) {
-				if (text.length >= hiddenLengthMin && !switchValue.test(text)) this.#remember({ name, text, isSecret });
+				if (text.length >= hiddenLengthMin && !booleanValuePattern.test(text)) this.#remember({ name, text, isSecret });
 			}
 
 			// A program that has parsed a URL may print its password alone.
@@ -49,8 +49,8 @@ export class Redactor {
 	}
 
 	/** Keeps the project's names, images and domains readable, unless a secret has the same value. */
-	showNamesOf(project: Project): void {
-		this.#plain.addProject(project);
+	allowProjectNames(project: Project): void {
+		this.#safeValues.addProject(project);
 	}
 
 	redact(text: string): string {
@@ -67,7 +67,7 @@ export class Redactor {
 		return hidePasswords(result);
 	}
 
-	#remember(value: Value): void {
+	#remember(value: VariableValue): void {
 		this.#values.set(`${value.name}=${value.text}`, value);
 	}
 
@@ -78,7 +78,7 @@ export class Redactor {
 	#hiddenSpellings(): ReadonlyMap<string, string> {
 		const names = new Map<string, string>();
 		for (const { name, text, isSecret } of this.#values.values()) {
-			if (!isSecret && this.#plain.isSafeToShow(name, text)) continue;
+			if (!isSecret && this.#safeValues.isSafeToShow(name, text)) continue;
 
 			const inJson = JSON.stringify(text).slice(1, -1);
 			for (const spelling of [text, inJson, encodeURIComponent(text)]) names.set(spelling, name);

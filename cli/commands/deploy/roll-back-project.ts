@@ -9,24 +9,24 @@ import { differsFromRelease, type Release, type ReleasedImages, undoReleases } f
 import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
-import { planProject, settleRecreations } from "./steps/survey.ts";
+import { planProject, cleanUpRecreations } from "./steps/survey.ts";
 
 /**
  * Deploys the images of the newest release that differs from what is running now. The settings still come from the
  * current Compose file, and jobs such as migrations do not run.
  */
 export async function rollBackProject(session: Session): Promise<Report> {
-	const { project, hosts, journal, choices, output } = session;
+	const { project, hosts, journal, userOptions, output } = session;
 	const releases = await Releases.read(project, hosts, journal);
-	if (!choices.isDryRun) {
-		await releases.keepRunning();
-		await onAllHosts(hosts, (host) => settleRecreations(project, host, session));
+	if (!userOptions.isDryRun) {
+		await releases.preserveRunningImages();
+		await onAllHosts(hosts, (host) => cleanUpRecreations(project, host, session));
 	}
 
-	const current = await releases.readPresent();
+	const current = await releases.readCurrentImages();
 	const release = releases.list.find((each) => differsFromRelease(current, each));
 	if (release === undefined) {
-		const subject = choices.services.join(", ") || project.name;
+		const subject = userOptions.services.join(", ") || project.name;
 		throw deployError(
 			`no recorded release of ${subject} differs from the images that are running now; run disco rollback -list to see the releases`,
 		);
@@ -36,9 +36,9 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	if (releases.list[0]?.HasNewSettings)
 		output.warn("the last deployment changed only settings, which a rollback does not restore");
 
-	const elsewhere = releases.findElsewhere();
-	if (elsewhere.length > 0)
-		output.warn(`not rolling back ${elsewhere.join(", ")}, because only the hosts listed with -H are changed`);
+	const onUnlistedHosts = releases.findOnUnlistedHosts();
+	if (onUnlistedHosts.length > 0)
+		output.warn(`not rolling back ${onUnlistedHosts.join(", ")}, because only the hosts listed with -H are changed`);
 
 	const plan = await planRollback(release, current, session);
 	const { report, isCommitted } = await executePlan(plan, session);
@@ -62,9 +62,9 @@ export async function rollBackProject(session: Session): Promise<Report> {
  * may be unable to read the current data. Fails if nothing else is left to roll back.
  */
 async function planRollback(release: Release, current: ReleasedImages, session: Session): Promise<Plan> {
-	const plan = await planImages(release, current, [], session);
+	const plan = await planWithReleaseImages(release, current, [], session);
 	const databases = plan.targets.filter(
-		(target) => rollbackObstacle(target) !== undefined && !session.choices.services.includes(target.service.name),
+		(target) => rollbackObstacle(target) !== undefined && !session.userOptions.services.includes(target.service.name),
 	);
 	if (databases.length === 0) return plan;
 
@@ -74,14 +74,14 @@ async function planRollback(release: Release, current: ReleasedImages, session: 
 	if (!hasOtherChanges) throw deployError(reason);
 
 	session.output.warn(reason);
-	return planImages(release, current, names, session);
+	return planWithReleaseImages(release, current, names, session);
 }
 
 /**
  * Plans a deployment of the release's images, except for the services in `skipped`. Each host gets its own copy of the
  * project, because the hosts may have run different images.
  */
-async function planImages(
+async function planWithReleaseImages(
 	release: Release,
 	current: ReleasedImages,
 	skipped: readonly string[],
@@ -89,9 +89,9 @@ async function planImages(
 ): Promise<Plan> {
 	const projects = new Map<Host, Project>();
 
-	const hosts = await onAllHosts(session.hosts, async (given) => {
-		const services = await chooseServices(given, release, current, skipped, session);
-		const host = { ...given, compose: await given.compose.withImages(services) };
+	const hosts = await onAllHosts(session.hosts, async (originalHost) => {
+		const services = await chooseServices(originalHost, release, current, skipped, session);
+		const host = { ...originalHost, compose: await originalHost.compose.withImages(services) };
 		projects.set(host, { ...session.project, services });
 		return host;
 	});
@@ -117,14 +117,14 @@ async function chooseServices(
 		if (currentImage === undefined) continue;
 
 		const releasedImage = skipped.includes(service.name) ? undefined : release.Images[key];
-		const wanted = releasedImage ?? currentImage;
+		const targetImage = releasedImage ?? currentImage;
 		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
-		if (wanted.Id === currentImage.Id && !mustRestart) continue;
+		if (targetImage.Id === currentImage.Id && !mustRestart) continue;
 
-		const image = await findImageName(host.engine, project.name, wanted);
+		const image = await findImageName(host.engine, project.name, targetImage);
 		if (image === undefined)
 			throw deployError(
-				`cannot roll back ${service.name} to the release from ${release.Time}: the image ${wanted.Name} no longer exists on ${host.node}`,
+				`cannot roll back ${service.name} to the release from ${release.Time}: the image ${targetImage.Name} no longer exists on ${host.node}`,
 			);
 		chosen.push({ ...service, image });
 	}
@@ -134,7 +134,7 @@ async function chooseServices(
 /** Prints the recorded releases, newest first. */
 export async function listReleases({ project, hosts, journal, output }: Session): Promise<Report> {
 	const releases = await Releases.read(project, hosts, journal);
-	const current = await releases.readPresent();
+	const current = await releases.readCurrentImages();
 
 	for (const release of releases.list) {
 		const marks = [

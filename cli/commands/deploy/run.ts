@@ -14,12 +14,12 @@ import { Output } from "./output.ts";
 import type { Project } from "./plan/project.ts";
 import { listReleases, rollBackProject } from "./roll-back-project.ts";
 import { readSecretFiles } from "./secret-files.ts";
-import type { Choices, Session } from "./session.ts";
+import type { UserOptions, Session } from "./session.ts";
 import { Journal } from "./steps/journal.ts";
 
 const tasks = { deploy: deployProject, rollback: rollBackProject, list: listReleases };
 
-export interface DeployOptions extends Choices {
+export interface DeployOptions extends UserOptions {
 	readonly task: keyof typeof tasks;
 	readonly files: readonly string[];
 	readonly envFiles: readonly string[];
@@ -48,7 +48,7 @@ export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<
 		return report.Outcome === "failed" || report.Outcome === "rolled-back" ? 1 : 0;
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
-		output.refuse(error.message);
+		output.reportRejection(error.message);
 		return 1;
 	} finally {
 		for (const closed of await Promise.allSettled(opened.map(async (each) => each.close()))) {
@@ -67,7 +67,7 @@ async function openSession(options: DeployOptions, opened: { close(): unknown }[
 	const startMs = context.clock.monotonicMs();
 	let project = await readProject(options, context);
 
-	context.output.waiting("connecting");
+	context.output.showWaiting("connecting");
 	const hosts = await connectHosts(options.hosts, { ...options, project: project.name, opened, context });
 	const user = env["SUDO_USER"] ?? env["USER"] ?? env["USERNAME"] ?? `process ${process.pid}`;
 	const journal = new Journal(hosts[0].agent, project.name, `${user}@${hostname()}`, context);
@@ -80,7 +80,7 @@ async function openSession(options: DeployOptions, opened: { close(): unknown }[
 		if (hasWaited) project = await readProject(options, context);
 	}
 
-	return { ...context, project, hosts, journal, choices: options, startMs };
+	return { ...context, project, hosts, journal, userOptions: options, startMs };
 }
 
 /** Reads the Compose project, and registers its variables and secrets with the redactor. */
@@ -97,7 +97,7 @@ async function readProject(options: DeployOptions, { output }: Context): Promise
 	}
 
 	output.redactor.add(readSecretFiles(project));
-	output.redactor.showNamesOf(project);
+	output.redactor.allowProjectNames(project);
 	for (const warning of warnings) output.warn(warning);
 
 	if (!options.skipsDependencies || services.length === 0) return project;

@@ -6,7 +6,7 @@ const sizeBytesMax = 1024 * 1024;
 
 /** Returns the contents of the project's secret files, so that they can be redacted from container logs. */
 export function readSecretFiles({ secretFiles }: Project): Variables {
-	const texts = [...secretFiles].map(([name, path]) => [`secret ${name}`, withValues(readSmallFile(path) ?? "")]);
+	const texts = [...secretFiles].map(([name, path]) => [`secret ${name}`, appendBareValues(readSmallFile(path) ?? "")]);
 	return Object.fromEntries(texts);
 }
 
@@ -14,7 +14,7 @@ export function readSecretFiles({ secretFiles }: Project): Variables {
  * Returns the text followed by each value that it contains as an env, JSON or YAML file, one per line. The redactor
  * hides each line separately, so it then also hides a value that a program prints without its name.
  */
-function withValues(text: string): string {
+function appendBareValues(text: string): string {
 	const values = [...text.matchAll(/[=:]\s*["']?([^\s"',]{8,})/g)].map(([, value]) => value);
 	return [text, ...values].join("\n");
 }

@@ -4,7 +4,7 @@ import type { Project } from "./plan/project.ts";
 import type { Journal } from "./steps/journal.ts";
 
 /** The user's command-line options, apart from those that select the project and its hosts. */
-export interface Choices {
+export interface UserOptions {
 	/** The services named on the command line. */
 	readonly services: readonly string[];
 	readonly build: boolean;
@@ -14,7 +14,7 @@ export interface Choices {
 	readonly allowsNewMounts: boolean;
 	readonly isDryRun: boolean;
 	/** The options that select the same project and hosts, for use in suggested commands. */
-	readonly selection: string;
+	readonly selectionFlags: string;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface Session extends Context {
 	readonly project: Project;
 	readonly hosts: readonly [Host, ...Host[]];
 	readonly journal: Journal;
-	readonly choices: Choices;
+	readonly userOptions: UserOptions;
 	readonly startMs: number;
 }
 

@@ -25,11 +25,11 @@ export function claimDirectory(dir: string): ClaimedDirectory {
 
 	try {
 		firstCreated = makeDirs(dir);
-		const holder = Number(readFileOr(pidFile, "0"));
-		if (holder > 0 && holder !== process.pid && isRunning(holder)) {
+		const ownerPid = Number(readFileOr(pidFile, "0"));
+		if (ownerPid > 0 && ownerPid !== process.pid && isRunning(ownerPid)) {
 			throw new DiscoError(
 				"FOLDER_IN_USE",
-				`directory ${dir} is in use by another disco dev (process ID ${holder}); stop it, or use a different -folder`,
+				`directory ${dir} is in use by another disco dev (process ID ${ownerPid}); stop it, or use a different -folder`,
 			);
 		}
 		writeFileSync(pidFile, `${process.pid}\n`);

@@ -10,7 +10,7 @@ export async function reportHealthChanges(
 	journal: Journal,
 	signal: AbortSignal,
 ): Promise<void> {
-	const up = new Map<string, string>();
+	const previouslyPassing = new Map<string, string>();
 	const results = watch((query) => client.health.service(service, query), {
 		clock: nodeClock,
 		random: nodeRandom,
@@ -27,13 +27,13 @@ export async function reportHealthChanges(
 			);
 
 			for (const [id, address] of passing) {
-				if (up.get(id) !== address) journal.report("up", `${id} is up at ${address}`);
+				if (previouslyPassing.get(id) !== address) journal.report("up", `${id} is up at ${address}`);
 			}
-			for (const id of up.keys())
+			for (const id of previouslyPassing.keys())
 				if (!passing.has(id)) journal.report("down", `${id} is down; DNS and HAProxy no longer use it`);
 
-			up.clear();
-			for (const [id, address] of passing) up.set(id, address);
+			previouslyPassing.clear();
+			for (const [id, address] of passing) previouslyPassing.set(id, address);
 		}
 	} catch (error) {
 		if (!signal.aborted) journal.report("note", `failed to watch the health of api: ${errorMessage(error)}`);

@@ -37,7 +37,7 @@ export function createInstances(deps: {
 	const restarts = new Set<NodeJS.Timeout>();
 	let stopping = false;
 
-	async function startOne(id: string): Promise<void> {
+	async function startAndRegister(id: string): Promise<void> {
 		const { child, port } = await startService(id);
 		if (stopping) return child.stop();
 
@@ -101,7 +101,7 @@ export function createInstances(deps: {
 		journal.report("note", `${id} exited (${reason}); restarting in ${restartAfterMs / 1000} s`);
 		const timer = setTimeout(() => {
 			restarts.delete(timer);
-			startOne(id).catch((error: unknown) => {
+			startAndRegister(id).catch((error: unknown) => {
 				if (stopping) return;
 				journal.report("note", errorMessage(error));
 				onExit(id, "it did not start");
@@ -112,13 +112,13 @@ export function createInstances(deps: {
 
 	return {
 		async start() {
-			await Promise.all(deps.ids.map(startOne));
+			await Promise.all(deps.ids.map(startAndRegister));
 		},
 
 		status: () =>
 			deps.ids.map((id) => {
-				const known = running.get(id);
-				return { ID: id, Address: options.address, Port: known?.port ?? 0, PID: known?.child.pid ?? 0 };
+				const instance = running.get(id);
+				return { ID: id, Address: options.address, Port: instance?.port ?? 0, PID: instance?.child.pid ?? 0 };
 			}),
 
 		async stop() {

@@ -22,21 +22,21 @@ export interface Journal {
 
 const eventsMax = 100;
 /** The ANSI color code for each kind of event. */
-const colourCodes: Readonly<Record<DevEvent["Kind"], number>> = { up: 32, down: 31, file: 36, proxy: 35, note: 33 };
+const colorCodes: Readonly<Record<DevEvent["Kind"], number>> = { up: 32, down: 31, file: 36, proxy: 35, note: 33 };
 
 export function createJournal(io: CommandIo): Journal {
-	const coloured = process.stdout.isTTY === true && io.env["NO_COLOR"] === undefined;
-	const paint = (code: number, text: string) => (coloured ? `\u001b[${code}m${text}\u001b[0m` : text);
+	const usesColor = process.stdout.isTTY === true && io.env["NO_COLOR"] === undefined;
+	const applyStyle = (code: number, text: string) => (usesColor ? `\u001b[${code}m${text}\u001b[0m` : text);
 	const events: DevEvent[] = [];
 
 	return {
 		events,
-		strong: (text) => paint(1, text),
+		strong: (text) => applyStyle(1, text),
 		report(kind, text) {
 			const time = new Date();
 			events.push({ Time: time.toISOString(), Kind: kind, Text: text });
 			if (events.length > eventsMax) events.shift();
-			io.stdout(`${time.toTimeString().slice(0, 8)}  ${paint(colourCodes[kind], text)}\n`);
+			io.stdout(`${time.toTimeString().slice(0, 8)}  ${applyStyle(colorCodes[kind], text)}\n`);
 		},
 	};
 }

@@ -99,7 +99,7 @@ function requirePort(flag: string, value: number): number {
 	return value;
 }
 
-function requireFile(what: string, path: string, advice: string): string {
-	if (!existsSync(path)) throw new DiscoError("FILE_MISSING", `${what} ${path} does not exist; ${advice}`);
+function requireFile(description: string, path: string, advice: string): string {
+	if (!existsSync(path)) throw new DiscoError("FILE_MISSING", `${description} ${path} does not exist; ${advice}`);
 	return path;
 }

@@ -25,7 +25,7 @@ const restartDelay = { firstMs: 500, maxMs: 10_000 };
 export function createProxy(options: DevOptions, dataDir: string, guard: Guard, journal: Journal) {
 	const file = join(options.dir, "haproxy.cfg");
 	const address = hostPort(options.address, options.proxyPort);
-	const version = haproxyVersion(options.haproxy);
+	const version = readHaproxyVersion(options.haproxy);
 	const installed = version !== "";
 
 	const args = [
@@ -38,7 +38,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	// does not inherit the user's value.
 	const env = { HAPROXY_BIND: address, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
 
-	const config = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
+	const readConfig = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
 	const stopping = new AbortController();
 	let child: Child | undefined;
 	let isRunning = false;
@@ -55,7 +55,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 			journal.report("proxy", isRunning ? "HAProxy reloaded" : `HAProxy listens on ${address}`);
 			[isRunning, problem] = [true, ""];
 		} else if (event === "rendered") {
-			journal.report("file", `rendered haproxy.cfg: ${summarizeConfig(config())}`);
+			journal.report("file", `rendered haproxy.cfg: ${summarizeConfig(readConfig())}`);
 		}
 	}
 
@@ -67,7 +67,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 		return exitMessage;
 	}
 
-	function run(): Promise<void> {
+	function runWithRestarts(): Promise<void> {
 		const onFailure = (exitMessage: string, delayMs: number) =>
 			journal.report("note", `${exitMessage}; restarting in ${delayMs / 1000} s`);
 		const backoff = new Backoff(restartDelay);
@@ -76,7 +76,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 
 	return {
 		installed,
-		start: () => void run(),
+		start: () => void runWithRestarts(),
 		/** Returns HAProxy's state and configuration for the web UI. */
 		status: () => ({
 			Installed: installed,
@@ -84,7 +84,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 			Version: version,
 			Address: address,
 			File: file,
-			Config: config(),
+			Config: readConfig(),
 			Problem: installed ? problem : `${options.haproxy} is not installed; the web UI shows the rendered file`,
 		}),
 		async stop() {
@@ -95,7 +95,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 }
 
 /** Returns the version, for example `2.6.12`, or an empty string if HAProxy is not installed. */
-function haproxyVersion(program: string): string {
+function readHaproxyVersion(program: string): string {
 	const result = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
 	if (result.error !== undefined || result.status !== 0) return "";
 	return /version (\d[\d.]*)/i.exec(result.stdout)?.[1] ?? "unknown";

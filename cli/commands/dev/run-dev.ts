@@ -8,7 +8,7 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
-import { untilFatalSignals } from "../../signals.ts";
+import { catchFatalSignals } from "../../signals.ts";
 import { claimDirectory } from "./directory.ts";
 import { startGuard } from "./guard.ts";
 import { reportHealthChanges } from "./health-lines.ts";
@@ -32,7 +32,7 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 	const signalled = untilSignal(io.env).then(() => stop.abort());
 
 	try {
-		const started = start(options, io, closers, stop.signal);
+		const started = startPrograms(options, io, closers, stop.signal);
 		// The race throws if startup fails. Otherwise, keep running until a signal arrives.
 		await Promise.race([started, signalled]);
 		await signalled;
@@ -51,7 +51,7 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 }
 
 /** Starts the agent, the sample instances and the balancer. Each step adds its cleanup function to `closers`. */
-async function start(options: DevOptions, io: CommandIo, closers: Closer[], stopped: AbortSignal): Promise<void> {
+async function startPrograms(options: DevOptions, io: CommandIo, closers: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
 
@@ -148,10 +148,10 @@ function formatWelcome(
 	proxy: DevProxy,
 	instances: Instances,
 	journal: Journal,
-	tookMs: number,
+	startupMs: number,
 ): string {
 	const host = hostInUrl(options.address);
-	const [first] = instances.status();
+	const [firstInstance] = instances.status();
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;
 	const usesDefaultAddress = options.httpPort === 8500 && options.address === "127.0.0.1";
 	const envPrefix = usesDefaultAddress ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
@@ -177,12 +177,12 @@ function formatWelcome(
 		`${dig} api.service.consul SRV`,
 		...(proxy.installed ? [`${dig} api.haproxy.service.consul`] : []),
 		`${envPrefix}${program} kv put greeting hello`,
-		`kill ${first?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
+		`kill ${firstInstance?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
 	];
 
 	return [
 		"",
-		journal.strong(`disco is ready in ${(tookMs / 1000).toFixed(1)} s. Ctrl-C stops everything.`),
+		journal.strong(`disco is ready in ${(startupMs / 1000).toFixed(1)} s. Ctrl-C stops everything.`),
 		"",
 		...rows.map(([label = "", text = ""]) => `  ${label.padEnd(10)}${text}`),
 		"",
@@ -202,7 +202,7 @@ const parentCheckMs = 500;
  */
 function untilSignal(env: CommandIo["env"]): Promise<void> {
 	return new Promise((resolve) => {
-		untilFatalSignals().signal.addEventListener("abort", () => resolve());
+		catchFatalSignals().signal.addEventListener("abort", () => resolve());
 
 		// npm runs this program in a shell that exits on SIGTERM without forwarding the signal. Under npm, a change of the
 		// parent process therefore counts as a signal too.

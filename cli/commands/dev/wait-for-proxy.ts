@@ -15,8 +15,8 @@ const pauseMs = 50;
  * timeout, or if `stopped` is aborted.
  */
 export async function waitForProxy({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
-	const endMs = nodeClock.monotonicMs() + waitMsMax;
-	while (!stopped.aborted && nodeClock.monotonicMs() < endMs) {
+	const deadlineMs = nodeClock.monotonicMs() + waitMsMax;
+	while (!stopped.aborted && nodeClock.monotonicMs() < deadlineMs) {
 		if (await respondsWithOk(address, proxyPort)) return true;
 		await pause(pauseMs, nodeClock, stopped);
 	}

@@ -13,7 +13,7 @@ export class Gaps {
 	readonly unchecked: string[] = [];
 
 	/** Returns an error handler for a request. The handler records the failure and returns `fallback`. */
-	note<Fallback>(code: ProblemCode, subject: string, fallback: Fallback): (error: unknown) => Fallback {
+	recordFailure<Fallback>(code: ProblemCode, subject: string, fallback: Fallback): (error: unknown) => Fallback {
 		return (error) => {
 			const result = fallbackOnFailure(fallback)(error);
 			this.unanswered.push({ code, subject, error: errorMessage(error) });
@@ -44,10 +44,10 @@ export async function readCatalog(
 			(error: unknown) => {
 				// The caller reports a rejected token as a problem of its own.
 				if (isHttpStatus(error, 403)) throw error;
-				return gaps.note("services-unknown", "the checks of the datacenter", undefined)(error);
+				return gaps.recordFailure("services-unknown", "the checks of the datacenter", undefined)(error);
 			},
 		),
-		client.summaries.briefServices(read).catch(gaps.note("services-unknown", "the list of services", undefined)),
+		client.summaries.briefServices(read).catch(gaps.recordFailure("services-unknown", "the list of services", undefined)),
 		readTools(client, read).catch((error: unknown) => {
 			// A 404 leaves nothing unchecked: it comes from Consul or from an agent that runs with `-compat`, and those have
 			// no balancers.

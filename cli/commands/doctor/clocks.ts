@@ -16,7 +16,7 @@ const serversMax = 9;
  * The header was written at some point between `sentAtMs` and `receivedAtMs`, and is rounded down to a full second.
  * Only the part of the difference that this cannot explain is counted.
  */
-export function clockAhead(date: string | undefined, sentAtMs: number, receivedAtMs: number): number | undefined {
+export function measureClockSkew(date: string | undefined, sentAtMs: number, receivedAtMs: number): number | undefined {
 	const remoteMs = Date.parse(date ?? "");
 	if (Number.isNaN(remoteMs)) return undefined;
 	if (remoteMs > receivedAtMs) return remoteMs - receivedAtMs;
@@ -38,11 +38,11 @@ export async function readServerClocks(
 	const port = /^http:\/\/.*?:(\d+)/.exec(agentClient.address)?.[1];
 	if (port === undefined) return [];
 
-	const others = members.filter(
+	const otherServers = members.filter(
 		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && Name !== self.Member.Name,
 	);
-	const found = await mapConcurrently(
-		others.slice(0, serversMax),
+	const clocks = await mapConcurrently(
+		otherServers.slice(0, serversMax),
 		async ({ Name, Addr }): Promise<ClockFact | undefined> => {
 			const client = createClient({
 				address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
@@ -54,7 +54,7 @@ export async function readServerClocks(
 			try {
 				const sentAtMs = nowMs();
 				const { headers } = await client.request({ path: "/v1/status/leader" });
-				const aheadMs = clockAhead(headers.date, sentAtMs, nowMs());
+				const aheadMs = measureClockSkew(headers.date, sentAtMs, nowMs());
 				return aheadMs === undefined ? undefined : { name: Name, aheadMs };
 			} catch {
 				return undefined;
@@ -64,5 +64,5 @@ export async function readServerClocks(
 		},
 	);
 
-	return found.filter((each) => each !== undefined);
+	return clocks.filter((each) => each !== undefined);
 }

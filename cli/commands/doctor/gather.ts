@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
-import { isOnEtcd, selfFacts, tlsServers, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
+import { isOnEtcd, extractSelfFacts, listTlsServers, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import {
@@ -17,8 +17,8 @@ import { hostPort } from "../../../lib/net/ip-address.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
-import { clockAhead, readServerClocks } from "./clocks.ts";
-import { isOpen } from "./is-open.ts";
+import { measureClockSkew, readServerClocks } from "./clocks.ts";
+import { isPortOpen } from "./is-open.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
 import { queryDns } from "./query-dns.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
@@ -40,7 +40,7 @@ export interface GatherOptions {
 }
 
 /** The timeout for each request. */
-const responseMsMax = 5_000;
+const requestTimeoutMs = 5_000;
 /** The gossip status of a member that is alive. */
 const aliveStatus = 1;
 
@@ -50,7 +50,7 @@ const aliveStatus = 1;
  */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
-		return buildVerdict(await gather(client, options), options.nowMs());
+		return buildVerdict(await gatherFacts(client, options), options.nowMs());
 	} catch (error) {
 		const failure = classifyError(error);
 		if (failure === undefined) throw error;
@@ -85,49 +85,49 @@ function readCertificate(file: string): CertificateFact {
 	}
 }
 
-async function gather(client: Client, options: GatherOptions): Promise<Facts> {
-	const limit = { timeoutMs: responseMsMax };
+async function gatherFacts(client: Client, options: GatherOptions): Promise<Facts> {
+	const timeout = { timeoutMs: requestTimeoutMs };
 	const sentAtMs = options.nowMs();
-	const { leader, date } = await readLeader(client, limit);
-	const ownClock = clockAhead(date, sentAtMs, options.nowMs());
+	const { leader, date } = await readLeader(client, timeout);
+	const agentSkewMs = measureClockSkew(date, sentAtMs, options.nowMs());
 
-	const self = await client.agent.self(limit);
+	const self = await client.agent.self(timeout);
 	if (self.Config?.NodeName === undefined) {
 		throw new DiscoError("ANSWER_INVALID", `the program at ${client.address} is not an agent: it has no node name`);
 	}
 
 	const [services, checks, members] = await Promise.all([
-		client.agent.services(limit).then((found) => Object.values(found)),
-		client.agent.checks(limit).then((found) => Object.values(found)),
-		client.agent.members(limit),
+		client.agent.services(timeout).then((found) => Object.values(found)),
+		client.agent.checks(timeout).then((found) => Object.values(found)),
+		client.agent.members(timeout),
 	]);
 
-	const own = selfFacts(self);
-	const { dataDir, domain } = own;
-	const runningHere = dataDir === "" ? undefined : await inspectProcess(dataDir);
+	const agentFacts = extractSelfFacts(self);
+	const { dataDir, domain } = agentFacts;
+	const localProcess = dataDir === "" ? undefined : await inspectProcess(dataDir);
 	const hasLeader = leader !== "";
 	// Without a leader, only stale reads work.
-	const read = { ...limit, ...(hasLeader ? {} : { consistency: "stale" as const }) };
+	const read = { ...timeout, ...(hasLeader ? {} : { consistency: "stale" as const }) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 
 	const gaps = new Gaps();
 	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
-		readServers(client, members, { hasLeader, ...limit }).catch(toFailure),
-		hasLeader ? readLostServers(client, limit).catch(toFailure) : { error: "the cluster has no leader" },
+		readServers(client, members, { hasLeader, ...timeout }).catch(toFailure),
+		hasLeader ? readLostServers(client, timeout).catch(toFailure) : { error: "the cluster has no leader" },
 		readCatalog(client, { agentChecks: checks, read, gaps }),
 		options.isThorough ? readServerClocks(client, members, self, options.nowMs) : [],
 		readServedCertificates(client, self, members, gaps),
-		options.isThorough && isEncrypted && hasLeader ? keyringsIfAllowed(client, gaps) : [],
+		options.isThorough && isEncrypted && hasLeader ? readKeyringsIfAllowed(client, gaps) : [],
 	]);
 
 	const nodes =
 		hasLeader && options.isThorough
-			? await readNodes(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []))
+			? await readNodes(client, timeout).catch(gaps.recordFailure("nodes-unknown", "the nodes of the catalog", []))
 			: [];
 
 	if (options.isThorough) {
-		const canInspectAgent = dataDir === "" || runningHere !== undefined;
-		gaps.unchecked.push(...uncheckedHere(self, { members, clocks, canInspectAgent }));
+		const canInspectAgent = dataDir === "" || localProcess !== undefined;
+		gaps.unchecked.push(...listChecksForOtherMachines(self, { members, clocks, canInspectAgent }));
 	}
 
 	const stats = self.Stats ?? {};
@@ -140,12 +140,12 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const isAgentHidden = !members.some(({ Name }) => Name === self.Member.Name);
 
 	return {
-		...own,
+		...agentFacts,
 		isRemote: false,
 		startedAgoMs: Number.POSITIVE_INFINITY,
-		clocks: [...(ownClock === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: ownClock }]), ...clocks],
+		clocks: [...(agentSkewMs === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: agentSkewMs }]), ...clocks],
 		leader,
-		machineAddresses: [self.Member.Addr, ...(runningHere === undefined ? [] : ownAddresses())],
+		machineAddresses: [self.Member.Addr, ...(localProcess === undefined ? [] : ownAddresses())],
 		...(await gatherDns(client, self, domain, options)),
 		members,
 		servers: "error" in servers ? [] : servers,
@@ -162,7 +162,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		closedPorts: options.isThorough ? await findClosedPorts(services, self.Member.Addr) : [],
 		nodes,
 		disk: dataDir === "" ? undefined : await inspectDisk(dataDir),
-		process: runningHere,
+		process: localProcess,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
 }
@@ -171,21 +171,21 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
  * Reads the gossip keys, or records them as unchecked if the token lacks the permission. The tokens that a machine
  * receives when it joins the cluster do not have it.
  */
-function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
-	return gatherKeyrings(client, { timeoutMs: responseMsMax }).catch((error: unknown) => {
-		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
+function readKeyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
+	return gatherKeyrings(client, { timeoutMs: requestTimeoutMs }).catch((error: unknown) => {
+		if (!isHttpStatus(error, 403)) return gaps.recordFailure("gossip-keys-unknown", "the gossip keys of the members", [])(error);
 		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
 		return [];
 	});
 }
 
 /** Returns the things that `disco doctor` can check only on other machines. */
-function uncheckedHere(
+function listChecksForOtherMachines(
 	self: AgentSelf,
 	{ members, clocks, canInspectAgent }: Pick<Facts, "members" | "clocks"> & { readonly canInspectAgent: boolean },
 ): readonly string[] {
 	const checkedNodes = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
-	const unread = members
+	const uncheckedServers = members
 		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !checkedNodes.has(Name))
 		.map(({ Name }) => Name);
 
@@ -193,7 +193,7 @@ function uncheckedHere(
 		...(canInspectAgent
 			? []
 			: ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
-		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
+		...(uncheckedServers.length === 0 ? [] : [`the clocks of ${uncheckedServers.join(", ")}; run disco doctor there`]),
 		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
 	];
 }
@@ -210,10 +210,10 @@ function toFailure(error: unknown): { readonly error: string } {
  */
 async function readLeader(
 	client: Client,
-	limit: { readonly timeoutMs: number },
+	timeout: { readonly timeoutMs: number },
 ): Promise<{ readonly leader: string; readonly date?: string | undefined }> {
 	try {
-		const { body, headers } = await client.call({ path: "/v1/status/leader", ...limit });
+		const { body, headers } = await client.call({ path: "/v1/status/leader", ...timeout });
 		return { leader: parseLeader(body), date: headers.date };
 	} catch (error) {
 		if (error instanceof HttpStatusError && error.status >= 500) return { leader: "" };
@@ -278,13 +278,13 @@ async function readServedCertificates(
 	members: readonly AgentMember[],
 	gaps: Gaps,
 ): Promise<readonly CertificateFact[]> {
-	const https = toStrings(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
+	const httpsEndpoints = toStrings(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
 		const [, host, port] = /^tcp:\/\/(.+):(\d+)$/.exec(reachableUrl(address, client.address)) ?? [];
 		return host === undefined ? [] : [{ host: withoutBrackets(host), port: Number(port), isServerPort: false }];
 	});
-	const rpc = tlsServers(members).map((server) => ({ ...server, isServerPort: true }));
+	const rpcEndpoints = listTlsServers(members).map((server) => ({ ...server, isServerPort: true }));
 
-	const found = await mapConcurrently([...https, ...rpc], async ({ host, port, isServerPort }) => {
+	const found = await mapConcurrently([...httpsEndpoints, ...rpcEndpoints], async ({ host, port, isServerPort }) => {
 		const source = `the certificate at ${hostPort(host, port)}`;
 		const certificate = await readServedCertificate(host, port, { source, isServerPort });
 		if (certificate === undefined) gaps.unchecked.push(source);
@@ -294,7 +294,7 @@ async function readServedCertificates(
 	// A client agent does not present its RPC certificate on any port, so that certificate is read through the HTTP API.
 	const clientCertificates = self.Config.Server
 		? []
-		: await readOwnCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
+		: await readClientCertificates(client, self.Config.NodeName, rpcEndpoints.length > 0 ? gaps : undefined);
 	return [...found.filter((each) => each !== undefined), ...clientCertificates];
 }
 
@@ -302,9 +302,9 @@ async function readServedCertificates(
  * Reads the certificate that a client agent presents to servers. If the agent does not report it (Consul's agents do
  * not), it is recorded as unchecked in `gaps`. The caller passes `gaps` only if the servers use TLS.
  */
-async function readOwnCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
+async function readClientCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
 	const source = `the certificate that ${node} presents to servers`;
-	const certificates = await client.agent.certificates({ timeoutMs: responseMsMax }).catch((error: unknown) => {
+	const certificates = await client.agent.certificates({ timeoutMs: requestTimeoutMs }).catch((error: unknown) => {
 		gaps?.unchecked.push(source);
 		return fallbackOnFailure([])(error);
 	});
@@ -335,24 +335,24 @@ async function findClosedPorts(services: readonly AgentService[], nodeAddress: s
 	const tcpServices = services.filter((each) => each.Port > 0 && each.Service !== "consul" && !isUdp(each));
 
 	const closedIds = await mapConcurrently(tcpServices, async ({ ID, Address, Port }) =>
-		(await isOpen(Address || nodeAddress, Port)) ? undefined : ID,
+		(await isPortOpen(Address || nodeAddress, Port)) ? undefined : ID,
 	);
 	return closedIds.filter((id) => id !== undefined);
 }
 
 /** Reads every node in the catalog, with its services. */
-async function readNodes(client: Client, limit: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
-	const nodes = (await client.catalog.nodes(limit)).value;
-	const checks = (await client.health.state("any", limit)).value;
-	const withAgent = new Set(checks.filter(({ CheckID }) => CheckID === "serfHealth").map(({ Node }) => Node));
+async function readNodes(client: Client, timeout: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
+	const nodes = (await client.catalog.nodes(timeout)).value;
+	const checks = (await client.health.state("any", timeout)).value;
+	const nodesWithAgent = new Set(checks.filter(({ CheckID }) => CheckID === "serfHealth").map(({ Node }) => Node));
 
 	return mapConcurrently(nodes, async ({ Node: node, Address: address, Meta: meta }) => {
-		const services = Object.values((await client.catalog.node(node, limit)).value?.Services ?? {});
+		const services = Object.values((await client.catalog.node(node, timeout)).value?.Services ?? {});
 		return {
 			node,
 			address,
 			isExternal: meta?.["external-node"] === "true",
-			hasAgentCheck: withAgent.has(node),
+			hasAgentCheck: nodesWithAgent.has(node),
 			services: services.map(({ ID, Service, Address, Port }) => ({
 				id: ID,
 				name: Service,

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { SocketAddress } from "node:net";
 import { endianness } from "node:os";
-import { isOpen } from "./is-open.ts";
+import { isPortOpen } from "./is-open.ts";
 
 /** The value of the state column for a listening TCP socket in `/proc/net/tcp`. */
 const listenState = "0A";
@@ -14,7 +14,7 @@ const listenState = "0A";
  */
 export async function hasListener(host: string | undefined, port: number, protocol: "tcp" | "udp"): Promise<boolean> {
 	const tables = [`/proc/net/${protocol}`, `/proc/net/${protocol}6`].filter((path) => existsSync(path));
-	if (tables.length === 0) return protocol === "tcp" && isOpen(host ?? "127.0.0.1", port);
+	if (tables.length === 0) return protocol === "tcp" && isPortOpen(host ?? "127.0.0.1", port);
 
 	const text = (await Promise.all(tables.map((path) => readFile(path, "latin1")))).join("");
 	// A socket that is bound to a wildcard address also listens on `host`.

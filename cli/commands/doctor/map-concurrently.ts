@@ -7,14 +7,14 @@ export async function mapConcurrently<Item, Result>(
 	map: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
 	const results: Result[] = [];
-	let next = 0;
-	const work = async () => {
-		while (next < items.length) {
-			const index = next++;
+	let nextIndex = 0;
+	const runWorker = async () => {
+		while (nextIndex < items.length) {
+			const index = nextIndex++;
 			results[index] = await map(items[index] as Item);
 		}
 	};
 
-	await Promise.all(Array.from({ length: Math.min(concurrencyMax, items.length) }, work));
+	await Promise.all(Array.from({ length: Math.min(concurrencyMax, items.length) }, runWorker));
 	return results;
 }

@@ -7,13 +7,13 @@ import type { Finding } from "./finding.ts";
 const shownPerCodeMax = 5;
 
 /** Formats the findings as text, each with its code, description and advice. */
-export function formatFindings(found: readonly Finding[], width: number): string {
+export function formatFindings(findings: readonly Finding[], width: number): string {
 	const counts = new Map<string, number>();
 	let text = "";
 	// Findings with the same advice form one block, and a blank line separates blocks.
 	let isNewBlock = false;
 
-	for (const [index, { code, text: description, advice }] of found.entries()) {
+	for (const [index, { code, text: description, advice }] of findings.entries()) {
 		const count = (counts.get(code) ?? 0) + 1;
 		counts.set(code, count);
 		if (count <= shownPerCodeMax) {
@@ -21,10 +21,10 @@ export function formatFindings(found: readonly Finding[], width: number): string
 			text += wrapText(`${code}: ${oneLine(description)}`, { indent: "", width });
 
 			// Consecutive findings with the same advice print it only once, after the last of them.
-			const next = found[index + 1];
-			const isRepeated = next?.code === code && next.advice === advice && count < shownPerCodeMax;
-			isNewBlock = !isRepeated;
-			if (!isRepeated) text += wrapText(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
+			const next = findings[index + 1];
+			const nextSharesAdvice = next?.code === code && next.advice === advice && count < shownPerCodeMax;
+			isNewBlock = !nextSharesAdvice;
+			if (!nextSharesAdvice) text += wrapText(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
 		}
 	}
 
@@ -43,8 +43,8 @@ export function formatUnchecked(unchecked: readonly string[], width: number): st
 }
 
 /** Returns the findings for `-format=json`. */
-export function findingsJson(found: readonly Finding[]): readonly object[] {
-	return found.map(({ code, severity, text, advice }) => ({
+export function findingsToJson(findings: readonly Finding[]): readonly object[] {
+	return findings.map(({ code, severity, text, advice }) => ({
 		Code: code,
 		Severity: severity,
 		Text: text,

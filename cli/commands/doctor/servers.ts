@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/index.ts";
 import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
-import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import { buildServerFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
@@ -18,7 +18,7 @@ export async function readServers(
 	const health = hasLeader
 		? await client.operator.autopilotHealth(options).catch(fallbackOnFailure(undefined))
 		: undefined;
-	return serverFacts(configuration.Servers, health?.Servers ?? [], members);
+	return buildServerFacts(configuration.Servers, health?.Servers ?? [], members);
 }
 
 /**

@@ -6,7 +6,7 @@ const gossipPort = 8301;
 /**
  * The default ports of an agent. The HTTP port is not listed, because it refused our connection and is therefore free.
  */
-const ports = [
+const agentPorts = [
 	{ port: 8600, protocol: "udp", use: "DNS (ports.dns)" },
 	{ port: 8600, protocol: "tcp", use: "DNS (ports.dns)" },
 	{ port: gossipPort, protocol: "udp", use: "gossip (ports.serf_lan)" },
@@ -26,7 +26,7 @@ export async function findPortConflict(httpAddress: string): Promise<string | un
 	// address. The other ports then belong to that agent, so they are not a conflict.
 	if (await hasListener(undefined, gossipPort, "tcp")) return undefined;
 
-	for (const { port, protocol, use } of ports) {
+	for (const { port, protocol, use } of agentPorts) {
 		if (await hasListener(address, port, protocol))
 			return `no agent responds at ${httpAddress}, and another program is using ${protocol.toUpperCase()} port ${port}, which an agent needs for ${use}`;
 	}

@@ -15,8 +15,8 @@ const flags = {
 	...clientFlags,
 } as const;
 
-export const kvCp = copyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", { move: false });
-export const kvMv = copyCommand(
+export const kvCp = createCopyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", { move: false });
+export const kvMv = createCopyCommand(
 	"mv",
 	"Rename a key, or everything below a prefix. A single key is renamed atomically.",
 	{
@@ -25,7 +25,7 @@ export const kvMv = copyCommand(
 );
 
 /** Creates `kv cp` or `kv mv`. They differ only in whether the source keys are deleted. */
-function copyCommand(name: string, about: string, { move }: { readonly move: boolean }): Command {
+function createCopyCommand(name: string, about: string, { move }: { readonly move: boolean }): Command {
 	return simpleCommand({
 		usage: "[options] FROM TO",
 		about: `${about} An existing key is overwritten only with -force.`,
@@ -46,13 +46,13 @@ function copyCommand(name: string, about: string, { move }: { readonly move: boo
 			return withClient(values, io, async (client) => {
 				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
 				if (pairs.length === 0) {
-					const hasMore = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
-					const hint = hasMore ? `; use -recurse to ${move ? "rename" : "copy"} the keys with this prefix` : "";
+					const hasKeysWithPrefix = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
+					const hint = hasKeysWithPrefix ? `; use -recurse to ${move ? "rename" : "copy"} the keys with this prefix` : "";
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 
 				if (pairs.length > 1 && (await copyAtomically(client, { from, to, move, force: values.force === true }))) {
-					for (const { Key } of pairs) io.stdout(doneLine(move, Key, to + Key.slice(from.length)));
+					for (const { Key } of pairs) io.stdout(formatResultLine(move, Key, to + Key.slice(from.length)));
 					return 0;
 				}
 
@@ -68,11 +68,11 @@ function copyCommand(name: string, about: string, { move }: { readonly move: boo
 					const result = await client.txn.kv(operations);
 					if (!result.committed) {
 						const reasons = [...new Set(result.errors.map(({ What }) => What))].join("; ");
-						const done = start === 0 ? "nothing was written" : `${start} keys were already written`;
-						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); use -force to overwrite existing keys`);
+						const progressNote = start === 0 ? "nothing was written" : `${start} keys were already written`;
+						throw new DiscoError("KV_CONFLICT", `${reasons} (${progressNote}); use -force to overwrite existing keys`);
 					}
 
-					for (const each of batch) io.stdout(doneLine(move, each.pair.Key, each.to));
+					for (const each of batch) io.stdout(formatResultLine(move, each.pair.Key, each.to));
 				}
 				return 0;
 			});
@@ -113,7 +113,7 @@ async function copyAtomically(
 	}
 }
 
-function doneLine(move: boolean, from: string, to: string): string {
+function formatResultLine(move: boolean, from: string, to: string): string {
 	return `${move ? "Moved" : "Copied"}: ${from} -> ${to}\n`;
 }
 

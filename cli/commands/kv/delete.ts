@@ -23,9 +23,9 @@ matches "app-old/". It is not an error if no key matches.`,
 		requireArguments(rest, values.recurse === true ? 0 : 1, 1, "one KEY or PREFIX");
 
 		const index = values["modify-index"] ?? 0;
-		if (values.cas === true && values.recurse === true) throw invalid("-cas and -recurse cannot be used together");
-		if (values.cas === true && index <= 0) throw invalid("-cas needs a -modify-index greater than 0");
-		if (values.cas !== true && index !== 0) throw invalid("-modify-index works only with -cas; add -cas");
+		if (values.cas === true && values.recurse === true) throw argumentError("-cas and -recurse cannot be used together");
+		if (values.cas === true && index <= 0) throw argumentError("-cas needs a -modify-index greater than 0");
+		if (values.cas !== true && index !== 0) throw argumentError("-modify-index works only with -cas; add -cas");
 
 		const key = rest[0] ?? "";
 		return withClient(values, io, async (client) => {
@@ -67,17 +67,17 @@ async function findExisting(client: Client, key: string, isPrefix: boolean): Pro
  * which may surprise the user, so those are listed.
  */
 function describeRemoval(prefix: string, removed: readonly string[]): string {
-	const own = cleanKey(prefix);
-	const isDirectory = own === "" || own.endsWith("/");
-	const siblings = isDirectory ? [] : removed.filter((key) => ![prefix, own, `${own}/`].includes(key));
+	const cleanPrefix = cleanKey(prefix);
+	const isDirectory = cleanPrefix === "" || cleanPrefix.endsWith("/");
+	const siblings = isDirectory ? [] : removed.filter((key) => ![prefix, cleanPrefix, `${cleanPrefix}/`].includes(key));
 
 	const lines = siblings
 		.slice(0, siblingsShownMax)
-		.map((key) => `Also removed, because it begins with ${own}: ${key}\n`);
+		.map((key) => `Also removed, because it begins with ${cleanPrefix}: ${key}\n`);
 	if (siblings.length > lines.length) lines.push(`and ${siblings.length - lines.length} more\n`);
 	return `Removed everything below: ${prefix}\n${lines.join("")}`;
 }
 
-function invalid(text: string): DiscoError {
+function argumentError(text: string): DiscoError {
 	return new DiscoError("ARGUMENT_INVALID", text);
 }

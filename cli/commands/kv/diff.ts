@@ -9,7 +9,7 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { previewValue } from "./preview.ts";
-import { isPrintedJson, parsePrinted } from "./printed.ts";
+import { isJsonOutput, parseKvOutput } from "./printed.ts";
 
 const exitCodeDifferent = 1;
 
@@ -36,14 +36,14 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 		const [from = "", to = ""] = rest.map((each) => (each.startsWith("@") ? each : cleanKey(each)));
 
 		return withClient(values, io, async (client, read) => {
-			const list = async (argument: string): Promise<Entries | undefined> => {
+			const readStoredEntries = async (argument: string): Promise<Entries | undefined> => {
 				if (argument.startsWith("@")) return undefined;
 				const { value } = await client.kv.list(argument, read);
 				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
 
 			// Read the prefixes before the files, because the stored keys help to parse a file.
-			const [storedLeft, storedRight] = [await list(from), await list(to)];
+			const [storedLeft, storedRight] = [await readStoredEntries(from), await readStoredEntries(to)];
 			const isBase64 = values.base64 === true;
 			const left = storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
 			const right = storedRight ?? (await readFileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
@@ -55,14 +55,14 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
 			// keeps its prefix too.
 			const usesFullKeys = from.startsWith("@") || to.startsWith("@");
-			const changes = difference(
+			const changes = findChanges(
 				usesFullKeys ? left : withoutPrefix(left, from),
 				usesFullKeys ? right : withoutPrefix(right, to),
 			);
 
 			if (values.quiet !== true) {
 				io.stdout(
-					json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""),
+					json ? jsonText(changes.map(changeToJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""),
 				);
 			}
 			return changes.length === 0 ? 0 : exitCodeDifferent;
@@ -78,7 +78,7 @@ interface Change {
 }
 
 /** Returns the keys that differ, sorted. */
-export function difference(left: Entries, right: Entries): readonly Change[] {
+export function findChanges(left: Entries, right: Entries): readonly Change[] {
 	const keys = [...new Set([...left.keys(), ...right.keys()])].sort();
 	return keys
 		.map((key) => ({ key, before: left.get(key), after: right.get(key) }))
@@ -91,7 +91,7 @@ function formatChange({ key, before, after }: Change): string {
 	return `~ ${key}: ${previewValue(before)} -> ${previewValue(after)}`;
 }
 
-function changeJson({ key, before, after }: Change): object {
+function changeToJson({ key, before, after }: Change): object {
 	return { Key: key, From: before ?? null, To: after ?? null };
 }
 
@@ -124,7 +124,7 @@ async function readFileEntries(path: string, { other, stored, isBase64 }: FileOp
 
 	const { text, encoding } = decodeFile(bytes, path);
 	const toFileEncoding = (name: string) => Buffer.from(name).toString(encoding);
-	const entries = parsePrinted(text, {
+	const entries = parseKvOutput(text, {
 		name: path,
 		prefix: stored === undefined ? "" : toFileEncoding(other),
 		known: new Set([...(stored?.keys() ?? [])].map(toFileEncoding)),
@@ -154,7 +154,7 @@ function decodeFile(bytes: Buffer, path: string): { readonly text: string; reado
 		return { text: decodeText(bytes, path), encoding: "utf8" };
 	} catch (error) {
 		const text = bytes.toString("latin1");
-		if (isPrintedJson(text)) throw error;
+		if (isJsonOutput(text)) throw error;
 		return { text, encoding: "latin1" };
 	}
 }

@@ -33,33 +33,33 @@ no other client changed it in the meantime.`,
 			const file = join(dir, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
 
 			// The temporary file may be deleted only if it contains no unsaved changes.
-			let isDone = false;
+			let canDeleteFile = false;
 			try {
 				await writeFile(file, before, { mode: 0o600 });
 				await runEditor(editor, file);
 				const after = await readBytes(file);
 
-				isDone = current !== undefined && after.equals(before);
-				if (isDone) {
+				canDeleteFile = current !== undefined && after.equals(before);
+				if (canDeleteFile) {
 					io.stdout(`Unchanged: ${key}\n`);
 					return 0;
 				}
 
-				isDone = await client.kv.put(key, after, {
+				canDeleteFile = await client.kv.put(key, after, {
 					cas: current?.ModifyIndex ?? 0,
 					...(current === undefined ? {} : { flags: current.Flags }),
 				});
-				if (!isDone) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
+				if (!canDeleteFile) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
 				io.stdout(`Written: ${key}\n`);
 				return 0;
 			} catch (error) {
 				// Keep the file if it has changes that could not be written, because the user may have put a lot of work into
 				// them.
-				isDone = isDone || (await readBytes(file).catch(() => before)).equals(before);
-				if (!isDone) io.stderr(`Your changes are saved in ${file}\n`);
+				canDeleteFile = canDeleteFile || (await readBytes(file).catch(() => before)).equals(before);
+				if (!canDeleteFile) io.stderr(`Your changes are saved in ${file}\n`);
 				throw error;
 			} finally {
-				if (isDone) await rm(dir, { recursive: true, force: true });
+				if (canDeleteFile) await rm(dir, { recursive: true, force: true });
 			}
 		});
 	},

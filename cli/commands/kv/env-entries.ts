@@ -15,9 +15,9 @@ const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
  *
  * Errors: `FILE_*`, `ARGUMENT_INVALID`.
  */
-export async function readEnvEntries(given: string, io: CommandIo): Promise<readonly KvEntry[]> {
-	const name = given === "-" ? "standard input" : given.replace(/^@/, "");
-	const data = await readDataArgument(given === "-" ? given : `@${name}`, io, { maxBytes: fileBytesMax });
+export async function readEnvEntries(source: string, io: CommandIo): Promise<readonly KvEntry[]> {
+	const name = source === "-" ? "standard input" : source.replace(/^@/, "");
+	const data = await readDataArgument(source === "-" ? source : `@${name}`, io, { maxBytes: fileBytesMax });
 	const text = decodeText(data, name);
 
 	try {
@@ -54,34 +54,34 @@ export function parseVariables(
 	return { variables, warnings };
 }
 
-interface Expanded {
+interface ResolvedValue {
 	readonly value?: string;
 	readonly warning?: string;
 }
 
 /** Handles a line with a name but no `=`, which takes its value from the environment. */
-function inheritValue(value: string | undefined): Expanded {
+function inheritValue(value: string | undefined): ResolvedValue {
 	if (value !== undefined) return { value };
 	return { warning: "skipped, because it has no value; use NAME=value, and put quotes around a multi-line value" };
 }
 
 /** Replaces the variables in a value. Fails if part of the value would be lost. */
-function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: string, lookUp: Lookup): Expanded {
+function expandValue({ name, line, isLiteral, hasTrailingText }: Assignment, rawValue: string, lookUp: Lookup): ResolvedValue {
 	const invalidValue = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
-	if (hasTail)
+	if (hasTrailingText)
 		throw invalidValue("continues after its closing quote; use a backslash to escape quotes inside the value");
 	if (isLiteral) return { value: rawValue };
 
 	// `${NAME}` is clearly meant as a variable. `$NAME` and `$$` also occur in passwords and password hashes, so
 	// replacing them causes a warning.
-	let mayBeAccident = rawValue.includes("$$");
-	let lacksVariable = false;
+	let mayBeUnintended = rawValue.includes("$$");
+	let usesUnsetVariable = false;
 	const recordingLookUp: Lookup = (variable, reference) => {
 		const found = lookUp(variable);
-		mayBeAccident ||= reference === "bare";
+		mayBeUnintended ||= reference === "bare";
 		// A conditional reference, such as `${NAME:-default}`, handles an unset variable itself.
-		lacksVariable ||= found === undefined && reference !== "conditional";
+		usesUnsetVariable ||= found === undefined && reference !== "conditional";
 		return found;
 	};
 
@@ -93,7 +93,7 @@ function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: s
 		throw invalidValue(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
 	}
 
-	if (lacksVariable) throw invalidValue(`uses a variable that is not set; set the variable or, ${quotingAdvice}`);
-	if (!mayBeAccident) return { value };
+	if (usesUnsetVariable) throw invalidValue(`uses a variable that is not set; set the variable or, ${quotingAdvice}`);
+	if (!mayBeUnintended) return { value };
 	return { value, warning: `$NAME or $$ in the value of ${name} was replaced; ${quotingAdvice}` };
 }

@@ -34,8 +34,8 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 		requireArguments(rest, 1, 1, "the DATA");
 		const { format = "json", prefix = "" } = values;
 
-		const read = await readEntries(rest[0] ?? "", format, io);
-		const entries = read.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
+		const parsedEntries = await readEntries(rest[0] ?? "", format, io);
+		const entries = parsedEntries.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
 		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
 
 		return withClient(values, io, async (client) => {
@@ -66,18 +66,18 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 	},
 });
 
-async function readEntries(given: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
-	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(given, io);
+async function readEntries(dataArgument: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
+	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(dataArgument, io);
 	if (format !== "json")
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: invalid value "${format}"; expected json or env`);
 
 	// Catch a file name without the `@`. Valid DATA begins with `[`, `{` or `@`, or is `-` or empty.
-	const looksLikeData = /^\s*(?:[[{@]|-$|$)/.test(given);
-	if (!looksLikeData && existsSync(given))
-		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; use @${given} to read it`);
+	const looksLikeData = /^\s*(?:[[{@]|-$|$)/.test(dataArgument);
+	if (!looksLikeData && existsSync(dataArgument))
+		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; use @${dataArgument} to read it`);
 
-	const name = given.startsWith("@") ? given.slice(1) : "the data";
-	const text = decodeText(await readDataArgument(given, io, { maxBytes: exportBytesMax }), name);
+	const name = dataArgument.startsWith("@") ? dataArgument.slice(1) : "the data";
+	const text = decodeText(await readDataArgument(dataArgument, io, { maxBytes: exportBytesMax }), name);
 	if (/^(?:export )?\w+=/m.test(text))
 		throw new DiscoError("ARGUMENT_INVALID", `${name} contains NAME=value lines instead of JSON; add -format env`);
 	return parseExport(text, name);

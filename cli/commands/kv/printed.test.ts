@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { fromBase64, parseExport } from "../../../lib/formats/kv-export.ts";
-import { parsePrinted } from "./printed.ts";
+import { parseKvOutput } from "./printed.ts";
 
 const read = (text: string, prefix = "", known: readonly string[] = []) =>
 	Object.fromEntries(
-		parsePrinted(text, { name: "f", prefix, known: new Set(known) }).map(({ key, value }) => [key, value.toString()]),
+		parseKvOutput(text, { name: "f", prefix, known: new Set(known) }).map(({ key, value }) => [key, value.toString()]),
 	);
 
 describe("output that kv diff reads", () => {
@@ -45,7 +45,7 @@ describe("output that kv diff reads", () => {
 	it("values that are not text", () => {
 		const bytes = Buffer.from([0xff, 0x00, 0x41]);
 		const text = Buffer.concat([Buffer.from("a/b:"), bytes, Buffer.from("\n")]).toString("latin1");
-		const [entry] = parsePrinted(text, { name: "f", prefix: "", known: new Set(), encoding: "latin1" });
+		const [entry] = parseKvOutput(text, { name: "f", prefix: "", known: new Set(), encoding: "latin1" });
 		expect(entry?.value).toEqual(bytes);
 	});
 

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
 
-interface PrintedOptions {
+interface ParseOptions {
 	/** The file's name, for error messages. */
 	readonly name: string;
 	/** The prefix of all keys. It distinguishes keys from value lines that also contain a colon. */
@@ -19,48 +19,48 @@ interface PrintedOptions {
  * Parses keys and values from the output of disco, Consul or the API: the JSON of `kv export` and
  * `/v1/kv/PREFIX?recurse`, and the text of `kv get -recurse` and `kv get -detailed`. Fails with `KV_EXPORT_INVALID`.
  */
-export function parsePrinted(text: string, options: PrintedOptions): readonly KvEntry[] {
+export function parseKvOutput(text: string, options: ParseOptions): readonly KvEntry[] {
 	const trimmed = text.trimStart();
 	if (trimmed === "") return [];
-	if (isPrintedJson(trimmed)) return trimmed.startsWith("null") ? [] : parseExport(trimmed, options.name);
+	if (isJsonOutput(trimmed)) return trimmed.startsWith("null") ? [] : parseExport(trimmed, options.name);
 
 	const isDetailed = /^CreateIndex\s+\d+\s*\n/.test(trimmed);
 	return isDetailed ? parseDetailed(trimmed, options) : parseLines(text, options);
 }
 
 /** Returns whether the output is JSON rather than lines of keys and values. */
-export function isPrintedJson(text: string): boolean {
+export function isJsonOutput(text: string): boolean {
 	return /^\s*(?:\[\s*[{\]]|\{|null\b)/.test(text);
 }
 
-const detailedKey = /^(CreateIndex|Flags|Key|LockIndex|ModifyIndex|Partition|Namespace|Session) {2,}(.*)$/;
+const detailedFieldPattern = /^(CreateIndex|Flags|Key|LockIndex|ModifyIndex|Partition|Namespace|Session) {2,}(.*)$/;
 
 /**
  * Parses the output of `kv get -detailed`: one block of `Field  content` lines for each key. The `Value` field comes
  * last and may have several lines, so a block ends only where the next `CreateIndex` line begins.
  */
-function parseDetailed(text: string, { name, encoding }: PrintedOptions): readonly KvEntry[] {
+function parseDetailed(text: string, { name, encoding }: ParseOptions): readonly KvEntry[] {
 	const blocks = text.replace(/\n$/, "").split(/\n\n(?=CreateIndex +\d+ *\n)/);
 	return blocks.map((block) => {
 		const lines = block.split("\n");
-		const valueAt = lines.findIndex((line) => /^Value(?: |$)/.test(line));
+		const valueLineIndex = lines.findIndex((line) => /^Value(?: |$)/.test(line));
 		const fields = new Map(
-			lines.slice(0, valueAt).flatMap((line) => {
-				const match = detailedKey.exec(line);
+			lines.slice(0, valueLineIndex).flatMap((line) => {
+				const match = detailedFieldPattern.exec(line);
 				return match === null ? [] : [[match[1] ?? "", match[2]?.trimEnd() ?? ""] as const];
 			}),
 		);
 
 		const key = fields.get("Key");
 		const flags = fields.get("Flags") ?? "0";
-		if (valueAt < 0 || key === undefined || !/^\d+$/.test(flags))
+		if (valueLineIndex < 0 || key === undefined || !/^\d+$/.test(flags))
 			throw new DiscoError(
 				"KV_EXPORT_INVALID",
 				`${name} is not the output of kv get -detailed: ${JSON.stringify(lines[0] ?? "")}`,
 			);
 
-		const first = (lines[valueAt] ?? "").slice(valueColumn(lines[0] ?? ""));
-		return { key, flags: BigInt(flags), value: Buffer.from([first, ...lines.slice(valueAt + 1)].join("\n"), encoding) };
+		const first = (lines[valueLineIndex] ?? "").slice(valueColumn(lines[0] ?? ""));
+		return { key, flags: BigInt(flags), value: Buffer.from([first, ...lines.slice(valueLineIndex + 1)].join("\n"), encoding) };
 	});
 }
 
@@ -73,15 +73,15 @@ function valueColumn(line: string): number {
  * Parses the `KEY:VALUE` lines of `kv get -recurse`. A value may span several lines, so a line begins a new entry only
  * if its key has the prefix and sorts after the previous key. Any other line continues the previous value.
  */
-function parseLines(text: string, { name, prefix, known, encoding }: PrintedOptions): readonly KvEntry[] {
-	const found: { readonly key: string; readonly lines: string[] }[] = [];
+function parseLines(text: string, { name, prefix, known, encoding }: ParseOptions): readonly KvEntry[] {
+	const entries: { readonly key: string; readonly lines: string[] }[] = [];
 	for (const line of text.replace(/\n$/, "").split("\n")) {
-		const colon = colonAfterKey(line, prefix.length, known);
+		const colon = findKeyEnd(line, prefix.length, known);
 		const key = line.slice(0, Math.max(0, colon));
-		const last = found.at(-1);
-		const isEntry = colon > 0 && key.startsWith(prefix) && (last === undefined || isAfter(key, last.key));
+		const last = entries.at(-1);
+		const startsEntry = colon > 0 && key.startsWith(prefix) && (last === undefined || sortsAfter(key, last.key));
 
-		if (isEntry) found.push({ key, lines: [line.slice(colon + 1)] });
+		if (startsEntry) entries.push({ key, lines: [line.slice(colon + 1)] });
 		else if (last === undefined)
 			throw new DiscoError(
 				"KV_EXPORT_INVALID",
@@ -90,14 +90,14 @@ function parseLines(text: string, { name, prefix, known, encoding }: PrintedOpti
 		else last.lines.push(line);
 	}
 
-	return found.map(({ key, lines }) => ({ key, flags: 0n, value: Buffer.from(lines.join("\n"), encoding) }));
+	return entries.map(({ key, lines }) => ({ key, flags: 0n, value: Buffer.from(lines.join("\n"), encoding) }));
 }
 
 /** Limits how many colons of a line are checked. A key has only a few; the others belong to the value. */
 const colonsMax = 32;
 
 /** Returns the position of the colon that ends the key: the one after the longest known key, or else the first one. */
-function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
+function findKeyEnd(line: string, start: number, known: ReadonlySet<string>): number {
 	const first = line.indexOf(":", start);
 	let keyEnd = first;
 	for (
@@ -110,6 +110,6 @@ function colonAfterKey(line: string, start: number, known: ReadonlySet<string>):
 }
 
 /** Returns whether `key` sorts after `previousKey` in byte order, which is how keys are listed. */
-function isAfter(key: string, before: string): boolean {
-	return Buffer.compare(Buffer.from(key), Buffer.from(before)) > 0;
+function sortsAfter(key: string, previousKey: string): boolean {
+	return Buffer.compare(Buffer.from(key), Buffer.from(previousKey)) > 0;
 }

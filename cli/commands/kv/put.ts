@@ -34,14 +34,14 @@ export const kvPut = simpleCommand({
 		requireArguments(rest, 1, 2, "KEY and at most one VALUE");
 		const [key = "", valueText = ""] = rest;
 
-		const locking = values.acquire === true || values.release === true;
-		if (locking && values.session === undefined) {
+		const changesLock = values.acquire === true || values.release === true;
+		if (changesLock && values.session === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need a session ID; add -session");
 		}
-		if (rest.length === 1 && !locking && !isCompatible(io)) rejectAssignment(key);
+		if (rest.length === 1 && !changesLock && !isCompatible(io)) rejectAssignment(key);
 
-		const given = await readDataArgument(valueText, io);
-		const value = values.base64 === true ? decodeBase64Value(given, io) : given;
+		const rawValue = await readDataArgument(valueText, io);
+		const value = values.base64 === true ? decodeBase64Value(rawValue, io) : rawValue;
 		const flags = parseKeyFlags(values.flags ?? "0");
 
 		return withClient(values, io, async (client) => {
@@ -54,7 +54,7 @@ export const kvPut = simpleCommand({
 			});
 
 			if (!written) {
-				const reason = locking
+				const reason = changesLock
 					? "another session holds its lock"
 					: `its ModifyIndex is not ${values["modify-index"] ?? 0}`;
 				io.stderr(`Error: ${key} was not written: ${reason}\n`);
@@ -80,8 +80,8 @@ function rejectAssignment(word: string): void {
 	);
 }
 
-function decodeBase64Value(given: Buffer, io: CommandIo): Buffer {
-	const bytes = fromBase64(given.toString("latin1").trim());
+function decodeBase64Value(rawValue: Buffer, io: CommandIo): Buffer {
+	const bytes = fromBase64(rawValue.toString("latin1").trim());
 	if (bytes !== undefined) return bytes;
 
 	const problem = "the value is not base64";

@@ -25,11 +25,11 @@ export const kvRollback = simpleCommand({
 
 			// Without -index, choose the previous value, skipping deletions because they have no value. With -index, choose
 			// the revision that was current at that index, which may be a deletion.
-			const wanted =
+			const target =
 				values.index === undefined
 					? revisions.findLast(({ Index, Deleted }) => Index !== currentIndex && !Deleted)
 					: revisions.findLast(({ Index }) => Index <= (values.index ?? 0));
-			if (wanted === undefined) {
+			if (target === undefined) {
 				const hasEarlier = revisions.some(({ Index }) => Index !== currentIndex);
 				const advice = hasEarlier ? `run disco kv log ${shellWord(key)} to list the stored values` : historyAdvice;
 				throw new DiscoError("KV_NOT_FOUND", `the requested value of ${key} is not stored; ${advice}`);
@@ -37,19 +37,19 @@ export const kvRollback = simpleCommand({
 
 			// Restoring a deletion means deleting the key, unless it is already gone. Check-and-set detects concurrent
 			// writes.
-			const done = wanted.Deleted
+			const succeeded = target.Deleted
 				? current === undefined || (await client.kv.delete(key, { cas: currentIndex }))
-				: await client.kv.put(key, Buffer.from(wanted.Value ?? "", "base64"), {
-						flags: wanted.Flags,
+				: await client.kv.put(key, Buffer.from(target.Value ?? "", "base64"), {
+						flags: target.Flags,
 						cas: currentIndex,
 					});
-			if (!done)
+			if (!succeeded)
 				throw new DiscoError(
 					"KV_CONFLICT",
 					`another client changed ${key} at the same time; check its value and try again`,
 				);
 
-			io.stdout(wanted.Deleted ? `Removed again: ${key}\n` : `Restored: ${key} (value of index ${wanted.Index})\n`);
+			io.stdout(target.Deleted ? `Removed again: ${key}\n` : `Restored: ${key} (value of index ${target.Index})\n`);
 			return 0;
 		});
 	},

@@ -32,7 +32,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 			for (let after: string | null = ""; after !== null; ) {
 				const page: ReadResult<KvPage> = await client.kv
 					.page(values.prefix ?? "", { ...options, after })
-					.catch(explainUnsupported);
+					.catch(rethrowSearchError);
 				found.push(...page.value.Entries);
 				if (!json) for (const entry of page.value.Entries) io.stdout(formatEntry(entry));
 				after = page.value.Next;
@@ -51,7 +51,7 @@ function formatEntry({ Name, Line }: KvPageEntry): string {
 }
 
 /** Rethrows an error. A 404 means that the agent has no search endpoint, so it is replaced with an explanation. */
-function explainUnsupported(error: unknown): never {
+function rethrowSearchError(error: unknown): never {
 	if (!isHttpStatus(error, 404)) throw error;
 	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; list all names with kv get -keys");
 }

@@ -5,7 +5,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { writeProfile } from "../profile.ts";
-import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
+import { reportLogin, requireReplaceableProfile, fetchTokenKind } from "./profiles.ts";
 
 /** The value of XDG_CONFIG_HOME in the disco-edge image. */
 const configDir = "/data/agent/config";
@@ -25,14 +25,14 @@ interface InspectedContainer {
  * `disco login -server` in the container to obtain one.
  */
 export async function loginWithDocker(container: string, io: CommandIo): Promise<number> {
-	await requireEdge(container, io);
-	const { profile, kind } = await awaitProfile(container, io);
+	await requireEdgeContainer(container, io);
+	const { profile, kind } = await waitForProfile(container, io);
 
 	const login = `docker:${container}`;
-	requireReplaceable(io, (present) => present.login === login || present.token === profile.token);
+	requireReplaceableProfile(io, (existing) => existing.login === login || existing.token === profile.token);
 
 	if (kind !== "management") {
-		await docker(["exec", "--", container, "disco", "login", "-server"], io).catch((error: unknown) => {
+		await runDocker(["exec", "--", container, "disco", "login", "-server"], io).catch((error: unknown) => {
 			// A limited token is still worth copying, but a token that the agent rejects is not.
 			if (kind === "unknown") throw error;
 			io.stderr(`Warning: the token cannot manage the cluster or read your keys: ${errorMessage(error)}\n`);
@@ -45,8 +45,8 @@ export async function loginWithDocker(container: string, io: CommandIo): Promise
 }
 
 /** Fails unless the container is a running disco-edge whose agent can be reached from this machine. */
-async function requireEdge(container: string, io: CommandIo): Promise<void> {
-	const text = await docker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
+async function requireEdgeContainer(container: string, io: CommandIo): Promise<void> {
+	const text = await runDocker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
 		(error: unknown) => {
 			// "no such" also occurs in the error for a missing Docker socket, which mentions connecting.
 			const isContainerMissing = /no such/i.test(errorMessage(error)) && !/connect/i.test(errorMessage(error));
@@ -69,14 +69,14 @@ async function requireEdge(container: string, io: CommandIo): Promise<void> {
  * Waits for the container's profile. A container that has just started needs a few seconds to write it and to start its
  * agent.
  */
-async function awaitProfile(container: string, io: CommandIo) {
-	const endMs = nodeClock.monotonicMs() + timeoutMs;
+async function waitForProfile(container: string, io: CommandIo) {
+	const deadlineMs = nodeClock.monotonicMs() + timeoutMs;
 	for (;;) {
 		try {
 			const profile = await readContainerProfile(container, io);
-			return { profile, kind: await tokenKind(profile) };
+			return { profile, kind: await fetchTokenKind(profile) };
 		} catch (error) {
-			if (nodeClock.monotonicMs() > endMs)
+			if (nodeClock.monotonicMs() > deadlineMs)
 				throw loginError(`${errorMessage(error)}; run docker logs ${container} to find the cause`);
 			await pause(retryMs, nodeClock);
 		}
@@ -84,7 +84,7 @@ async function awaitProfile(container: string, io: CommandIo) {
 }
 
 async function readContainerProfile(container: string, io: CommandIo): Promise<Profile> {
-	const text = await docker(["exec", "--", container, "cat", profileFile], io);
+	const text = await runDocker(["exec", "--", container, "cat", profileFile], io);
 	try {
 		return JSON.parse(text.trim()) as Profile;
 	} catch {
@@ -93,8 +93,8 @@ async function readContainerProfile(container: string, io: CommandIo): Promise<P
 	}
 }
 
-/** Runs the `docker` CLI, so that it reaches the same engine as the user's other commands. */
-function docker(args: readonly string[], { env }: CommandIo): Promise<string> {
+/** Runs the `runDocker` CLI, so that it reaches the same engine as the user's other commands. */
+function runDocker(args: readonly string[], { env }: CommandIo): Promise<string> {
 	return new Promise((resolve, reject) => {
 		execFile("docker", args, { env, timeout: timeoutMs }, (error, stdout, stderr) => {
 			if (error === null) return resolve(stdout);

@@ -8,7 +8,7 @@ import type { CommandIo } from "../../command.ts";
  * Queries the profile's agent to classify the profile's token: `management` if it has the global management policy,
  * `limited` if it is valid but lacks that policy, and `unknown` if the agent rejects it.
  */
-export async function tokenKind({
+export async function fetchTokenKind({
 	address,
 	token,
 	authorities = [],
@@ -33,10 +33,10 @@ export async function tokenKind({
  * Fails with `PROFILE_UNWRITABLE` if the user already has a profile file, unless `canReplace` accepts that profile. An
  * unrelated profile must not be overwritten, because it may contain the only copy of a token.
  */
-export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile) => boolean): void {
+export function requireReplaceableProfile({ env }: CommandIo, canReplace: (existing: Profile) => boolean): void {
 	const path = profilePath(env);
-	const present = readProfile(env);
-	if (!existsSync(path) || (present !== undefined && isOwn(present))) return;
+	const existing = readProfile(env);
+	if (!existsSync(path) || (existing !== undefined && canReplace(existing))) return;
 
 	throw new DiscoError(
 		"PROFILE_UNWRITABLE",

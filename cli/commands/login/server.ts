@@ -8,7 +8,7 @@ import type { CommandIo } from "../../command.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
-import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
+import { reportLogin, requireReplaceableProfile, fetchTokenKind } from "./profiles.ts";
 
 /** The agent's data directory in a disco-edge container. */
 const edgeDataDir = "/data/agent";
@@ -18,11 +18,11 @@ const edgeDataDir = "/data/agent";
  * already has one.
  */
 export async function loginAtServer(
-	givenDir: string | undefined,
-	givenAddress: string | undefined,
+	dataDirOption: string | undefined,
+	addressOption: string | undefined,
 	io: CommandIo,
 ): Promise<number> {
-	const dir = givenDir ?? (existsSync(`${edgeDataDir}/cluster`) ? edgeDataDir : defaultDataDir(io));
+	const dir = dataDirOption ?? (existsSync(`${edgeDataDir}/cluster`) ? edgeDataDir : defaultDataDir(io));
 	const identity = readIdentity(dir);
 	if (identity === undefined)
 		throw new DiscoError(
@@ -36,19 +36,19 @@ export async function loginAtServer(
 		);
 
 	const { node, tokens, authorities } = identity;
-	const present = readProfile(io.env);
+	const existing = readProfile(io.env);
 	// The existing profile belongs to this cluster if it trusts one of the cluster's CAs.
-	const clusterProfile = present?.authorities?.some((each) => authorities.includes(each)) ? present : undefined;
+	const clusterProfile = existing?.authorities?.some((each) => authorities.includes(each)) ? existing : undefined;
 
-	if (clusterProfile === undefined || (await tokenKind(clusterProfile)) !== "management") {
+	if (clusterProfile === undefined || (await fetchTokenKind(clusterProfile)) !== "management") {
 		const login = `server:${node}`;
 		// Only replace a profile from an earlier login on this server, or one with a token that the agent has stored too.
-		requireReplaceable(
+		requireReplaceableProfile(
 			io,
 			(profile) => profile.login === login || [tokens.dns, tokens.balancer].includes(profile.token),
 		);
 
-		const address = givenAddress || io.env["CONSUL_HTTP_ADDR"] || present?.address || "127.0.0.1:8500";
+		const address = addressOption || io.env["CONSUL_HTTP_ADDR"] || existing?.address || "127.0.0.1:8500";
 		const token = await requestToken(dir, { address, authorities });
 		await writeProfile(io.env, { address, token, authorities, login });
 	}

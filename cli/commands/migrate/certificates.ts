@@ -4,9 +4,9 @@ import { connect as connectTls } from "node:tls";
 import { critical, type Finding, warning } from "../doctor/finding.ts";
 import { parseHost, parsePort, type Side } from "./side.ts";
 
-const connectMsMax = 3_000;
+const connectTimeoutMs = 3_000;
 /** The first byte on an RPC connection, which announces a TLS handshake to a Consul or disco server. */
-const tlsFollows = Uint8Array.of(3);
+const tlsMarker = Uint8Array.of(3);
 
 /** The fields of a server's certificate that determine whether other agents trust it. */
 export interface ServerCertificate {
@@ -20,45 +20,45 @@ export interface ServerCertificate {
  * Checks whether the other agents will trust the new leader's certificate, by comparing it with the old leader's, which
  * they are known to trust. `trustsBoth` is the user's assurance that every agent trusts both the old and the new CA.
  */
-export async function* certificateObstacles(
+export async function* findCertificateObstacles(
 	from: Side,
 	to: Side,
 	{ nowMs, trustsBoth }: { readonly nowMs: number; readonly trustsBoth: boolean },
 ): AsyncGenerator<Finding> {
 	if (!from.usesTls || !to.usesTls) return;
 
-	const [old, fresh] = await Promise.all([from, to].map((side) => readLeaderCertificate(side)));
-	if (old === undefined || fresh === undefined) {
-		const { leaderAddress } = old === undefined ? from : to;
+	const [oldCertificate, newCertificate] = await Promise.all([from, to].map((side) => readLeaderCertificate(side)));
+	if (oldCertificate === undefined || newCertificate === undefined) {
+		const { leaderAddress } = oldCertificate === undefined ? from : to;
 		yield warning(
 			"CERTIFICATES_UNCHECKED",
 			`cannot read the certificate of the server at ${leaderAddress} from this machine`,
 			"make sure that all agents trust the CA of the new servers' certificates; otherwise they will reject the new servers",
 		);
-	} else yield* findTrustProblems(old, fresh, { nowMs, trustsBoth });
+	} else yield* findTrustProblems(oldCertificate, newCertificate, { nowMs, trustsBoth });
 }
 
 /** Returns the reasons why agents that trust the old certificate may reject the new one. */
 export function* findTrustProblems(
-	old: ServerCertificate,
-	fresh: ServerCertificate,
+	oldCertificate: ServerCertificate,
+	newCertificate: ServerCertificate,
 	{ nowMs, trustsBoth }: { readonly nowMs: number; readonly trustsBoth: boolean },
 ): Generator<Finding> {
-	if (fresh.validToMs < nowMs)
+	if (newCertificate.validToMs < nowMs)
 		yield critical(
 			"CERTIFICATE_EXPIRED",
 			"the new servers' certificate has expired, so the other agents would reject it",
 			"renew the new servers' certificates",
 		);
 
-	if (old.issuer !== fresh.issuer && !trustsBoth)
+	if (oldCertificate.issuer !== newCertificate.issuer && !trustsBoth)
 		yield critical(
 			"AUTHORITY_DIFFERENT",
-			`the new servers' certificate was issued by "${fresh.issuer}" and the old servers' by "${old.issuer}", so the other agents may reject the new servers`,
+			`the new servers' certificate was issued by "${newCertificate.issuer}" and the old servers' by "${oldCertificate.issuer}", so the other agents may reject the new servers`,
 			"issue the new servers' certificates from the old CA, or add -trusts-both if every agent's ca_file contains both CAs",
 		);
 
-	const missing = old.names.filter((name) => /^DNS:server\./.test(name) && !fresh.names.includes(name));
+	const missing = oldCertificate.names.filter((name) => /^DNS:server\./.test(name) && !newCertificate.names.includes(name));
 	if (missing.length > 0)
 		yield critical(
 			"CERTIFICATE_NAME_MISSING",
@@ -71,19 +71,19 @@ export function* findTrustProblems(
 function readLeaderCertificate({ leaderAddress, datacenter }: Side): Promise<ServerCertificate | undefined> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: parseHost(leaderAddress), port: parsePort(leaderAddress) });
-		const end = (found?: X509Certificate) => {
+		const finish = (found?: X509Certificate) => {
 			socket.destroy();
 			resolve(found === undefined ? undefined : toServerCertificate(found));
 		};
 
-		socket.setTimeout(connectMsMax, () => end());
-		socket.on("error", () => end());
+		socket.setTimeout(connectTimeoutMs, () => finish());
+		socket.on("error", () => finish());
 		socket.on("connect", () => {
-			socket.write(tlsFollows);
+			socket.write(tlsMarker);
 			// Verification is off, because the certificate is only compared and nothing is sent to the server.
-			const secure = connectTls({ socket, rejectUnauthorized: false, servername: `server.${datacenter}.consul` });
-			secure.on("error", () => end());
-			secure.on("secureConnect", () => end(secure.getPeerX509Certificate()));
+			const tlsSocket = connectTls({ socket, rejectUnauthorized: false, servername: `server.${datacenter}.consul` });
+			tlsSocket.on("error", () => finish());
+			tlsSocket.on("secureConnect", () => finish(tlsSocket.getPeerX509Certificate()));
 		});
 	});
 }

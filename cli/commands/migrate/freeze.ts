@@ -9,12 +9,12 @@ import { parseHost, parsePort } from "./side.ts";
 
 const pollMs = 50;
 /** How long the user has to stop the servers. */
-const stoppedMsMax = 600_000;
+const stopTimeoutMs = 600_000;
 /**
  * If this machine cannot reach a server, it cannot see the server's port close. Such servers count as stopped once
  * there has been no leader for this long, because running servers would elect one sooner.
  */
-const unreachedMs = 15_000;
+const leaderlessWaitMs = 15_000;
 
 /** Returns the servers whose RPC port accepts connections from here. */
 export async function findReachableServers(
@@ -30,18 +30,18 @@ export async function findReachableServers(
  * which leaves exactly a quorum. After that, every write needs all remaining servers, so no other leader can commit a
  * write that is missing from the old leader's log. Stopping the `last` group then interrupts writes.
  */
-export function stopOrder(servers: readonly RaftServer[], leader: string) {
+export function planStopOrder(servers: readonly RaftServer[], leader: string) {
 	const others = servers.filter(({ Node }) => Node !== leader);
 	const quorum = Math.floor(servers.length / 2) + 1;
-	const spare = servers.length - quorum;
-	return { first: others.slice(0, spare), last: others.slice(spare) };
+	const spareCount = servers.length - quorum;
+	return { first: others.slice(0, spareCount), last: others.slice(spareCount) };
 }
 
 /** Resolves when the ports of these servers are closed. */
 export async function waitUntilStopped(migration: Migration, reached: readonly RaftServer[]): Promise<void> {
-	const endMs = migration.clock.monotonicMs() + stoppedMsMax;
+	const deadlineMs = migration.clock.monotonicMs() + stopTimeoutMs;
 	while ((await findReachableServers(migration, reached)).length > 0) {
-		if (migration.clock.monotonicMs() > endMs)
+		if (migration.clock.monotonicMs() > deadlineMs)
 			throw new DiscoError(
 				"MIGRATION_TIMEOUT",
 				`waited too long for ${reached.map(({ Node }) => Node).join(", ")} to stop`,
@@ -75,10 +75,10 @@ export async function waitUntilFrozen(
 	{ others, reached }: { readonly others: readonly RaftServer[]; readonly reached: readonly RaftServer[] },
 ): Promise<void> {
 	const { clock } = migration;
-	const endMs = clock.monotonicMs() + stoppedMsMax;
-	const neededMs = reached.length === others.length ? 0 : unreachedMs;
+	const deadlineMs = clock.monotonicMs() + stopTimeoutMs;
+	const requiredFrozenMs = reached.length === others.length ? 0 : leaderlessWaitMs;
 
-	let sinceMs: number | undefined;
+	let frozenSinceMs: number | undefined;
 	for (;;) {
 		const running = await findReachableServers(migration, reached);
 		const nowMs = clock.monotonicMs();
@@ -86,13 +86,13 @@ export async function waitUntilFrozen(
 		// Query the leader after checking the ports. "No leader" is final only if the other servers had already stopped,
 		// because they could otherwise still elect one.
 		const hasLeader = (await assertSameLeader(migration)) !== "";
-		if (hasLeader || running.length > 0) sinceMs = undefined;
+		if (hasLeader || running.length > 0) frozenSinceMs = undefined;
 		else {
-			sinceMs ??= nowMs;
-			if (nowMs - sinceMs >= neededMs) return;
+			frozenSinceMs ??= nowMs;
+			if (nowMs - frozenSinceMs >= requiredFrozenMs) return;
 		}
 
-		if (nowMs > endMs)
+		if (nowMs > deadlineMs)
 			throw new DiscoError("MIGRATION_TIMEOUT", "waited too long for the old leader to stop accepting writes");
 		await pause(pollMs, clock);
 	}

@@ -1,6 +1,6 @@
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { critical, type Finding, warning } from "../doctor/finding.ts";
-import { sharedAgents } from "./pools.ts";
+import { findSharedAgents } from "./pools.ts";
 import { parseHost, productName, type Side } from "./side.ts";
 
 /** Maps each record type that the new servers do not support to its count in the old servers' state. */
@@ -16,8 +16,8 @@ const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revis
  * Returns everything that prevents or endangers the migration from the old servers (`from`) to the new ones (`to`). The
  * migration must not start while any finding is critical.
  */
-export function findObstacles(from: Side, to: Side, leftOut: OmittedRecords): readonly Finding[] {
-	return [...settingsObstacles(from, to), ...serverObstacles(from, to), ...contentObstacles(from, to, leftOut)];
+export function findObstacles(from: Side, to: Side, omitted: OmittedRecords): readonly Finding[] {
+	return [...settingsObstacles(from, to), ...serverObstacles(from, to), ...contentObstacles(from, to, omitted)];
 }
 
 function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
@@ -27,8 +27,8 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 
 	if (from.gossipKey !== to.gossipKey) {
-		const which = to.gossipKey === undefined ? "no key" : "a different key";
-		const text = `the new servers use ${which} for gossip, so the agents could not communicate with them`;
+		const keyDescription = to.gossipKey === undefined ? "no key" : "a different key";
+		const text = `the new servers use ${keyDescription} for gossip, so the agents could not communicate with them`;
 		const advice =
 			from.gossipKey === undefined
 				? "start the new servers without a key"
@@ -53,8 +53,8 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 
 	if (from.hasAcls !== to.hasAcls) {
-		const [on, off] = from.hasAcls ? ["old", "new"] : ["new", "old"];
-		const text = `access control is enabled on the ${on} servers but disabled on the ${off} ones`;
+		const [enabledSide, disabledSide] = from.hasAcls ? ["old", "new"] : ["new", "old"];
+		const text = `access control is enabled on the ${enabledSide} servers but disabled on the ${disabledSide} ones`;
 		yield critical("ACCESS_CONTROL_DIFFERENT", text, "use the same acl settings on the new servers");
 	}
 }
@@ -86,10 +86,10 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 		);
 	}
 
-	const taken = new Set(from.servers.map(({ Node }) => Node.toLowerCase()));
-	const same = to.servers.filter(({ Node }) => taken.has(Node.toLowerCase())).map(({ Node }) => Node);
-	if (same.length > 0) {
-		const text = `old and new servers have the same names: ${same.join(", ")}`;
+	const oldNames = new Set(from.servers.map(({ Node }) => Node.toLowerCase()));
+	const duplicateNames = to.servers.filter(({ Node }) => oldNames.has(Node.toLowerCase())).map(({ Node }) => Node);
+	if (duplicateNames.length > 0) {
+		const text = `old and new servers have the same names: ${duplicateNames.join(", ")}`;
 		const advice =
 			"pass the address of a new server with -http-addr, and start the new servers with different names (-node) and empty data directories";
 		yield critical("NAMES_TAKEN", text, advice);
@@ -104,10 +104,10 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 
 	// Agents are compared by name, so servers with duplicate names would wrongly be reported here a second time.
-	const shared = same.length > 0 ? [] : sharedAgents(from, to);
+	const shared = duplicateNames.length > 0 ? [] : findSharedAgents(from, to);
 	if (shared.length > 0 || to.remoteServers.length > 0) {
-		const who = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers in other datacenters";
-		const text = `${who} already know the new servers, and writes that the new servers accept before the migration would be lost`;
+		const subject = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers in other datacenters";
+		const text = `${subject} already know the new servers, and writes that the new servers accept before the migration would be lost`;
 		const advice =
 			"stop the new servers, and start them with different names, empty data directories, only each other's addresses in retry_join, and no retry_join_wan (docs/start/move.md)";
 		yield critical("AGENTS_USE_BOTH", text, advice);
@@ -157,10 +157,10 @@ export function* unreachableServerWarnings(
 	);
 }
 
-function* contentObstacles(from: Side, to: Side, leftOut: OmittedRecords): Generator<Finding> {
-	const lost = [...leftOut].filter(([kind]) => !harmlessKinds.has(kind)).map(([kind, count]) => `${kind}=${count}`);
-	if (lost.length === 0) return;
-	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lost.join(", ")}`;
+function* contentObstacles(from: Side, to: Side, omitted: OmittedRecords): Generator<Finding> {
+	const lostRecords = [...omitted].filter(([kind]) => !harmlessKinds.has(kind)).map(([kind, count]) => `${kind}=${count}`);
+	if (lostRecords.length === 0) return;
+	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lostRecords.join(", ")}`;
 	yield warning(
 		"CONTENT_LEFT_OUT",
 		text,

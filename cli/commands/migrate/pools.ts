@@ -4,25 +4,25 @@ import type { Migration } from "./migration.ts";
 import { parseHost, type Side } from "./side.ts";
 
 /** The gossip status of a member that is alive. */
-const alive = 1;
+const aliveStatus = 1;
 
 /**
  * Returns the names of agents that are in the gossip pools of both the old and the new servers. No such agent may exist
  * until the state has been copied.
  */
-export function sharedAgents(from: Pick<Side, "members">, to: Pick<Side, "members">): readonly string[] {
-	const known = new Set(to.members.map((name) => name.toLowerCase()));
-	return from.members.filter((name) => known.has(name.toLowerCase()));
+export function findSharedAgents(from: Pick<Side, "members">, to: Pick<Side, "members">): readonly string[] {
+	const newPoolNames = new Set(to.members.map((name) => name.toLowerCase()));
+	return from.members.filter((name) => newPoolNames.has(name.toLowerCase()));
 }
 
 /**
  * Fails if an agent has joined the new servers since the initial checks, because restoring the old servers' state would
  * overwrite that agent's writes.
  */
-export async function assertSeparate({ from }: Pick<Migration, "from">, client: Client): Promise<void> {
+export async function assertPoolsSeparate({ from }: Pick<Migration, "from">, client: Client): Promise<void> {
 	const members = await client.agent.members();
-	const shared = sharedAgents(from, {
-		members: members.filter(({ Status }) => Status === alive).map(({ Name }) => Name),
+	const shared = findSharedAgents(from, {
+		members: members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name),
 	});
 	if (shared.length > 0)
 		throw new DiscoError("AGENTS_USE_BOTH", `these agents already know the new servers: ${shared.join(", ")}`);
@@ -56,7 +56,7 @@ export async function forgetOldLeader({ from, movedClient, print }: Migration): 
  * Consul's servers does not include agent health, so these agents would otherwise count as healthy forever. Once they
  * are marked, Consul removes them after a minute.
  */
-export async function reportMissing({ from, to, movedClient }: Migration, names: readonly string[]): Promise<void> {
+export async function markMissingAgentsFailed({ from, to, movedClient }: Migration, names: readonly string[]): Promise<void> {
 	if (!to.isConsul || from.isConsul) return;
 
 	const addresses = new Map(from.clients.map(({ Name, Addr }) => [Name, Addr]));

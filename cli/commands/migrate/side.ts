@@ -4,7 +4,7 @@ import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
 /** The gossip status of a member that is alive. */
-const alive = 1;
+const aliveStatus = 1;
 const keyringAttemptsMax = 5;
 const keyringPauseMs = 1_000;
 
@@ -66,8 +66,8 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 	const rings = isEncrypted ? await readKeyrings(client) : [];
 
 	const servers = raft.Servers.filter(({ Voter }) => Voter);
-	const names = new Set(servers.map(({ Node }) => Node));
-	const serverMembers = members.filter(({ Name }) => names.has(Name));
+	const serverNames = new Set(servers.map(({ Node }) => Node));
+	const serverMembers = members.filter(({ Name }) => serverNames.has(Name));
 	const primaryKeys = Object.keys(rings.find(({ WAN }) => !WAN)?.PrimaryKeys ?? {});
 
 	return {
@@ -86,10 +86,10 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		servers,
 		leaderAddress: leaderAddress ?? "",
 		joinAddresses: serverMembers.map(gossipAddress),
-		remoteServers: wanMembers.filter(({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === alive),
+		remoteServers: wanMembers.filter(({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === aliveStatus),
 		hasData: keyNames.value.length > 0 || Object.keys(services.value).some((name) => name !== "consul"),
-		members: members.filter(({ Status }) => Status === alive).map(({ Name }) => Name),
-		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === alive),
+		members: members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name),
+		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === aliveStatus),
 		gossipKey: primaryKeys[0],
 		hasOneKey: primaryKeys.length <= 1,
 	};
@@ -101,7 +101,7 @@ export async function readSide(client: Client, address: string): Promise<Side> {
  */
 export async function syncMembers(client: Client): Promise<void> {
 	const members = await client.agent.members();
-	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
+	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
 	// Ignore failures, because the pre-migration checks will detect a server that does not respond.
 	await Promise.all(servers.map((server) => client.agent.join(gossipAddress(server)).catch(() => undefined)));
 }

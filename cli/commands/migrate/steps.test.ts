@@ -3,7 +3,7 @@ import { type Client, HttpStatusError } from "../../../client/index.ts";
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { withFromToken } from "../migrate.ts";
-import { stopOrder } from "./freeze.ts";
+import { planStopOrder } from "./freeze.ts";
 import { parseHost, type Side } from "./side.ts";
 import { runMigration } from "./steps.ts";
 
@@ -169,7 +169,7 @@ it("copies the state again if a write was applied after the copy", async () => {
 
 it("stops as many servers as possible before writes wait", () => {
 	const order = (count: number) => {
-		const { first, last } = stopOrder(
+		const { first, last } = planStopOrder(
 			Array.from({ length: count }, (_, at) => server(`s${at}`, "")),
 			"s1",
 		);

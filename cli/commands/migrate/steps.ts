@@ -8,25 +8,25 @@ import {
 	findReachableServers,
 	leaderChangedError,
 	readLogEnd,
-	stopOrder,
+	planStopOrder,
 	waitUntilFrozen,
 	waitUntilStopped,
 } from "./freeze.ts";
 import type { Migration } from "./migration.ts";
-import { assertSeparate, forgetOldLeader, forgetOldServers, reportMissing } from "./pools.ts";
+import { assertPoolsSeparate, forgetOldLeader, forgetOldServers, markMissingAgentsFailed } from "./pools.ts";
 import { gossipAddress, parseHost, productName, type Side } from "./side.ts";
 
 const pollMs = 50;
 /** How long the user has to stop the servers. */
-const waitMsMax = 600_000;
+const manualStopTimeoutMs = 600_000;
 /** How long the user's stop command may run. */
-const stopMsMax = 120_000;
+const stopCommandTimeoutMs = 120_000;
 /** How long the new servers have to elect a leader and replicate the state. */
-const newServersMsMax = 30_000;
+const newServersTimeoutMs = 30_000;
 const retryMs = 200;
-const joinMsMax = 10_000;
+const joinTimeoutMs = 10_000;
 /** How long the agents have to appear in the new servers' member list. */
-const joinedMsMax = 60_000;
+const membershipTimeoutMs = 60_000;
 
 /**
  * Migrates the datacenter. It stops all old servers except the leader, which freezes their state, copies that state to
@@ -40,19 +40,19 @@ export async function runMigration(migration: Migration): Promise<void> {
 	const oldLeader = from.servers.filter(({ Node }) => Node === from.node);
 	const rollbackAdvice = `start ${productName(from)} on ${formatServers(others)} again`;
 
-	let hasStopped = false;
-	let frozenMs: number;
+	let mayHaveStoppedServers = false;
+	let frozenAtMs: number;
 	try {
 		await assertSameLeader(migration);
-		await prepare(migration);
+		await makeTrialCopy(migration);
 
 		if (others.length > 0)
 			print(`If this command is interrupted before the new servers accept writes, ${rollbackAdvice}.\n`);
-		hasStopped = others.length > 0;
-		frozenMs = await freezeAndCopy(migration, others);
+		mayHaveStoppedServers = others.length > 0;
+		frozenAtMs = await freezeAndCopy(migration, others);
 		await joinAgents(migration);
 	} catch (error) {
-		const rollbackStep = hasStopped ? `Now ${rollbackAdvice}. ` : "";
+		const rollbackStep = mayHaveStoppedServers ? `Now ${rollbackAdvice}. ` : "";
 		print(
 			`The migration failed, but nothing is lost. ${rollbackStep}Empty the data directories of the new servers before you try again.\n`,
 		);
@@ -64,13 +64,13 @@ export async function runMigration(migration: Migration): Promise<void> {
 		const reached = await findReachableServers(migration, oldLeader);
 		await stopServers(migration, oldLeader);
 		if (migration.stopCommand === undefined)
-			await waitUntil("the old leader to stop", migration, () => isStopped(migration));
+			await waitUntil("the old leader to stop", migration, () => isOldLeaderStopped(migration));
 
 		// Writes that other agents have sent to the old leader hang until its port closes, so only then can all writers
 		// continue.
 		await waitUntilStopped(migration, reached);
 		print(
-			`Programs can write again after a pause of ${((migration.clock.monotonicMs() - frozenMs) / 1000).toFixed(1)} s.\n`,
+			`Programs can write again after a pause of ${((migration.clock.monotonicMs() - frozenAtMs) / 1000).toFixed(1)} s.\n`,
 		);
 	} catch (error) {
 		print(
@@ -92,13 +92,13 @@ async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]
 	// A single server cannot be made to lose its quorum, so its state is copied while it still accepts writes.
 	if (others.length === 0) {
 		const startMs = clock.monotonicMs();
-		await migration.keep((await copy(migration)).snapshot);
+		await migration.keep((await copyState(migration)).snapshot);
 		return startMs;
 	}
 
 	const reached = await findReachableServers(migration, others);
 	const isReached = (server: RaftServer) => reached.includes(server);
-	const { first, last } = stopOrder(from.servers, from.node);
+	const { first, last } = planStopOrder(from.servers, from.node);
 	await stopServers(migration, first);
 	await waitUntilStopped(migration, first.filter(isReached));
 
@@ -106,19 +106,19 @@ async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]
 	const { term } = await readLogEnd(migration);
 	if ((await assertSameLeader(migration)) === "") throw leaderChangedError(from);
 
-	const frozenMs = clock.monotonicMs();
+	const frozenAtMs = clock.monotonicMs();
 	await stopServers(migration, last);
 	await waitUntilStopped(migration, last.filter(isReached));
 
 	// Start copying while waiting for the old leader to step down, which takes up to 2.5 s. Its state rarely changes in
 	// that time, so a second copy is usually not needed.
-	const [early] = await Promise.all([copy(migration), waitUntilFrozen(migration, { others, reached })]);
-	const end = await readLogEnd(migration);
-	if (end.term !== term) throw leaderChangedError(from);
+	const [earlyCopy] = await Promise.all([copyState(migration), waitUntilFrozen(migration, { others, reached })]);
+	const logEnd = await readLogEnd(migration);
+	if (logEnd.term !== term) throw leaderChangedError(from);
 
-	const { snapshot } = early.index === end.appliedIndex ? early : await copy(migration);
+	const { snapshot } = earlyCopy.index === logEnd.appliedIndex ? earlyCopy : await copyState(migration);
 	await migration.keep(snapshot);
-	return frozenMs;
+	return frozenAtMs;
 }
 
 /** Stops servers with the user's command, or asks the user to do it. */
@@ -141,7 +141,7 @@ async function stopServers(
 				// Pass the names in the environment, because the shell would interpret them if they were part of the command.
 				{
 					environment: { ...environment, NODE: Node, ADDRESS: parseHost(Address) },
-					timeoutMs: stopMsMax,
+					timeoutMs: stopCommandTimeoutMs,
 					capture: true,
 				},
 			),
@@ -151,7 +151,7 @@ async function stopServers(
 }
 
 /** Returns whether the old leader's HTTP API has stopped responding. */
-async function isStopped({ fromClient }: Migration): Promise<boolean> {
+async function isOldLeaderStopped({ fromClient }: Migration): Promise<boolean> {
 	return fromClient.status.leader().then(
 		() => false,
 		() => true,
@@ -163,8 +163,8 @@ async function isStopped({ fromClient }: Migration): Promise<boolean> {
  * before any server has been stopped. This also speeds up the final copy, because all the code that it needs is then
  * loaded and compiled.
  */
-async function prepare(migration: Migration): Promise<void> {
-	await restore(migration, [migration.toClient, migration.movedClient], (await save(migration)).snapshot);
+async function makeTrialCopy(migration: Migration): Promise<void> {
+	await restoreSnapshot(migration, [migration.toClient, migration.movedClient], (await saveSnapshot(migration)).snapshot);
 	// Wait until the agent accepts the migrated token. It may be a follower, which receives the tokens later than the
 	// leader.
 	await withRetries(migration, () => migration.movedClient.agent.members());
@@ -180,22 +180,22 @@ interface SavedSnapshot {
  * Copies the old leader's state to the new servers. Must run after `makeTrialCopy`, which has replaced the new servers'
  * tokens with the old ones.
  */
-async function copy(migration: Migration): Promise<SavedSnapshot> {
-	const saved = await save(migration);
-	await restore(migration, [migration.movedClient], saved.snapshot);
+async function copyState(migration: Migration): Promise<SavedSnapshot> {
+	const saved = await saveSnapshot(migration);
+	await restoreSnapshot(migration, [migration.movedClient], saved.snapshot);
 	return saved;
 }
 
-async function save({ from, to, fromClient }: Migration): Promise<SavedSnapshot> {
+async function saveSnapshot({ from, to, fromClient }: Migration): Promise<SavedSnapshot> {
 	// Consul cannot read disco's snapshot format. The snapshot is read with `stale`, because the old leader may have
 	// stepped down.
 	const format = !from.isConsul && to.isConsul ? ({ format: "consul-before-join" } as const) : {};
 	const response = await fromClient.snapshot.save({ stale: true, ...format });
 
-	const pieces: Buffer[] = [];
-	for await (const piece of response.body) pieces.push(piece);
+	const chunks: Buffer[] = [];
+	for await (const chunk of response.body) chunks.push(chunk);
 	const index = response.headers["x-consul-index"];
-	return { snapshot: Buffer.concat(pieces), index: typeof index === "string" ? index : undefined };
+	return { snapshot: Buffer.concat(chunks), index: typeof index === "string" ? index : undefined };
 }
 
 /**
@@ -203,11 +203,11 @@ async function save({ from, to, fromClient }: Migration): Promise<SavedSnapshot>
  * valid: if the leader changes during an attempt, that attempt can replace the tokens even though it seems to fail.
  * Restoring twice is safe, because no agent writes to the new servers yet.
  */
-async function restore(migration: Migration, clients: readonly Client[], snapshot: Uint8Array): Promise<void> {
+async function restoreSnapshot(migration: Migration, clients: readonly Client[], snapshot: Uint8Array): Promise<void> {
 	let attempt = 0;
 	await withRetries(migration, async () => {
 		const client = clients[attempt++ % clients.length] as Client;
-		await assertSeparate(migration, client);
+		await assertPoolsSeparate(migration, client);
 		await client.snapshot.restore(snapshot, { timeoutMs: 0 });
 	});
 }
@@ -217,13 +217,13 @@ async function restore(migration: Migration, clients: readonly Client[], snapsho
  * tokens yet.
  */
 async function withRetries<Result>({ clock }: Migration, request: () => Promise<Result>): Promise<Result> {
-	const endMs = clock.monotonicMs() + newServersMsMax;
+	const deadlineMs = clock.monotonicMs() + newServersTimeoutMs;
 	for (;;) {
 		try {
 			return await request();
 		} catch (error) {
 			const isTransient = isHttpStatus(error, 500) || isHttpStatus(error, 403);
-			if (!isTransient || clock.monotonicMs() > endMs) throw error;
+			if (!isTransient || clock.monotonicMs() > deadlineMs) throw error;
 			await pause(retryMs, clock);
 		}
 	}
@@ -238,31 +238,31 @@ async function joinAgents(migration: Migration): Promise<void> {
 	const { from, to, print } = migration;
 	const failed: string[] = [];
 	const joinAll = (members: Side["clients"], pool: { readonly wan: boolean }) =>
-		Promise.all(members.map((each) => join(migration, gossipAddress(each), pool).catch(() => failed.push(each.Name))));
+		Promise.all(members.map((each) => joinAddress(migration, gossipAddress(each), pool).catch(() => failed.push(each.Name))));
 
 	await joinAll(from.clients, { wan: false });
 	if (failed.length === from.clients.length && failed.length > 0)
 		throw new DiscoError("AGENTS_UNREACHABLE", "the new servers cannot reach any of the agents");
 	print(`The new servers accept writes. Agents that still use ${from.node} will wait until it is stopped.\n`);
 
-	await Promise.all(to.joinAddresses.map((address) => join(migration, address, { wan: false }).catch(() => undefined)));
+	await Promise.all(to.joinAddresses.map((address) => joinAddress(migration, address, { wan: false }).catch(() => undefined)));
 	await joinAll(from.remoteServers, { wan: true });
 	if (failed.length > 0)
 		print(`These agents did not respond, and will learn about the new servers through gossip: ${failed.join(", ")}\n`);
 }
 
-async function join(
+async function joinAddress(
 	{ movedClient, clock }: Migration,
 	address: string,
 	{ wan }: { readonly wan: boolean },
 ): Promise<void> {
-	const endMs = clock.monotonicMs() + joinMsMax;
+	const deadlineMs = clock.monotonicMs() + joinTimeoutMs;
 	for (;;) {
 		try {
-			return await movedClient.agent.join(address, { wan, timeoutMs: joinMsMax });
+			return await movedClient.agent.join(address, { wan, timeoutMs: joinTimeoutMs });
 		} catch (error) {
 			// Retry a 403, because a follower receives the migrated tokens a moment after the leader.
-			if (!isHttpStatus(error, 403) || clock.monotonicMs() > endMs) throw error;
+			if (!isHttpStatus(error, 403) || clock.monotonicMs() > deadlineMs) throw error;
 			await pause(pollMs, clock);
 		}
 	}
@@ -273,7 +273,7 @@ async function join(
  */
 async function waitForAgents(migration: Migration): Promise<void> {
 	const { from, movedClient, clock, print } = migration;
-	const endMs = clock.monotonicMs() + joinedMsMax;
+	const deadlineMs = clock.monotonicMs() + membershipTimeoutMs;
 
 	for (;;) {
 		const members = await movedClient.agent.members();
@@ -282,21 +282,21 @@ async function waitForAgents(migration: Migration): Promise<void> {
 		const missing = from.clients.filter(({ Name }) => !alive.has(Name)).map(({ Name }) => Name);
 		if (missing.length === 0) return;
 
-		if (clock.monotonicMs() > endMs) {
+		if (clock.monotonicMs() > deadlineMs) {
 			print(
 				`These agents have not joined the new servers: ${missing.join(", ")}. Restart them with the new retry_join.\n`,
 			);
-			await reportMissing(migration, missing);
+			await markMissingAgentsFailed(migration, missing);
 			return;
 		}
 		await pause(pollMs, clock);
 	}
 }
 
-async function waitUntil(what: string, { clock }: Migration, isTrue: () => Promise<boolean>): Promise<void> {
-	const endMs = clock.monotonicMs() + waitMsMax;
+async function waitUntil(description: string, { clock }: Migration, isTrue: () => Promise<boolean>): Promise<void> {
+	const deadlineMs = clock.monotonicMs() + manualStopTimeoutMs;
 	while (!(await isTrue())) {
-		if (clock.monotonicMs() > endMs) throw new DiscoError("MIGRATION_TIMEOUT", `waited too long for ${what}`);
+		if (clock.monotonicMs() > deadlineMs) throw new DiscoError("MIGRATION_TIMEOUT", `waited too long for ${description}`);
 		await pause(pollMs, clock);
 	}
 }

@@ -53,7 +53,7 @@ export const autopilotState = simpleCommand({
 });
 
 function formatState(state: AutopilotState): string {
-	const list = (title: string, ids: readonly string[]) =>
+	const formatList = (title: string, ids: readonly string[]) =>
 		ids.length === 0 ? [] : [`${title}:`, ...ids.map((id) => `   ${id}`)];
 	const servers = Object.entries(state.Servers ?? {}).sort(([, a], [, b]) => (a.Name < b.Name ? -1 : 1));
 
@@ -62,8 +62,8 @@ function formatState(state: AutopilotState): string {
 		`Failure Tolerance:            ${state.FailureTolerance}`,
 		`Optimistic Failure Tolerance: ${state.OptimisticFailureTolerance ?? state.FailureTolerance}`,
 		`Leader:                       ${state.Leader}`,
-		...list("Voters", state.Voters ?? []),
-		...list("Read Replicas", state.ReadReplicas ?? []),
+		...formatList("Voters", state.Voters ?? []),
+		...formatList("Read Replicas", state.ReadReplicas ?? []),
 		"Servers:",
 		...servers.flatMap(([id, server]) => [
 			`   ${id}`,

@@ -53,8 +53,8 @@ function formatLagColumns(
 	server: RaftConfiguration["Servers"][number],
 	{ Servers }: AutopilotHealth,
 ): readonly string[] {
-	const findLastIndex = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) =>
-		Servers.find(wanted)?.LastIndex;
+	const findLastIndex = (matches: (each: AutopilotHealth["Servers"][number]) => boolean) =>
+		Servers.find(matches)?.LastIndex;
 	const serverIndex = findLastIndex(({ ID }) => ID === server.ID);
 	if (serverIndex === undefined) return ["-", "-"];
 	if (server.Leader) return [String(serverIndex), "-"];

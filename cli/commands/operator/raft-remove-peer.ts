@@ -25,7 +25,7 @@ running server, use "disco leave".`,
 		await withClient(values, io, async (client) => {
 			const isTarget = (server: { readonly id: string; readonly address: string }) =>
 				address === undefined ? server.id === id : server.address === address;
-			await guardQuorum(client, isTarget, { io, force: values.force, isElsewhere: values.datacenter !== undefined });
+			await guardQuorum(client, isTarget, { io, force: values.force, mayBeRemote: values.datacenter !== undefined });
 			await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { address, id } });
 		});
 

@@ -75,8 +75,8 @@ function formatBillableUsage(rows: Rows): string {
 }
 
 function formatMeshUsage(rows: Rows): string {
-	const found = rows.flatMap(([name, usage]) =>
+	const meshRows = rows.flatMap(([name, usage]) =>
 		Object.entries(usage.ConnectServiceInstances).map(([kind, count]) => [name, kind, String(count)]),
 	);
-	return `Connect Services\n${columns([["Datacenter", "Type", "Service instances"], ...found])}`;
+	return `Connect Services\n${columns([["Datacenter", "Type", "Service instances"], ...meshRows])}`;
 }

@@ -54,9 +54,9 @@ async function leavePool(
  * dropped the node long ago.
  */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
-	const limit = { timeoutMs: requestTimeoutMs };
-	const read = async () => ((await client.status.leader(limit)) === "" ? [] : readLostServers(client, limit));
-	const lostServers = await read().catch((error: unknown) => {
+	const timeout = { timeoutMs: requestTimeoutMs };
+	const readIfLeaderExists = async () => ((await client.status.leader(timeout)) === "" ? [] : readLostServers(client, timeout));
+	const lostServers = await readIfLeaderExists().catch((error: unknown) => {
 		// Only warn, because members can be removed from the gossip pool even when no server responds.
 		if (!isCompatible(io))
 			io.stderr(`Warning: failed to check whether ${node} is a lost server: ${errorMessage(error)}\n`);
@@ -65,7 +65,7 @@ async function forgetLostServer(client: Client, node: string, io: CommandIo): Pr
 
 	const lost = lostServers.find(({ Name }) => Name === node);
 	if (lost === undefined) return false;
-	await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { id: lost.ID }, ...limit });
+	await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { id: lost.ID }, ...timeout });
 	return true;
 }
 

@@ -36,9 +36,9 @@ old one.`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 
-		const relay = values["relay-factor"] ?? 0;
-		if (relay < 0 || relay > 5)
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor must be between 0 and 5 (got ${relay})`);
+		const relayFactor = values["relay-factor"] ?? 0;
+		if (relayFactor < 0 || relayFactor > 5)
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor must be between 0 and 5 (got ${relayFactor})`);
 
 		const keyActions = (["install", "use", "remove"] as const).filter((each) => values[each] !== undefined);
 		const isListing = values.list === true || values["list-primary"] === true;
@@ -53,7 +53,7 @@ old one.`,
 			throw new DiscoError("ARGUMENT_INVALID", "-local-only can only be used with -list or -list-primary");
 		}
 
-		const query = { "relay-factor": relay === 0 ? undefined : relay, "local-only": values["local-only"] };
+		const query = { "relay-factor": relayFactor === 0 ? undefined : relayFactor, "local-only": values["local-only"] };
 		return withClient(values, io, async (client) => {
 			const [action] = keyActions;
 			if (action === undefined) {
@@ -95,11 +95,11 @@ async function readKeyrings(
 }
 
 /** Lists the keys of each pool, each followed by `[members that have the key/all members]`. */
-function formatKeyrings(rings: readonly Keyring[], primary: boolean): string {
+function formatKeyrings(rings: readonly Keyring[], primaryOnly: boolean): string {
 	return rings
 		.map((ring) => {
 			const pool = ring.WAN ? "WAN" : `${ring.Datacenter} (LAN)${ring.Segment === "" ? "" : ` [${ring.Segment}]`}`;
-			const keys = Object.entries((primary ? ring.PrimaryKeys : ring.Keys) ?? {});
+			const keys = Object.entries((primaryOnly ? ring.PrimaryKeys : ring.Keys) ?? {});
 			return `\n${pool}:\n${keys.map(([key, nodeCount]) => `  ${key} [${nodeCount}/${ring.NumNodes}]\n`).join("")}`;
 		})
 		.join("");

@@ -28,14 +28,14 @@ export const members = simpleCommand({
 	},
 	async run({ values }, io) {
 		const json = wantsJson(values.format);
-		const status = parseStatusPattern(values.status ?? ".*");
+		const statusPattern = parseStatusPattern(values.status ?? ".*");
 
 		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
 		const response = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
 		// An agent that is not in the WAN pool returns null.
 		const all = (JSON.parse(response.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
 		const listed = all
-			.filter((member) => status.test(statusNames[member.Status] ?? "none"))
+			.filter((member) => statusPattern.test(statusNames[member.Status] ?? "none"))
 			.map((member) => ({ member, segment: segmentName(member) }))
 			.sort((a, b) => compare(a.segment, b.segment) || compare(a.member.Name, b.member.Name));
 

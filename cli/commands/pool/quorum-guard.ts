@@ -13,7 +13,7 @@ export const forceFlags = {
 	force: { kind: "bool", usage: "Continue even if the servers lose quorum" },
 } as const satisfies FlagSpecs;
 
-const limit = { timeoutMs: 5_000 };
+const timeout = { timeoutMs: 5_000 };
 
 type ServerIdentity = Pick<ServerFact, "id" | "name" | "address">;
 
@@ -34,12 +34,12 @@ interface ClusterView {
 export async function guardQuorum(
 	client: Client,
 	isTarget: (server: ServerIdentity) => boolean,
-	options: { readonly io: CommandIo; readonly force: boolean | undefined; readonly isElsewhere?: boolean },
+	options: { readonly io: CommandIo; readonly force: boolean | undefined; readonly mayBeRemote?: boolean },
 ): Promise<void> {
-	const { io, force, isElsewhere = false } = options;
+	const { io, force, mayBeRemote = false } = options;
 	if (force === true || isCompatible(io)) return;
 
-	const view = await (isElsewhere ? readLeaderView(client) : readLocalView(client, isTarget)).catch(
+	const view = await (mayBeRemote ? readLeaderView(client) : readLocalView(client, isTarget)).catch(
 		(error: unknown) => {
 			throw new DiscoError(
 				"QUORUM_UNKNOWN",
@@ -58,10 +58,10 @@ export async function guardQuorum(
 	if (view.isOnEtcd) return warnIfLastServer(servers, target, io);
 
 	const voters = servers.filter(({ isVoter }) => isVoter);
-	const lost = voters.filter(({ isAlive }) => !isAlive);
+	const failedVoters = voters.filter(({ isAlive }) => !isAlive);
 	// A change of membership is itself a Raft write, so it needs a quorum before the removal too.
-	if (voters.length - lost.length < requiredServerCount(voters.length, { isOnEtcd: false })) {
-		const self = await client.agent.self(limit);
+	if (voters.length - failedVoters.length < requiredServerCount(voters.length, { isOnEtcd: false })) {
+		const self = await client.agent.self(timeout);
 		const dataDir = String(self.DebugConfig?.["DataDir"] ?? "DATA_DIR");
 		throw new DiscoError(
 			"NO_LEADER",
@@ -73,7 +73,7 @@ export async function guardQuorum(
 	const aliveAfter = votersAfter.filter(({ isAlive }) => isAlive).length;
 	const quorumAfter = requiredServerCount(votersAfter.length, { isOnEtcd: false });
 	if (votersAfter.length > 0 && aliveAfter < quorumAfter) {
-		const names = lost.filter((server) => server !== target).map(({ name }) => name);
+		const names = failedVoters.filter((server) => server !== target).map(({ name }) => name);
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
 			`removing ${target.name} would block all writes: only ${aliveAfter} of ${votersAfter.length} servers would be alive. ` +
@@ -90,15 +90,15 @@ export async function guardQuorum(
  * check, because a client can be removed even when no server responds.
  */
 async function readLocalView(client: Client, isTarget: (server: ServerIdentity) => boolean): Promise<ClusterView> {
-	const members = await client.agent.members(limit);
+	const members = await client.agent.members(timeout);
 	const targets = members.filter(({ Name: name, Tags }) => isTarget({ id: Tags["id"] ?? "", name, address: "" }));
 	const isClientAgent = targets.length > 0 && targets.every(({ Tags }) => Tags["role"] !== "consul");
 	if (isClientAgent) return { servers: [], isOnEtcd: false };
 
 	// If this request gets no response, assume that there is no leader and use the agent's own list of servers.
-	const leader = await client.status.leader(limit).catch(fallbackOnFailure(""));
+	const leader = await client.status.leader(timeout).catch(fallbackOnFailure(""));
 	return {
-		servers: await readServers(client, members, { hasLeader: leader !== "", ...limit }),
+		servers: await readServers(client, members, { hasLeader: leader !== "", ...timeout }),
 		isOnEtcd: isOnEtcd(members),
 	};
 }
@@ -108,7 +108,7 @@ async function readLocalView(client: Client, isTarget: (server: ServerIdentity) 
  * because it covers only the agent's own datacenter.
  */
 async function readLeaderView(client: Client): Promise<ClusterView> {
-	const { Servers: all } = await client.operator.autopilotHealth(limit);
+	const { Servers: all } = await client.operator.autopilotHealth(timeout);
 	const servers = all.map((server) => ({
 		id: server.ID,
 		name: server.Name,

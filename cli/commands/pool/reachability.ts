@@ -32,9 +32,9 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 
 		const liveMembers = Members.filter(({ Status }) => Status === aliveStatus);
 		// `AckMs` is null if the member did not acknowledge the message.
-		const silent = liveMembers.filter(({ AckMs }) => AckMs === null);
-		const gone = Members.filter(({ Status, AckMs }) => Status !== aliveStatus && AckMs !== null);
-		const isConsistent = silent.length === 0 && gone.length === 0 && Unknown.length === 0;
+		const aliveButSilent = liveMembers.filter(({ AckMs }) => AckMs === null);
+		const deadButResponding = Members.filter(({ Status, AckMs }) => Status !== aliveStatus && AckMs !== null);
+		const isConsistent = aliveButSilent.length === 0 && deadButResponding.length === 0 && Unknown.length === 0;
 
 		if (json) {
 			io.stdout(jsonText({ Members, Unknown }));
@@ -43,10 +43,10 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 
 		if (values.verbose === true)
 			io.stdout(formatMembers(Members.filter(({ AckMs }) => AckMs !== null).sort(compareAckTimes)));
-		io.stdout(`${liveMembers.length - silent.length} of ${liveMembers.length} live members acknowledged.\n`);
-		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${formatMembers(silent)}${silentExplanation}`);
-		if (gone.length > 0)
-			io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(gone)}${goneExplanation}`);
+		io.stdout(`${liveMembers.length - aliveButSilent.length} of ${liveMembers.length} live members acknowledged.\n`);
+		if (aliveButSilent.length > 0) io.stdout(`\nNo acknowledgement from:\n${formatMembers(aliveButSilent)}${silentExplanation}`);
+		if (deadButResponding.length > 0)
+			io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(deadButResponding)}${deadButRespondingExplanation}`);
 		if (Unknown.length > 0)
 			io.stdout(
 				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownExplanation}`,
@@ -62,7 +62,7 @@ are being dropped. Look for a firewall that allows TCP but not UDP, an
 advertised address that some members cannot reach, or overloaded members.
 `;
 
-const goneExplanation = `
+const deadButRespondingExplanation = `
 They receive gossip and reply to it, but failed their probes. Either they have
 just come back, or packets are being dropped in one direction. Compare the
 address above with the one they listen on, and check for UDP packet loss.

@@ -17,7 +17,7 @@ export const rtt = simpleCommand({
 		requireArguments(rest, 1, 2, "one or two NODEs");
 
 		return withClient(values, io, async (client) => {
-			const [first = "", given] = rest;
+			const [first = "", secondArgument] = rest;
 
 			const coordinates = new Map<string, Coordinate>();
 			let ownNode: string;
@@ -29,11 +29,11 @@ export const rtt = simpleCommand({
 				}
 			} else {
 				// The agent's node name is only needed as the default for the second node.
-				ownNode = given === undefined ? (await client.agent.self()).Config.NodeName : "";
+				ownNode = secondArgument === undefined ? (await client.agent.self()).Config.NodeName : "";
 				for (const { Node, Coord } of (await client.coordinate.nodes()).value) coordinates.set(Node, Coord);
 			}
 
-			const second = given ?? ownNode;
+			const second = secondArgument ?? ownNode;
 			const [from, to] = [first, second].map((node) => {
 				const coordinate = coordinates.get(node);
 				if (coordinate === undefined) {
@@ -47,9 +47,9 @@ export const rtt = simpleCommand({
 				return coordinate;
 			}) as [Coordinate, Coordinate];
 
-			const ms = roundTripSeconds(from, to) * 1000;
+			const rttMs = roundTripSeconds(from, to) * 1000;
 			io.stdout(
-				`Estimated ${first} <-> ${second} rtt: ${ms.toFixed(3)} ms (using ${values.wan === true ? "WAN" : "LAN"} coordinates)\n`,
+				`Estimated ${first} <-> ${second} rtt: ${rttMs.toFixed(3)} ms (using ${values.wan === true ? "WAN" : "LAN"} coordinates)\n`,
 			);
 			return 0;
 		});

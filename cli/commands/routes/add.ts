@@ -1,10 +1,10 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { optionNamed, parseOptions, placeName, readAssignments } from "../../../template/balancer/index.ts";
+import { findOption, parseOptions, placeName, readAssignments } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { externalInstances, externalRouteOperations, withStaleInstancesRemoved } from "./external.ts";
+import { readExternalInstances, externalRouteOperations, withStaleInstancesRemoved } from "./external.ts";
 import { projectFlag, removeVacantRoute } from "./owners.ts";
 
 type Meta = Readonly<Record<string, string>>;
@@ -24,13 +24,13 @@ export const routesAdd = simpleCommand({
 		const isOption = (word: string) => /^[\w-]+=/.test(word);
 		const words = rest.filter((word) => !isOption(word));
 		requireArguments(words, 2, 51, "an ADDRESS and 1 to 50 URLs");
-		const [given = "", ...urls] = words;
+		const [addressText = "", ...urls] = words;
 
 		// Reject a non-option that follows an option. In an unquoted `allow=lan, 203.0.113.7`, the second word would
 		// otherwise become a target URL. The error does not quote the word, because it may be part of a secret.
-		const stray = rest.findIndex((word, at) => !isOption(word) && isOption(rest[at - 1] ?? ""));
-		if (stray >= 0) {
-			const name = rest[stray - 1]?.split("=")[0];
+		const strayIndex = rest.findIndex((word, at) => !isOption(word) && isOption(rest[at - 1] ?? ""));
+		if (strayIndex >= 0) {
+			const name = rest[strayIndex - 1]?.split("=")[0];
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
 				`the argument after the option ${name} is not OPTION=VALUE; put URLs before the options, and quote a value that contains spaces`,
@@ -39,16 +39,16 @@ export const routesAdd = simpleCommand({
 
 		// Reject a target without a dot or colon. If the user typed `allow lan` instead of `allow=lan`, both words would
 		// otherwise become targets, and the route would be unprotected.
-		const bare = urls.find((url) => !/[.:]/.test(url));
-		if (bare !== undefined) throw new DiscoError("ARGUMENT_INVALID", `"${bare}" is neither a URL nor OPTION=VALUE`);
+		const bareWord = urls.find((url) => !/[.:]/.test(url));
+		if (bareWord !== undefined) throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
 
-		const address = parseRouteAddress(given);
+		const address = parseRouteAddress(addressText);
 		const options = readAssignments(rest.filter(isOption));
 		// This call only validates: it throws if an option is invalid.
 		parseOptions({ options, prefix: "" });
 
 		const isHttp = address.scheme.startsWith("http");
-		const httpOnlyOption = [...options.keys()].find((name) => name !== "use" && !optionNamed(name)?.worksWithTcp);
+		const httpOnlyOption = [...options.keys()].find((name) => name !== "use" && !findOption(name)?.worksWithTcp);
 		if (!isHttp && httpOnlyOption !== undefined)
 			throw new DiscoError("ROUTE_INVALID", `${httpOnlyOption} does not work with ${address.scheme}://`);
 
@@ -104,10 +104,10 @@ export const routesRemove = simpleCommand({
  */
 async function applyChanges(
 	client: Client,
-	replaced: readonly string[],
+	replacedServices: readonly string[],
 	operations: readonly TxnOperation[],
 ): Promise<void> {
-	const result = await client.txn.apply(await withStaleInstancesRemoved(client, replaced, operations));
+	const result = await client.txn.apply(await withStaleInstancesRemoved(client, replacedServices, operations));
 	if (!result.committed) throw new DiscoError("ROUTE_REFUSED", `nothing was changed: ${result.errors[0]?.What}`);
 }
 
@@ -135,7 +135,7 @@ async function planRemoval(client: Client, address: RouteAddress) {
 	const changes: TxnOperation[] = [];
 	const emptied = new Set<string>();
 
-	for (const service of await externalInstances(client)) {
+	for (const service of await readExternalInstances(client)) {
 		const Meta = removeAddress(service.Meta ?? {}, placeName(address));
 		if (Meta === undefined) continue;
 		if ("route" in Meta) changes.push({ service: { verb: "cas", node: externalNode, service: { ...service, Meta } } });
@@ -160,12 +160,12 @@ function removeAddress(meta: Meta, place: string): Meta | undefined {
 			.replace(/^\w+:\/\//, "")
 			.replace(/\/$/, "") === place;
 
-	const lists = Object.entries(meta).flatMap(([key, text]) =>
+	const routes = Object.entries(meta).flatMap(([key, text]) =>
 		/^route(?:_\d+)?$/.test(key) ? { key, addresses: text.split(/[\s,]+/) } : [],
 	);
-	if (!lists.some(({ addresses }) => addresses.some(matchesPlace))) return undefined;
+	if (!routes.some(({ addresses }) => addresses.some(matchesPlace))) return undefined;
 
-	const remaining = lists.filter(({ addresses }) => !addresses.every(matchesPlace));
+	const remaining = routes.filter(({ addresses }) => !addresses.every(matchesPlace));
 	const entries = Object.entries(meta).flatMap(([key, value]) => {
 		// The route that this key belongs to, for example `route_2` for `route_2_allow` or `warning_route_2`.
 		const routeKey = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/.exec(key)?.[0];

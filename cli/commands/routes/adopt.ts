@@ -23,16 +23,16 @@ export const routesAdopt = simpleCommand({
 	flags: clientFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "at least one HOST");
-		const hosts = rest.map((given) => parseRouteHost(given));
+		const hosts = rest.map((word) => parseRouteHost(word));
 
 		await withClient(values, io, async ({ kv, session }) => {
 			// The ledger lists the hosts that can be adopted (`Foreign`) and those whose records disco manages already
 			// (`Names`).
 			const { Foreign, Names } = parseLedger((await kv.raw(recordKeys.ledger)).value?.toString() ?? "");
-			const unknown = hosts.find((host) => !Foreign.includes(host) && !Names.includes(host));
-			if (unknown !== undefined)
+			const unknownHost = hosts.find((host) => !Foreign.includes(host) && !Names.includes(host));
+			if (unknownHost !== undefined)
 				throw adoptionError(
-					unknown,
+					unknownHost,
 					"no balancer has found records to replace; the host needs a route in a domain listed in DISCO_DNS_RECORDS",
 				);
 
@@ -40,10 +40,10 @@ export const routesAdopt = simpleCommand({
 			try {
 				for (const host of hosts) await kv.put(recordKeys.adopt + host, "", { acquire: sessionId });
 
-				const untilMs = nodeClock.monotonicMs() + waitMs;
+				const deadlineMs = nodeClock.monotonicMs() + waitMs;
 				for (const host of hosts) {
 					while ((await kv.get(recordKeys.adopt + host)).value !== undefined) {
-						if (nodeClock.monotonicMs() > untilMs)
+						if (nodeClock.monotonicMs() > deadlineMs)
 							throw adoptionError(
 								host,
 								`no balancer replaced its records within ${waitMs / 1_000} s; run disco routes to see why`,

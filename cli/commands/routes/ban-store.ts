@@ -13,7 +13,7 @@ const bansPerKeyMax = 4_000;
 
 const banKey = (network: string) => routeKeys.bans + String(crc32(Buffer.from(network)) % keyCount).padStart(2, "0");
 
-function activeBans(pair: KvPair | undefined): Bans {
+function parseActiveBans(pair: KvPair | undefined): Bans {
 	const { bans } = parseBans(pair === undefined ? "" : kvBytes(pair).toString());
 	const nowMs = Date.now();
 	return new Map([...bans].filter(([, endMs]) => endMs > nowMs));
@@ -24,7 +24,7 @@ export async function readBans({ kv }: Client): Promise<ReadonlyMap<string, Bans
 	// If the token lacks permission, `list` returns an empty list instead of an error. The result of the additional `get`
 	// is unused; it is there because it does fail in that case.
 	const [{ value }] = await Promise.all([kv.list(routeKeys.bans), kv.get(routeKeys.bans)]);
-	return new Map(value.map((pair) => [pair.Key, activeBans(pair)]));
+	return new Map(value.map((pair) => [pair.Key, parseActiveBans(pair)]));
 }
 
 /** Bans the networks until `endMs`. Error: `BANS_TOO_MANY`. */
@@ -38,11 +38,11 @@ export async function addBans(client: Client, networks: readonly string[], endMs
 
 	let added = 0;
 	for (const [key, keyNetworks] of byKey) {
-		await changeKey(client, key, (bans) => {
+		await updateBanKey(client, key, (bans) => {
 			for (const network of keyNetworks) bans.set(network, endMs);
 			if (bans.size <= bansPerKeyMax) return;
-			const limit = `the list is limited to about ${keyCount * bansPerKeyMax} bans; remove some, or ban wider networks`;
-			throw new DiscoError("BANS_TOO_MANY", `banned only ${added} of ${networks.length} networks, because ${limit}`);
+			const reason = `the list is limited to about ${keyCount * bansPerKeyMax} bans; remove some, or ban wider networks`;
+			throw new DiscoError("BANS_TOO_MANY", `banned only ${added} of ${networks.length} networks, because ${reason}`);
 		});
 		added += keyNetworks.length;
 	}
@@ -54,10 +54,10 @@ export async function removeBans(
 	networks: ReadonlySet<string>,
 	stored: ReadonlyMap<string, Bans>,
 ): Promise<void> {
-	for (const [key, present] of stored) {
-		const keyNetworks = [...present.keys()].filter((network) => networks.has(network));
+	for (const [key, storedBans] of stored) {
+		const keyNetworks = [...storedBans.keys()].filter((network) => networks.has(network));
 		if (keyNetworks.length === 0) continue;
-		await changeKey(client, key, (bans) => {
+		await updateBanKey(client, key, (bans) => {
 			for (const network of keyNetworks) bans.delete(network);
 		});
 	}
@@ -67,10 +67,10 @@ export async function removeBans(
  * Applies `change` to the bans in one key and drops the expired ones. Retries if another command wrote the key in the
  * meantime.
  */
-async function changeKey({ kv }: Client, key: string, change: (bans: Bans) => void): Promise<void> {
+async function updateBanKey({ kv }: Client, key: string, change: (bans: Bans) => void): Promise<void> {
 	for (;;) {
 		const { value: pair } = await kv.get(key);
-		const bans = activeBans(pair);
+		const bans = parseActiveBans(pair);
 		change(bans);
 
 		const options = { cas: pair?.ModifyIndex ?? 0 };

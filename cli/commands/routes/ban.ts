@@ -1,7 +1,7 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { bannedNetwork, networksOverlap, parseCidr } from "../../../lib/routes/index.ts";
+import { parseBannedNetwork, networksOverlap, parseCidr } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
@@ -119,7 +119,7 @@ async function readNetworks(words: readonly string[], io: CommandIo): Promise<re
 			"NETWORK_INVALID",
 			'standard input contains no networks; with "docker exec", add -i to forward standard input',
 		);
-	return [...new Set(all.map(bannedNetwork))];
+	return [...new Set(all.map(parseBannedNetwork))];
 }
 
 /**
@@ -127,7 +127,7 @@ async function readNetworks(words: readonly string[], io: CommandIo): Promise<re
  * Returns warnings about balancers that did not respond or do not support bans.
  */
 async function checkWithBalancers(client: Client, networks: readonly string[]): Promise<readonly string[]> {
-	const unchecked = "so trusted proxies were not checked";
+	const consequence = "so trusted proxies were not checked";
 	// The request log also reports each balancer's trusted proxies, so query it without any entries.
 	const log = await client.consumers.requests({ limit: 0 }).catch((error: unknown) => {
 		// Consul and older agents cannot query the balancers. Bans still work with them, so this is not an error.
@@ -135,7 +135,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 			return undefined;
 		throw error;
 	});
-	if (log === undefined || log.Balancers.length === 0) return [`no balancer responded, ${unchecked}`];
+	if (log === undefined || log.Balancers.length === 0) return [`no balancer responded, ${consequence}`];
 
 	const parsed = networks.map(parseCidr);
 	for (const proxy of new Set(log.Balancers.flatMap(({ TrustedProxies }) => TrustedProxies))) {
@@ -150,7 +150,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 
 	return [
 		...log.Silent.map(
-			(node) => `the balancer on ${node} did not respond, ${unchecked} there; versions up to 0.3.0 ignore bans`,
+			(node) => `the balancer on ${node} did not respond, ${consequence} there; versions up to 0.3.0 ignore bans`,
 		),
 		...log.Balancers.filter(({ Bans }) => !Bans).map(
 			({ Node }) => `the balancer on ${Node} ignores bans, because it runs nginx or an older template`,

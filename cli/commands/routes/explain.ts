@@ -54,7 +54,7 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 	// Several projects can share an address, and the first one should be shown. In a map, the last entry for a key wins,
 	// so the list is reversed.
 	const served = candidates.filter(({ route }) => route.State !== "refused").reverse();
-	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), requested, schemes);
+	const winner = matchRoute(new Map(served.map((each) => [routeKey(each.address), each])), requested, schemes);
 
 	// Returns why a route cannot serve the URL at all, or undefined if it could.
 	const explainMismatch = ({ route, address }: Candidate) => {
@@ -77,11 +77,11 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 		Route: winner?.route ?? null,
 		Redirected: requested.scheme === "http" && winner?.address.scheme === "https",
 		Others: candidates
-			.filter((one) => one !== winner)
-			.map((one) => ({
-				Address: one.route.Address,
-				Service: one.route.Service,
-				Reason: explainMismatch(one) ?? explainPrecedence(one),
+			.filter((each) => each !== winner)
+			.map((each) => ({
+				Address: each.route.Address,
+				Service: each.route.Service,
+				Reason: explainMismatch(each) ?? explainPrecedence(each),
 			})),
 	};
 }
@@ -91,10 +91,10 @@ function parseRequestedAddress(url: string): RouteAddress {
 	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
 
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
-	const plain = lookupPath(path || "/");
-	if (/\/\.\.?(?:\/|$)/.test(plain))
+	const normalizedPath = lookupPath(path || "/");
+	if (/\/\.\.?(?:\/|$)/.test(normalizedPath))
 		throw new DiscoError("ROUTE_INVALID", 'balancers return 400 for a path with ".." or an encoded "."');
-	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
+	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: normalizedPath };
 }
 
 /** Parses the address of a route. Returns undefined if it is invalid. */
@@ -108,47 +108,47 @@ function tryParseAddress({ Address, WholePath }: MergedRoute): RouteAddress | un
 }
 
 export function formatRouteMatch({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
-	const section = (title: string, rows: readonly (readonly string[])[]) =>
+	const formatSection = (title: string, rows: readonly (readonly string[])[]) =>
 		rows.length === 0 ? "" : `\n${title}\n${columns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
-	const others = section(
+	const others = formatSection(
 		"Other routes of this host:",
 		Others.map(({ Address, Service, Reason }) => [Address, Service, Reason]),
 	);
 	if (route === null) return `No route matches ${showInvisible(url)}.\n${others}`;
 
 	const certificate = certificateText(route, nowMs);
-	const how = Redirected ? "is redirected to HTTPS, and then goes" : "goes";
+	const verb = Redirected ? "is redirected to HTTPS, and then goes" : "goes";
 	return [
-		`${showInvisible(`${url} ${how} to the service ${route.Service} via the route ${route.Address}.`)}\n`,
-		section(
+		`${showInvisible(`${url} ${verb} to the service ${route.Service} via the route ${route.Address}.`)}\n`,
+		formatSection(
 			"Problems:",
 			route.Problems.map((problem) => [problem]),
 		),
-		section(
+		formatSection(
 			"Warnings:",
 			(route.Warnings ?? []).map((warning) => [warning]),
 		),
-		section(
+		formatSection(
 			"Options:",
 			route.Options.map((option) => [option]),
 		),
-		section("Certificate:", certificate === "" ? [] : [[certificate, route.Certificate?.Source ?? ""]]),
-		section(
+		formatSection("Certificate:", certificate === "" ? [] : [[certificate, route.Certificate?.Source ?? ""]]),
+		formatSection(
 			"Balancers:",
 			route.Balancers.map(({ Host, State, Traffic }) => [Host, State, formatTraffic(Traffic)]),
 		),
-		section(
+		formatSection(
 			"Instances:",
-			route.Instances.map((one) => [
-				shortInstanceName(one),
-				one.Address,
-				formatInstanceState(one),
-				formatTraffic(one.Traffic),
+			route.Instances.map((each) => [
+				shortInstanceName(each),
+				each.Address,
+				formatInstanceState(each),
+				formatTraffic(each.Traffic),
 			]),
 		),
-		section(
+		formatSection(
 			"Request paths:",
-			route.Instances.flatMap((one) => describeRequestPaths(one).map((way) => [shortInstanceName(one), way])),
+			route.Instances.flatMap((each) => describeRequestPaths(each).map((path) => [shortInstanceName(each), path])),
 		),
 		others,
 	].join("");

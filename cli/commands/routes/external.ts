@@ -1,5 +1,5 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
-import { metaProblem } from "../../../lib/catalog/service-meta.ts";
+import { findMetaProblem } from "../../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode } from "../../../lib/routes/index.ts";
 
@@ -18,20 +18,20 @@ const defaultPorts: Readonly<Record<string, string>> = { http: "80", h2c: "80", 
 /** Returns the operations that register an instance for each URL. Error: `ROUTE_INVALID`. */
 export function externalRouteOperations({ name, urls, meta }: ExternalRoute): readonly TxnOperation[] {
 	const targets = urls.map(parseTarget);
-	const [scheme, other] = new Set(targets.map((target) => target.scheme));
-	if (other !== undefined) throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${other})`);
+	const [scheme, secondScheme] = new Set(targets.map((target) => target.scheme));
+	if (secondScheme !== undefined) throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${secondScheme})`);
 
 	// If the targets use HTTPS or h2c, every HTTP route needs a `protocol` option that says so.
-	const routes = Object.keys(meta).filter(
+	const httpRouteKeys = Object.keys(meta).filter(
 		(key) => /^route(?:_\d+)?$/.test(key) && !/^(?:tcp|tls):/i.test(meta[key] ?? ""),
 	);
-	const protocols = scheme === "https" || scheme === "h2c" ? routes.map((key) => [`${key}_protocol`, scheme]) : [];
+	const protocols = scheme === "https" || scheme === "h2c" ? httpRouteKeys.map((key) => [`${key}_protocol`, scheme]) : [];
 	const Meta = { ...Object.fromEntries(protocols), ...meta };
 
 	for (const [key, value] of Object.entries(meta))
 		if (value.length > 512)
 			throw invalidRoute(`${key} is longer than 512 characters; use an option set for longer values`);
-	const problem = metaProblem(Meta);
+	const problem = findMetaProblem(Meta);
 	if (problem !== undefined) throw invalidRoute(problem);
 
 	return targets.map(({ Address, Port }) => ({
@@ -64,7 +64,7 @@ function parseTarget(url: string) {
 }
 
 /** Returns the service instances that run outside Docker. */
-export async function externalInstances(client: Client) {
+export async function readExternalInstances(client: Client) {
 	return Object.values((await client.catalog.node(externalNode)).value?.Services ?? {});
 }
 
@@ -79,14 +79,14 @@ export async function withStaleInstancesRemoved(
 ): Promise<readonly TxnOperation[]> {
 	if (names.length === 0) return operations;
 
-	const kept = new Set(operations.flatMap((each) => ("service" in each ? [each.service.service.ID] : [])));
-	const previous = (await externalInstances(client)).filter(
-		({ ID, Service }) => names.includes(Service) && !kept.has(ID),
+	const currentIds = new Set(operations.flatMap((each) => ("service" in each ? [each.service.service.ID] : [])));
+	const staleInstances = (await readExternalInstances(client)).filter(
+		({ ID, Service }) => names.includes(Service) && !currentIds.has(ID),
 	);
 
 	return [
 		{ node: { verb: "set", node: { Node: externalNode, Address: "0.0.0.0", Meta: { "external-node": "true" } } } },
-		...previous.map(
+		...staleInstances.map(
 			({ ID, Service }): TxnOperation => ({
 				service: { verb: "delete", node: externalNode, service: { ID, Service } },
 			}),

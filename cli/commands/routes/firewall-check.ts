@@ -55,21 +55,21 @@ async function canContainerConnect(host: string, port: string, env: Environment)
 	const [, ownId] = /containers\/([0-9a-f]{64})\//.exec(readText("/proc/self/mountinfo")) ?? [];
 	if (ownId === undefined) throw new Error("failed to determine the ID of this container");
 
-	const limit = { abortSignal: AbortSignal.timeout(30_000) };
+	const timeout = { abortSignal: AbortSignal.timeout(30_000) };
 	const container = await docker.createContainer({
-		Image: (await docker.getContainer(ownId).inspect(limit)).Image,
+		Image: (await docker.getContainer(ownId).inspect(timeout)).Image,
 		Entrypoint: ["node", "-e", connectScript, host, port],
 		// The user `nobody`.
 		User: "65534",
 		Healthcheck: { Test: ["NONE"] },
 		Labels: { "disco.balancer": "false" },
 		HostConfig: { CapDrop: ["ALL"] },
-		...limit,
+		...timeout,
 	});
 
 	try {
-		await container.start(limit);
-		const { StatusCode } = await container.wait(limit);
+		await container.start(timeout);
+		const { StatusCode } = await container.wait(timeout);
 		if (StatusCode !== 0 && StatusCode !== blockedExitCode)
 			throw new Error(`the test container exited with code ${StatusCode}`);
 		return StatusCode === 0;

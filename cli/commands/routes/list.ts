@@ -86,12 +86,12 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 		const {
 			Routes: routes = [],
 			Balancers: balancers = [],
-			Problems: all,
+			Problems: allProblems,
 		} = await readVerdict(client, { routes: true });
 		// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
 		// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.
 		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
-		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
+		return { routes, balancers, problems: allProblems.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
 	} catch (error) {
 		if (!isHttpStatus(error, 404)) throw error;
 	}

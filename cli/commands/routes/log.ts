@@ -8,7 +8,7 @@ import { logNotices } from "../../../lib/routes/log-notices.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { oneLine } from "../../output/columns.ts";
-import { untilSignals } from "../../signals.ts";
+import { catchStopSignals } from "../../signals.ts";
 
 const pollMs = 300;
 /** How many past failures `-follow` prints from each balancer when it starts. */
@@ -16,7 +16,7 @@ const backlogMax = 10;
 /** Maximum column width. Longer cells overflow instead of widening their column. */
 const widthMax = 48;
 
-type Print = (requests: readonly LoggedRequest[]) => void;
+type RequestPrinter = (requests: readonly LoggedRequest[]) => void;
 
 export const routesLog = simpleCommand({
 	usage: "[options] [HOST[/PATH]]",
@@ -35,7 +35,7 @@ export const routesLog = simpleCommand({
 		const address = (rest[0] ?? "").replace(/[?#].*/s, "").replace(/^((?:https?:\/\/)?[^/:]+):\d+/, "$1");
 		// The host is redundant in the table if the user selected a single host.
 		const showsHost = address === "" || parseRouteAddress(address).host.startsWith("*");
-		const print: Print = values.json
+		const print: RequestPrinter = values.json
 			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
 			: createTablePrinter(io, showsHost);
 
@@ -46,7 +46,7 @@ export const routesLog = simpleCommand({
 
 			for (const notice of logNotices(first)) io.stderr(`${oneLine(notice)}\n`);
 			print(first.Requests);
-			if (values.follow) await follow(client, { address, first, print }, io);
+			if (values.follow) await followLog(client, { address, first, print }, io);
 			else if (first.Requests.length === 0 && !values.json && logNotices(first).length === 0)
 				io.stdout("No failed or rejected requests.\n");
 			return 0;
@@ -64,17 +64,17 @@ function rethrowRequestLogError(error: unknown): never {
 /**
  * Prints new requests until the command is interrupted. Keeps retrying while the agent or the leader is unavailable.
  */
-async function follow(
+async function followLog(
 	client: Client,
-	start: { address: string; first: RequestLog; print: Print },
+	start: { address: string; first: RequestLog; print: RequestPrinter },
 	io: CommandIo,
 ): Promise<void> {
 	const { address, first, print } = start;
 
-	const { signal, release } = untilSignals();
+	const { signal, release } = catchStopSignals();
 	let [after, printedNotices] = [first.Cursor, logNotices(first)];
 	// Prints only the notices that are new since the previous poll.
-	const notify = (notices: readonly string[]) => {
+	const printNewNotices = (notices: readonly string[]) => {
 		for (const notice of notices) if (!printedNotices.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
 		printedNotices = notices;
 	};
@@ -85,11 +85,11 @@ async function follow(
 			const log = await client.consumers.requests({ address, after, follow: true, signal }).catch((error: unknown) => {
 				// Retry if the request failed, unless the token lacks permission.
 				if (!isClientError(error) || isHttpStatus(error, 403)) throw error;
-				if (!signal.aborted) notify([`Failed to read the log: ${error.message}; retrying.`]);
+				if (!signal.aborted) printNewNotices([`Failed to read the log: ${error.message}; retrying.`]);
 			});
 
 			if (log !== undefined) {
-				notify(logNotices(log));
+				printNewNotices(logNotices(log));
 				print(log.Requests);
 				after = log.Cursor;
 			}
@@ -104,14 +104,14 @@ async function follow(
  * Returns a function that appends rows to a single table. Columns never shrink, so that later rows line up with earlier
  * ones.
  */
-function createTablePrinter(io: CommandIo, showsHost: boolean): Print {
+function createTablePrinter(io: CommandIo, showsHost: boolean): RequestPrinter {
 	// Holds the header row until it has been printed. `splice` removes it, so that it is printed only once.
-	const titles = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
+	const pendingHeader = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
 	const widths: number[] = [];
 
 	return (requests) => {
 		if (requests.length === 0) return;
-		const rows = [...titles.splice(0), ...requests.map((request) => formatRow(request, showsHost).map(oneLine))];
+		const rows = [...pendingHeader.splice(0), ...requests.map((request) => formatRow(request, showsHost).map(oneLine))];
 		for (const row of rows)
 			for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, Math.min(cell.length, widthMax));
 

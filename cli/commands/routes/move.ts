@@ -2,7 +2,7 @@ import type { Client } from "../../../client/index.ts";
 import type { MergedRoute } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { asPrimary, ownerKey, placeName } from "../../../template/balancer/index.ts";
+import { toPrimary, ownerKey, placeName } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { projectFlag, readRoutesAt } from "./owners.ts";
@@ -15,8 +15,8 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 	flags: { ...projectFlag, datacenter: serverFlags.datacenter, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "an ADDRESS and an INSTANCE");
-		const [given = "", wanted = ""] = rest;
-		const address = parseRouteAddress(/^[^/]+:\d+$/.test(given) ? `tcp://${given}` : given);
+		const [addressText = "", instanceName = ""] = rest;
+		const address = parseRouteAddress(/^[^/]+:\d+$/.test(addressText) ? `tcp://${addressText}` : addressText);
 		const text = routeAddressText(address);
 		if (address.scheme !== "tcp" || address.host === "")
 			throw new DiscoError(
@@ -26,7 +26,7 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 
 		await withClient(values, io, async (client) => {
 			const routes = await readRoutesAt(client, address, values.project);
-			const { route, primary, title, obstacle } = selectInstance(await readCandidates(client, routes), wanted, text);
+			const { route, primary, title, obstacle } = selectInstance(await readCandidates(client, routes), instanceName, text);
 			if (obstacle !== undefined) throw new DiscoError("ROUTE_REFUSED", `cannot move ${text} to ${title}: ${obstacle}`);
 
 			// The balancers send connections to the instance that the address's owner record names as `Primary`.
@@ -55,7 +55,7 @@ async function readCandidates(client: Client, routes: readonly MergedRoute[]) {
 			if (!route.Instances.some((instance) => instance.Node === Node && instance.ID === ID)) continue;
 
 			const Meta = service.Meta ?? {};
-			const primary = asPrimary({ Node, ID, Meta });
+			const primary = toPrimary({ Node, ID, Meta });
 			const title = `${primary.Name}@${Node}`;
 			candidates.push({
 				route,
@@ -83,19 +83,19 @@ function findObstacle({ Address, Cause, Options, Problems }: MergedRoute, meta: 
 }
 
 /** Returns the candidate that the user's name refers to. Fails unless there is exactly one. */
-function selectInstance(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: string, address: string) {
-	const matching = candidates.filter(({ names }) => names.includes(wanted));
-	const [only] = matching;
-	if (only !== undefined && matching.length === 1) return only;
+function selectInstance(candidates: Awaited<ReturnType<typeof readCandidates>>, instanceName: string, address: string) {
+	const matching = candidates.filter(({ names }) => names.includes(instanceName));
+	const [firstMatch] = matching;
+	if (firstMatch !== undefined && matching.length === 1) return firstMatch;
 
 	if (candidates.length === 0)
 		throw new DiscoError(
 			"ROUTE_UNKNOWN",
 			`no running instance serves ${address}, or the token lacks permission to read it`,
 		);
-	const choices = (only === undefined ? candidates : matching).map(({ title }) => title).join(", ");
+	const choices = (firstMatch === undefined ? candidates : matching).map(({ title }) => title).join(", ");
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`"${wanted}" does not match exactly one instance of ${address}; choose from ${choices}`,
+		`"${instanceName}" does not match exactly one instance of ${address}; choose from ${choices}`,
 	);
 }

@@ -20,7 +20,7 @@ const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
  */
 const importedSetPattern = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
 
-const list = simpleCommand({
+const listCommand = simpleCommand({
 	usage: "[options]",
 	about: "Print the option sets. Exits with 2 if any of them is unusable.",
 	examples: ["disco routes options list"],
@@ -46,19 +46,19 @@ const list = simpleCommand({
 			);
 			if (problem !== undefined) exitCode = 2;
 
-			const all = [
+			const outputLines = [
 				pair.Key.slice(routeKeys.options.length),
 				...lines,
 				...(problem ? [`Routes that use this set are disabled: ${problem}`] : []),
 			];
-			io.stdout(`${all.map(showInvisible).join("\n  ")}\n`);
+			io.stdout(`${outputLines.map(showInvisible).join("\n  ")}\n`);
 		}
 
 		return exitCode;
 	},
 });
 
-const set = simpleCommand({
+const setCommand = simpleCommand({
 	usage: "[options] NAME OPTION=VALUE...",
 	about:
 		"Create or replace an option set. Routes use it with ROUTE_USE=NAME, and the set named default applies to all routes.",
@@ -96,7 +96,7 @@ const set = simpleCommand({
 	},
 });
 
-const remove = simpleCommand({
+const deleteCommand = simpleCommand({
 	usage: "[options] NAME",
 	about: "Delete an option set. Routes that still use it return 503.",
 	examples: ["disco routes options delete home"],
@@ -128,9 +128,9 @@ function optionSetKey(name: string): string {
 }
 
 const group = commandGroup("Define route options once for all machines.", {
-	delete: { summary: "Delete a set", load: async () => remove },
-	list: { summary: "Print the sets", load: async () => list },
-	set: { summary: "Create or replace a set", load: async () => set },
+	delete: { summary: "Delete a set", load: async () => deleteCommand },
+	list: { summary: "Print the sets", load: async () => listCommand },
+	set: { summary: "Create or replace a set", load: async () => setCommand },
 });
 
 /** Lists the sets if no subcommand is given. */
@@ -139,6 +139,6 @@ export const routesOptions: Command = {
 	run(args, io, path) {
 		const [firstArgument = "-"] = args;
 		const omitsSubcommand = firstArgument.startsWith("-") && !isHelp(firstArgument);
-		return (omitsSubcommand ? list : group).run(args, io, path);
+		return (omitsSubcommand ? listCommand : group).run(args, io, path);
 	},
 };

@@ -14,14 +14,14 @@ export const routesReserve = simpleCommand({
 	literal: () => true,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, Number.POSITIVE_INFINITY, "a HOST and at least one SERVICE");
-		const [given = "", ...services] = rest;
-		const host = parseRouteHost(given);
+		const [hostText = "", ...services] = rest;
+		const host = parseRouteHost(hostText);
 
 		await withClient(values, io, async (client) => {
-			const { value: known } = await client.catalog.services();
+			const { value: registeredServices } = await client.catalog.services();
 			await client.kv.put(routeKeys.reserved + host, `${services.join("\n")}\n`);
 			for (const service of services) {
-				if (!Object.hasOwn(known, service)) io.stderr(`Warning: the service ${service} has no instances\n`);
+				if (!Object.hasOwn(registeredServices, service)) io.stderr(`Warning: the service ${service} has no instances\n`);
 			}
 		});
 

@@ -28,7 +28,7 @@ export const checkFlags = {
  */
 export async function buildCheck(
 	values: ParsedFlags<typeof checkFlags>["values"] & { readonly port?: number },
-	host: () => Promise<string>,
+	getHost: () => Promise<string>,
 ): Promise<AgentServiceRegistration["Check"]> {
 	const { "check-http": http, "check-tcp": tcp, "check-interval": intervalMs, "check-timeout": timeoutMs } = values;
 	if (http !== undefined && tcp !== undefined)
@@ -43,26 +43,26 @@ export async function buildCheck(
 		Interval: formatDuration(intervalMs ?? intervalMsDefault),
 		...(timeoutMs === undefined ? {} : { Timeout: formatDuration(timeoutMs) }),
 	};
-	if (http !== undefined) return { HTTP: await resolveHttpUrl(http, values.port, host), ...timing };
-	return tcp === undefined ? undefined : { TCP: await resolveTcpTarget(tcp, host), ...timing };
+	if (http !== undefined) return { HTTP: await resolveHttpUrl(http, values.port, getHost), ...timing };
+	return tcp === undefined ? undefined : { TCP: await resolveTcpTarget(tcp, getHost), ...timing };
 }
 
-async function resolveHttpUrl(given: string, port: number | undefined, host: () => Promise<string>): Promise<string> {
-	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
-	if (!given.startsWith("/"))
+async function resolveHttpUrl(target: string, port: number | undefined, getHost: () => Promise<string>): Promise<string> {
+	if (/^https?:\/\//i.test(target) && URL.canParse(target)) return target;
+	if (!target.startsWith("/"))
 		throw invalidArgument(
-			`option -check-http: invalid value "${given}"; expected a path such as /health, or an http:// or https:// URL`,
+			`option -check-http: invalid value "${target}"; expected a path such as /health, or an http:// or https:// URL`,
 		);
-	if (!port) throw invalidArgument(`-check-http ${given} needs -port; alternatively, specify a full URL`);
-	return `http://${hostPort(await host(), port)}${given}`;
+	if (!port) throw invalidArgument(`-check-http ${target} needs -port; alternatively, specify a full URL`);
+	return `http://${hostPort(await getHost(), port)}${target}`;
 }
 
-async function resolveTcpTarget(given: string, host: () => Promise<string>): Promise<string> {
-	const [, givenHost = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(given) ?? [];
+async function resolveTcpTarget(target: string, getHost: () => Promise<string>): Promise<string> {
+	const [, targetHost = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(target) ?? [];
 	const port = Number(digits);
 	if (!(port >= 1 && port <= 65_535))
-		throw invalidArgument(`option -check-tcp: invalid value "${given}"; expected a port or host:port`);
-	return givenHost === "" ? hostPort(await host(), port) : given;
+		throw invalidArgument(`option -check-tcp: invalid value "${target}"; expected a port or host:port`);
+	return targetHost === "" ? hostPort(await getHost(), port) : target;
 }
 
 function invalidArgument(text: string): DiscoError {

@@ -23,8 +23,8 @@ export async function applyFileChecks(
 		io.stdout(`Registered check: ${id}${scope}\n`);
 	}
 
-	const wanted = new Set([...checks.map(({ id }) => id), ...services.flatMap(nestedCheckIds)]);
-	for (const service of services) await removeOldChecks(client, service, wanted, io);
+	const definedCheckIds = new Set([...checks.map(({ id }) => id), ...services.flatMap(nestedCheckIds)]);
+	for (const service of services) await removeOldChecks(client, service, definedCheckIds, io);
 }
 
 /** Returns the IDs that the agent assigns to the checks nested in a service. */
@@ -41,7 +41,7 @@ function nestedCheckIds({ registration }: FileService): readonly string[] {
 async function removeOldChecks(
 	client: Client,
 	{ registration, token }: FileService,
-	wanted: ReadonlySet<string>,
+	definedCheckIds: ReadonlySet<string>,
 	io: CommandIo,
 ): Promise<void> {
 	const serviceId = registration.ID || registration.Name;
@@ -50,7 +50,7 @@ async function removeOldChecks(
 	for (const { CheckID: id, ServiceID } of Object.values(await client.agent.checks(options))) {
 		// Skip checks of other services, checks that are still defined, and the agent's built-in checks (such as
 		// maintenance), whose IDs start with an underscore.
-		if (ServiceID !== serviceId || wanted.has(id) || id.startsWith("_")) continue;
+		if (ServiceID !== serviceId || definedCheckIds.has(id) || id.startsWith("_")) continue;
 
 		// A generated ID is `service:ID` or `service:ID:N`.
 		const isGenerated = [id, id.replace(/:\d+$/, "")].includes(`service:${serviceId}`);

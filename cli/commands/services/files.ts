@@ -106,11 +106,11 @@ function toFileCheck(definition: CheckDefinition, path: string): FileCheck {
 	return { id, registration, token: fields.Token ?? "" };
 }
 
-function toRegistrationFields(definition: ServiceDefinition, where: string): Readonly<Record<string, unknown>> {
+function toRegistrationFields(definition: ServiceDefinition, errorPrefix: string): Readonly<Record<string, unknown>> {
 	try {
 		return toApiService(toServiceFields(definition));
 	} catch (error) {
-		throw new DiscoError("SERVICE_INVALID", `${where}: ${errorMessage(error)}`, { cause: error });
+		throw new DiscoError("SERVICE_INVALID", `${errorPrefix}: ${errorMessage(error)}`, { cause: error });
 	}
 }
 

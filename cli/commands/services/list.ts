@@ -6,7 +6,7 @@ import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** A service has the status of its worst check. */
-const states = ["passing", "warning", "critical"];
+const statusesBestToWorst = ["passing", "warning", "critical"];
 
 export const servicesList = simpleCommand({
 	usage: "[options]",
@@ -62,7 +62,7 @@ function formatAddress(address: string, port: number): string {
 }
 
 function worstStatus(checks: readonly AgentCheck[]): string {
-	return states[Math.max(0, ...checks.map(({ Status }) => states.indexOf(Status)))] ?? "passing";
+	return statusesBestToWorst[Math.max(0, ...checks.map(({ Status }) => statusesBestToWorst.indexOf(Status)))] ?? "passing";
 }
 
 function compare(a: string, b: string): number {

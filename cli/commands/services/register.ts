@@ -51,7 +51,7 @@ export const servicesRegister = simpleCommand({
 		requireFiles(rest, "-name");
 		// Consul accepts invalid addresses and ports, even though no client can use them, so DISCO_COMPAT=1 skips this
 		// check.
-		if (!isCompatible(io)) requireReachable(address, port);
+		if (!isCompatible(io)) validateAddressAndPort(address, port);
 
 		const registration: AgentServiceRegistration & { readonly Kind?: string; readonly SocketPath?: string } = {
 			Name: name ?? "",
@@ -67,7 +67,7 @@ export const servicesRegister = simpleCommand({
 		const definitions = readDefinitions(rest, io);
 
 		return withClient(values, io, async (client) => {
-			const check = await buildCheck(values, async () => address?.trim() || (await nodeAddress(client)));
+			const check = await buildCheck(values, async () => address?.trim() || (await fetchNodeAddress(client)));
 			const services: readonly FileService[] = fromOptions
 				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
 				: definitions.services;
@@ -86,7 +86,7 @@ export const servicesRegister = simpleCommand({
 });
 
 /** Returns the node's address, which clients use for a service that has no address of its own. */
-async function nodeAddress(client: Client): Promise<string> {
+async function fetchNodeAddress(client: Client): Promise<string> {
 	try {
 		return (await client.agent.self()).Member.Addr;
 	} catch (error) {
@@ -99,7 +99,7 @@ async function nodeAddress(client: Client): Promise<string> {
 	}
 }
 
-function requireReachable(address: string | undefined, port: number | undefined): void {
+function validateAddressAndPort(address: string | undefined, port: number | undefined): void {
 	if (port !== undefined && (port < 0 || port > 65_535))
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -port must be between 0 and 65535 (got ${port})`);
 	if (address !== undefined && /[\s/]/.test(address.trim())) {

@@ -2,7 +2,7 @@ import { type Client, isHttpStatus, type ReadOptions } from "../../../client/ind
 import type { LostServer } from "../../../lib/api/index.ts";
 import {
 	buildServiceRows,
-	hasCounts,
+	hasInstanceCounts,
 	isUserService,
 	type ServiceCounts,
 	type ServiceRow,
@@ -22,7 +22,7 @@ import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
 import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 
 /** Limits the wait for lost servers and routes, because the list is still useful without them. */
-const limit = { timeoutMs: 3_000 };
+const contextTimeout = { timeoutMs: 3_000 };
 const hiddenWarning = "access control hides some services or instances from this token";
 
 /**
@@ -35,12 +35,12 @@ export function showServices(
 		values,
 		json,
 		io,
-		otherwise,
+		fallbackAdvice,
 	}: {
 		readonly values: Parameters<typeof withClient>[0];
 		readonly json: boolean;
 		readonly io: CommandIo;
-		readonly otherwise: string | undefined;
+		readonly fallbackAdvice: string | undefined;
 	},
 ): Promise<number> {
 	const width = outputWidth(io);
@@ -53,7 +53,7 @@ export function showServices(
 			const services = buildServiceRows(counts, lost).map(withRoutes);
 
 			if (isFiltered) warn(hiddenWarning);
-			if (json) io.stdout(jsonText(services.map(serviceJson)));
+			if (json) io.stdout(jsonText(services.map(serviceToJson)));
 			// If ACLs hide every service, skip the list, because it would wrongly say that no services exist.
 			else if (services.length > 0 || !isFiltered) io.stdout(formatServiceList(services, width));
 			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
@@ -71,7 +71,7 @@ export function showServices(
 
 		if (row === undefined) {
 			// `missing` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
-			const missing = await describeMissingService(client, name, { read, otherwise });
+			const missing = await describeMissingService(client, name, { read, fallbackAdvice });
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
 				missing ?? `no instance of "${name}" is visible; the token needs node:read`,
@@ -82,7 +82,7 @@ export function showServices(
 		const service = context.withRoutes(row);
 		const instances = listInstances(entries);
 
-		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
+		if (json) io.stdout(jsonText({ ...serviceToJson(service), Instances: instances }));
 		else io.stdout(formatServiceDetails(service, { instances, lost, width, nowMs: Date.now() }));
 		for (const text of portZeroWarnings(service, entries)) warn(text);
 		return 0;
@@ -99,7 +99,7 @@ async function readCounts(
 ): Promise<{ readonly counts: readonly ServiceCounts[]; readonly isFiltered: boolean }> {
 	const { value, filteredByAcls } = await client.summaries.briefServices(read);
 	const summaries = value.filter(isUserService);
-	const counts = hasCounts(summaries)
+	const counts = hasInstanceCounts(summaries)
 		? summaries
 		: await mapConcurrently(summaries, async ({ Name }) =>
 				summarizeService(Name, (await client.health.service(Name, read)).value),
@@ -130,8 +130,8 @@ async function readContext(
 	};
 
 	const [lost, tools] = await Promise.all([
-		readLostServers(client, limit).catch(warnAndSkip("lost servers")),
-		client.consumers.tools(limit).catch(warnAndSkip("routes")),
+		readLostServers(client, contextTimeout).catch(warnAndSkip("lost servers")),
+		client.consumers.tools(contextTimeout).catch(warnAndSkip("routes")),
 	]);
 
 	const balancers = findBalancers(tools);
@@ -147,7 +147,7 @@ async function readContext(
 	};
 }
 
-function serviceJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {
+function serviceToJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {
 	return {
 		Name: name,
 		State: state,

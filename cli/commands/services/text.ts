@@ -16,8 +16,8 @@ export function formatServiceList(services: readonly RoutedService[], width: num
 	if (services.length === 0) return 'No services yet. Add one: "disco services register -name api -port 8080"\n';
 
 	const rows = services.map((each) => {
-		const [route = "-", ...more] = each.routes;
-		const routes = more.length === 0 ? route : `${route} +${more.length}`;
+		const [route = "-", ...otherRoutes] = each.routes;
+		const routes = otherRoutes.length === 0 ? route : `${route} +${otherRoutes.length}`;
 		return [each.name, each.state, formatServingCount(each), routes, each.tags.join(",") || "-"];
 	});
 	const lines = clippedLines([["SERVICE", "STATE", "SERVING", "ROUTE", "TAGS"], ...rows], {
@@ -29,10 +29,10 @@ export function formatServiceList(services: readonly RoutedService[], width: num
 		],
 	});
 
-	const words = { DOWN: "down", degraded: "degraded", maint: "in maintenance", healthy: "healthy" };
-	const counts = Object.entries(words).flatMap(([wanted, word]) => {
-		const count = services.filter(({ state }) => state === wanted).length;
-		return count === 0 ? [] : [`${count} ${word}`];
+	const stateDescriptions = { DOWN: "down", degraded: "degraded", maint: "in maintenance", healthy: "healthy" };
+	const counts = Object.entries(stateDescriptions).flatMap(([countedState, description]) => {
+		const count = services.filter(({ state }) => state === countedState).length;
+		return count === 0 ? [] : [`${count} ${description}`];
 	});
 	return `${lines.join("")}\n${services.length} ${services.length === 1 ? "service" : "services"}: ${counts.join(", ")}\n`;
 }

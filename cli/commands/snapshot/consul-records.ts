@@ -1,4 +1,4 @@
-import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-records.ts";
+import { consulRecordNames, consulSkippableBit } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 
 /**
@@ -11,12 +11,12 @@ export function* consulRecords(
 	const header = new Reader(state);
 	readValue(header);
 
-	for (let at = header.offset; at < state.length; ) {
+	for (let offset = header.offset; offset < state.length; ) {
 		// The type byte also carries a flag that tells older versions of Consul to skip the record.
-		const type = (state[at] ?? 0) & ~consulSkippable;
-		const reader = new Reader(state, at + 1);
+		const type = (state[offset] ?? 0) & ~consulSkippableBit;
+		const reader = new Reader(state, offset + 1);
 		const value = readValue(reader);
-		yield { name: consulRecordNames[type] ?? `Type ${type}`, sizeBytes: reader.offset - at, value };
-		at = reader.offset;
+		yield { name: consulRecordNames[type] ?? `Type ${type}`, sizeBytes: reader.offset - offset, value };
+		offset = reader.offset;
 	}
 }

@@ -36,16 +36,16 @@ export const snapshotInspect = simpleCommand({
 		const asJson = wantsJson(values.format);
 		const { meta, state } = await readSnapshot(rest[0] ?? "");
 
-		const types = new Map<string, Sum>();
-		const keys = new Map<string, Sum>();
+		const totalsByType = new Map<string, Sum>();
+		const totalsByPrefix = new Map<string, Sum>();
 		const depth = values.kvdepth ?? kvDepthDefault;
 		for (const { name, sizeBytes, key } of readRecords(state, values.kvdetails === true)) {
-			addToSum(types, name, sizeBytes);
-			if (key?.startsWith(values.kvfilter ?? "")) addToSum(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
+			addToSum(totalsByType, name, sizeBytes);
+			if (key?.startsWith(values.kvfilter ?? "")) addToSum(totalsByPrefix, key.split("/").slice(0, depth).join("/"), sizeBytes);
 		}
 
-		const details = values.kvdetails === true ? sortBySize(keys) : undefined;
-		io.stdout(asJson ? formatJson(meta, sortBySize(types), details) : formatPretty(meta, sortBySize(types), details));
+		const details = values.kvdetails === true ? sortBySize(totalsByPrefix) : undefined;
+		io.stdout(asJson ? formatJson(meta, sortBySize(totalsByType), details) : formatPretty(meta, sortBySize(totalsByType), details));
 		return 0;
 	},
 });
@@ -85,23 +85,23 @@ function totalSize(sums: readonly Sum[]): number {
 	return sums.reduce((sum, each) => sum + each.Sum, 0);
 }
 
-function formatJson(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
+function formatJson(meta: SnapshotMeta, totalsByType: readonly Sum[], totalsByPrefix: readonly Sum[] | undefined): string {
 	const { ID, Size, Index, Term, Version } = meta;
 	const body = {
 		Meta: { ID, Size, Index, Term, Version },
-		Stats: types,
-		...(keys === undefined ? {} : { StatsKV: keys }),
-		TotalSize: totalSize(types),
-		...(keys === undefined ? {} : { TotalSizeKV: totalSize(keys) }),
+		Stats: totalsByType,
+		...(totalsByPrefix === undefined ? {} : { StatsKV: totalsByPrefix }),
+		TotalSize: totalSize(totalsByType),
+		...(totalsByPrefix === undefined ? {} : { TotalSizeKV: totalSize(totalsByPrefix) }),
 	};
 	return `${JSON.stringify(body, null, "   ")}\n`;
 }
 
-function formatPretty(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
+function formatPretty(meta: SnapshotMeta, totalsByType: readonly Sum[], totalsByPrefix: readonly Sum[] | undefined): string {
 	const head = (["ID", "Size", "Index", "Term", "Version"] as const).map(
 		(name) => ` ${name.padEnd(12)} ${meta[name]}\n`,
 	);
-	return `${head.join("")}\n${formatTable("Type", types)}${keys === undefined ? "" : `\n${formatTable("Key Name", keys)}`}`;
+	return `${head.join("")}\n${formatTable("Type", totalsByType)}${totalsByPrefix === undefined ? "" : `\n${formatTable("Key Name", totalsByPrefix)}`}`;
 }
 
 function formatTable(title: string, sums: readonly Sum[]): string {

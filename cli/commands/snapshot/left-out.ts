@@ -35,16 +35,16 @@ const namesMax = 5;
 export function findUnusableRecords(state: Uint8Array): readonly UnusableRecord[] {
 	if (isDiscoState(state)) return [];
 
-	const found = new Map<string, { readonly cause: UnusableRecord; readonly names: string[] }>();
+	const recordsByCause = new Map<string, { readonly cause: UnusableRecord; readonly names: string[] }>();
 	for (const { name: type, value } of consulRecords(state)) {
 		for (const cause of findCauses(type, value)) {
-			const entry = found.get(cause.text) ?? { cause, names: [] };
+			const entry = recordsByCause.get(cause.text) ?? { cause, names: [] };
 			entry.names.push(JSON.stringify(stringField(value, type === "ACLToken" ? "AccessorID" : "Name")));
-			found.set(cause.text, entry);
+			recordsByCause.set(cause.text, entry);
 		}
 	}
 
-	return [...found.values()].map(({ cause, names }) => {
+	return [...recordsByCause.values()].map(({ cause, names }) => {
 		const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
 		return { ...cause, text: `${cause.text}: ${names.slice(0, namesMax).join(", ")}${more}` };
 	});

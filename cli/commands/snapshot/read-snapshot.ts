@@ -30,30 +30,30 @@ export async function readSnapshot(file: string): Promise<{ readonly meta: Snaps
 		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(error)}`);
 	});
 
-	const invalid = (reason: string) =>
+	const invalidSnapshot = (reason: string) =>
 		new DiscoError("SNAPSHOT_INVALID", `${file} is not a snapshot, or it is damaged: ${reason}`);
 	const unpacked = await promisify(gunzip)(packed, { maxOutputLength: unpackedBytesMax }).catch((error: unknown) => {
-		throw invalid(errorCode(error) === "Z_DATA_ERROR" ? "it is not a gzip archive" : errorMessage(error));
+		throw invalidSnapshot(errorCode(error) === "Z_DATA_ERROR" ? "it is not a gzip archive" : errorMessage(error));
 	});
 
 	const files = readTarFiles(unpacked);
-	const [meta, state, sums] = ["meta.json", "state.bin", "SHA256SUMS"].map((name) => files.get(name));
-	if (meta === undefined || state === undefined || sums === undefined) {
-		throw invalid("meta.json, state.bin or SHA256SUMS is missing");
+	const [meta, state, checksums] = ["meta.json", "state.bin", "SHA256SUMS"].map((name) => files.get(name));
+	if (meta === undefined || state === undefined || checksums === undefined) {
+		throw invalidSnapshot("meta.json, state.bin or SHA256SUMS is missing");
 	}
 
-	for (const line of Buffer.from(sums).toString("utf8").trim().split("\n")) {
-		const [sum, name = ""] = line.split(/\s+/);
+	for (const line of Buffer.from(checksums).toString("utf8").trim().split("\n")) {
+		const [expectedChecksum, name = ""] = line.split(/\s+/);
 		const content = files.get(name);
-		if (content === undefined || createHash("sha256").update(content).digest("hex") !== sum) {
-			throw invalid(`the checksum of ${name} does not match`);
+		if (content === undefined || createHash("sha256").update(content).digest("hex") !== expectedChecksum) {
+			throw invalidSnapshot(`the checksum of ${name} does not match`);
 		}
 	}
 
 	try {
 		return { meta: JSON.parse(Buffer.from(meta).toString("utf8")) as SnapshotMeta, state };
 	} catch (error) {
-		throw invalid(`meta.json: ${errorMessage(error)}`);
+		throw invalidSnapshot(`meta.json: ${errorMessage(error)}`);
 	}
 }
 
@@ -65,14 +65,14 @@ const blockBytes = 512;
  */
 function readTarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
 	const files = new Map<string, Uint8Array>();
-	for (let at = 0; at + blockBytes <= bytes.length && bytes[at] !== 0; ) {
-		const name = bytes.toString("utf8", at, at + 100).replace(/\0[\s\S]*$/, "");
-		const sizeBytes = Number.parseInt(bytes.toString("latin1", at + 124, at + 136).trim(), 8);
+	for (let offset = 0; offset + blockBytes <= bytes.length && bytes[offset] !== 0; ) {
+		const name = bytes.toString("utf8", offset, offset + 100).replace(/\0[\s\S]*$/, "");
+		const sizeBytes = Number.parseInt(bytes.toString("latin1", offset + 124, offset + 136).trim(), 8);
 		if (!Number.isSafeInteger(sizeBytes)) break;
 
-		const start = at + blockBytes;
+		const start = offset + blockBytes;
 		files.set(name, bytes.subarray(start, start + sizeBytes));
-		at = start + Math.ceil(sizeBytes / blockBytes) * blockBytes;
+		offset = start + Math.ceil(sizeBytes / blockBytes) * blockBytes;
 	}
 	return files;
 }

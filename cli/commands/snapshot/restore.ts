@@ -36,7 +36,7 @@ export const snapshotRestore = simpleCommand({
 		}
 
 		// Restoring a large state can take a long time, so show the elapsed time and disable the request's timeout.
-		const waiting = showElapsedTime(`restoring ${content.length} bytes`);
+		const elapsedDisplay = showElapsedTime(`restoring ${content.length} bytes`);
 		const revivedTokenCount = await withClient(values, io, async (client) => {
 			const tokensBefore = await readAccessorIds(client);
 			if (!isCompatible(io)) io.stderr(await saveCurrentState(client, file));
@@ -46,7 +46,7 @@ export const snapshotRestore = simpleCommand({
 			const tokensAfter = await readAccessorIds(client);
 			if (tokensBefore === undefined || tokensAfter === undefined) return 0;
 			return tokensAfter.filter((id) => !tokensBefore.includes(id)).length;
-		}).finally(waiting.end);
+		}).finally(elapsedDisplay.end);
 
 		io.stdout(`Restored: ${file}\n`);
 		if (revivedTokenCount > 0) {

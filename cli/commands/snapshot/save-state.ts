@@ -27,11 +27,11 @@ export async function saveState(
 	file: string,
 	{ stale = false, format }: { readonly stale?: boolean; readonly format?: "consul" | undefined } = {},
 ): Promise<SavedState> {
-	const unfinished = `${file}.unfinished.${process.pid}`;
+	const temporaryFile = `${file}.unfinished.${process.pid}`;
 	const response = await client.snapshot.save({ stale, format });
 
 	try {
-		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
+		const handle = await open(temporaryFile, "w", 0o600).catch((error: unknown) => {
 			response.cancel();
 			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${describeFileError(error)}`);
 		});
@@ -48,15 +48,15 @@ export async function saveState(
 			await handle.close();
 		}
 
-		const { meta, state } = await readSnapshot(unfinished);
+		const { meta, state } = await readSnapshot(temporaryFile);
 		// An older agent ignores the requested format and sends a disco snapshot.
 		if (format === "consul" && isDiscoState(state))
 			throw new DiscoError("AGENT_OUTDATED", "the agent cannot write snapshots for Consul; upgrade it first");
 
-		await rename(unfinished, file);
+		await rename(temporaryFile, file);
 		const leftOut = response.headers["x-disco-left-out"];
 		return { index: meta.Index, leftOut: typeof leftOut === "string" ? leftOut : undefined };
 	} finally {
-		await unlink(unfinished).catch(() => undefined);
+		await unlink(temporaryFile).catch(() => undefined);
 	}
 }

@@ -22,14 +22,14 @@ export const snapshotSave = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one FILE");
-		const [given = ""] = rest;
+		const [fileArgument = ""] = rest;
 		const parts = parsePartNames(values["append-filename"]);
 		const { format } = values;
 		if (format !== undefined && format !== "consul")
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -format only accepts consul (got "${format}")`);
 
 		return withClient(values, io, async (client) => {
-			const file = parts.length === 0 ? given : appendParts(given, await readFileParts(client), parts);
+			const file = parts.length === 0 ? fileArgument : appendParts(fileArgument, await readFileParts(client), parts);
 			const { index, leftOut } = await saveState(client, file, { stale: values.stale === true, format });
 			io.stdout(`Saved: ${file} (index ${index})\n`);
 			if (leftOut !== undefined)

@@ -103,32 +103,32 @@ export function decodeRecord({ name, content }: StateRecord): unknown {
 /** Reads the fields of a record in the order in which agent/fsm writes them. */
 class FieldReader {
 	readonly #content: Buffer;
-	#at = 0;
+	#offset = 0;
 
 	constructor(content: Uint8Array) {
 		this.#content = Buffer.from(content.buffer, content.byteOffset, content.byteLength);
 	}
 
 	byte(): number {
-		return this.#content[this.#at++] ?? 0;
+		return this.#content[this.#offset++] ?? 0;
 	}
 
 	number(): number {
-		const { value, end } = readVarint(this.#content, this.#at);
-		this.#at = end;
+		const { value, end } = readVarint(this.#content, this.#offset);
+		this.#offset = end;
 		return value;
 	}
 
 	bytes(): Buffer {
 		const sizeBytes = this.number();
-		const found = this.#content.subarray(this.#at, this.#at + sizeBytes);
-		this.#at += sizeBytes;
+		const found = this.#content.subarray(this.#offset, this.#offset + sizeBytes);
+		this.#offset += sizeBytes;
 		return found;
 	}
 
 	unsigned64(): bigint {
-		const value = this.#content.readBigUInt64BE(this.#at);
-		this.#at += 8;
+		const value = this.#content.readBigUInt64BE(this.#offset);
+		this.#offset += 8;
 		return value;
 	}
 }

@@ -32,15 +32,15 @@ export const snapshotVerify = simpleCommand({
 		if (values.identity !== undefined) await readPreviousCluster(values.identity, content, { mustMatch: true });
 
 		// The ID has the form TERM-INDEX-TIME, as in Consul, so it shows when the snapshot was saved.
-		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
-		const saved = Number.isNaN(savedMs) ? null : new Date(savedMs).toISOString();
+		const savedAtMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
+		const savedAt = Number.isNaN(savedAtMs) ? null : new Date(savedAtMs).toISOString();
 		if (asJson) {
-			io.stdout(jsonText({ Saved: saved, Index: meta.Index, ...summary }));
+			io.stdout(jsonText({ Saved: savedAt, Index: meta.Index, ...summary }));
 			return 0;
 		}
 
 		const rows = [
-			["Saved", saved === null ? "unknown" : `${saved}, ${describeDuration(Math.max(0, Date.now() - savedMs))} ago`],
+			["Saved", savedAt === null ? "unknown" : `${savedAt}, ${describeDuration(Math.max(0, Date.now() - savedAtMs))} ago`],
 			["Index", String(meta.Index)],
 			["Servers", summary.Servers.map(({ Node, Address }) => `${Node} (${Address})`).join(", ") || "none"],
 			["Nodes", String(summary.Nodes)],

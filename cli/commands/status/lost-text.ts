@@ -42,11 +42,11 @@ export function formatLostServers(
  * Returns a line for each lost server that lists the services that it degrades: those that lost an instance, but whose
  * remaining instances are all healthy. Their problems are marked `IsDetail`, so they get no row in the service table.
  */
-export function formatDegradedByLoss(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
-	const hasTable = rows.some(({ IsDetail }) => !IsDetail);
+export function formatDegradedByLoss(lost: readonly LostServer[], serviceProblems: readonly Problem[], width: number): string {
+	const hasTable = serviceProblems.some(({ IsDetail }) => !IsDetail);
 	return lost
 		.map(({ Name, Services }) => {
-			const names = rows
+			const names = serviceProblems
 				.filter(({ Subject, IsDetail }) => IsDetail && Services.includes(Subject.Name))
 				.map(({ Subject }) => Subject.Name);
 			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${formatList(names)}.`;

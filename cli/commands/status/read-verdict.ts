@@ -16,11 +16,11 @@ const pauseMs = 200;
  * still pending, it waits briefly for them, so that scripts do not have to retry.
  */
 export async function readVerdict(client: Client, options: VerdictOptions): Promise<Verdict> {
-	const endMs = performance.now() + settleMsMax;
+	const deadlineMs = performance.now() + settleMsMax;
 	for (;;) {
 		const verdict = await client.status.verdict({ ...options, timeoutMs: requestTimeoutMs });
 		const isPending = verdict.Problems.some(({ Code }) => Code === "starting" || Code === "route-missing");
-		if (!isPending || verdict.Status === "failure" || performance.now() >= endMs) return verdict;
+		if (!isPending || verdict.Status === "failure" || performance.now() >= deadlineMs) return verdict;
 		await pause(pauseMs);
 	}
 }

@@ -28,34 +28,34 @@ interface Screen {
 
 /** Formats the output of `disco status`: the headline, the problems, one line per unhealthy service, and the totals. */
 export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
-	const { Status, Headline, Problems: all, Overview: overview } = verdict;
+	const { Status, Headline, Problems: allProblems, Overview: overview } = verdict;
 	const { width } = screen;
 
 	// Omit the problems that another problem already covers (`IsDetail`), unless there are no others.
-	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
-	const withCodes = (codes: readonly ProblemCode[]) => main.filter(({ Code }) => codes.includes(Code));
+	const mainProblems = allProblems.some(({ IsDetail }) => !IsDetail) ? allProblems.filter(({ IsDetail }) => !IsDetail) : allProblems;
+	const withCodes = (codes: readonly ProblemCode[]) => mainProblems.filter(({ Code }) => codes.includes(Code));
 
 	// The verdict lists only a limited number of problems, but `Counts` includes all of them.
 	const countUnlisted = (codes: readonly ProblemCode[]) =>
 		codes.reduce((sum, code) => sum + (verdict.Counts[code] ?? 0), 0) -
-		all.filter(({ Code }) => codes.includes(Code)).length;
+		allProblems.filter(({ Code }) => codes.includes(Code)).length;
 
 	const lost = overview?.LostServers ?? [];
 	// Problems with these codes are printed in their own blocks, and not as general findings.
-	const inBlocks = [...serviceCodes, ...routeCodes, "server-lost"];
+	const codesWithOwnBlock = [...serviceCodes, ...routeCodes, "server-lost"];
 	const hasNoSpare = overview !== undefined && overview.Servers.length > 0 && overview.FailureTolerance === 0;
-	const services = all.filter(({ Code }) => serviceCodes.includes(Code));
+	const serviceProblems = allProblems.filter(({ Code }) => serviceCodes.includes(Code));
 
 	const blocks = [
 		wrapWithLabel(`${statusLabels[Status]}  `, `${Headline}.`, width),
 		formatLostServers(lost, { hasNoSpare, ...screen }),
-		formatFindings(main.filter(({ Code }) => !inBlocks.includes(Code)).map(toFinding), width),
+		formatFindings(mainProblems.filter(({ Code }) => !codesWithOwnBlock.includes(Code)).map(toFinding), width),
 		formatServiceTable(withCodes(serviceCodes), countUnlisted(serviceCodes), screen) +
-			formatDegradedByLoss(lost, services, width),
+			formatDegradedByLoss(lost, serviceProblems, width),
 		formatRouteProblems(withCodes(routeCodes), countUnlisted(routeCodes), screen),
 		overview === undefined
 			? ""
-			: formatTotals(overview, verdict.Unchecked, width) + formatCodes(main, width) + formatNextStep(overview, main),
+			: formatTotals(overview, verdict.Unchecked, width) + formatCodes(mainProblems, width) + formatNextStep(overview, mainProblems),
 	];
 	return blocks.filter((block) => block !== "").join("\n");
 }
@@ -139,13 +139,13 @@ function formatTotals(overview: VerdictOverview, unchecked: readonly string[], w
 	];
 
 	const tolerance = servers.length === 0 ? "" : `; ${formatTolerance(overview.FailureTolerance)}`;
-	const [earliest] = certificates.map(({ ValidUntil }) => ValidUntil).sort();
+	const [earliestExpiry] = certificates.map(({ ValidUntil }) => ValidUntil).sort();
 	const lines = {
 		Healthy: healthyCounts.join(", "),
 		Unknown: unknown.join("; "),
 		Leader: leader === "" ? "none" : `${servers.find(({ Leader }) => Leader)?.Node || leader}${tolerance}`,
 		Engine: etcd === undefined ? "" : formatEtcd(etcd),
-		TLS: earliest === undefined ? "" : `certificates are valid until ${earliest.slice(0, 10)}`,
+		TLS: earliestExpiry === undefined ? "" : `certificates are valid until ${earliestExpiry.slice(0, 10)}`,
 		Backup: formatBackup(overview),
 		Agent: `${overview.Node} (${overview.Datacenter}), ${formatVersion(overview)}`,
 	};

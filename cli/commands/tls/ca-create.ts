@@ -52,7 +52,7 @@ export const caCreate = simpleCommand({
 				publicKey,
 				days,
 				nowMs: nodeClock.nowMs(),
-				authority: { permittedDomains },
+				caConstraints: { permittedDomains },
 			},
 			privateKey,
 		);

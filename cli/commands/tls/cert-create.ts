@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { findKeyProblem } from "../../../lib/tls/key-problem.ts";
-import { certificateBlocks, certificatesIn, readPemText } from "../../../lib/tls/pem.ts";
+import { certificateBlocks, readCertificatesInFile, readPemText } from "../../../lib/tls/pem.ts";
 import { createCertificate } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { describeFileError } from "../../output/file-reason.ts";
@@ -91,7 +91,7 @@ function readCa(
 	certificateFile: string,
 	keyFile: string,
 ): { readonly certificate: X509Certificate; readonly key: KeyObject } {
-	const certificates = readCaFile(certificateFile, "certificate", certificatesIn);
+	const certificates = readCaFile(certificateFile, "certificate", readCertificatesInFile);
 	if (certificates === undefined)
 		throw unreadableError(`${certificateFile} does not contain a CA certificate in PEM format`);
 
@@ -116,12 +116,12 @@ function readCa(
 	return { certificate, key };
 }
 
-function readCaFile<Value>(path: string, what: string, read: (path: string) => Value): Value {
+function readCaFile<Value>(path: string, fileKind: string, read: (path: string) => Value): Value {
 	try {
 		return read(path);
 	} catch (error) {
 		throw unreadableError(
-			`failed to read the CA ${what} ${path}: ${describeFileError(error)}; create a CA with disco tls ca create`,
+			`failed to read the CA ${fileKind} ${path}: ${describeFileError(error)}; create a CA with disco tls ca create`,
 		);
 	}
 }

@@ -37,7 +37,7 @@ export interface SelfBody {
 }
 
 /** Extracts the facts about an agent from its `/v1/agent/self` response. */
-export function selfFacts({ Config: config, Member: member, Stats: stats = {}, DebugConfig: debug = {} }: SelfBody) {
+export function extractSelfFacts({ Config: config, Member: member, Stats: stats = {}, DebugConfig: debug = {} }: SelfBody) {
 	return {
 		datacenter: config.Datacenter,
 		revision: config.Revision,
@@ -64,7 +64,7 @@ export function selfFacts({ Config: config, Member: member, Stats: stats = {}, D
 }
 
 /** Combines the servers in the Raft configuration with their autopilot health and their gossip status. */
-export function serverFacts(
+export function buildServerFacts(
 	configured: readonly {
 		readonly ID: string;
 		readonly Node: string;
@@ -113,7 +113,7 @@ export function isOnEtcd(members: readonly MemberFact[]): boolean {
 }
 
 /** Returns the RPC addresses of the live servers that use TLS. */
-export function tlsServers(members: readonly MemberFact[]) {
+export function listTlsServers(members: readonly MemberFact[]) {
 	return members
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === aliveStatus)
 		.map(({ Name, Addr, Tags }) => ({ name: Name, host: Addr, port: Number(Tags["port"]) }));

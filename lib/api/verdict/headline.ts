@@ -55,9 +55,9 @@ export function buildHeadline(
 	const mainProblems = hasMainProblem ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
 
 	const counts = new Map<ProblemKind | undefined, number>();
-	const count = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const { Code, Severity } of mainProblems) count(findKind(Code, Severity), 1);
-	for (const [code, number] of Object.entries(leftOut)) count(findKind(code as ProblemCode, "warning"), number);
+	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
+	for (const { Code, Severity } of mainProblems) addToCount(findKind(Code, Severity), 1);
+	for (const [code, leftOutCount] of Object.entries(leftOut)) addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
 
 	const sentence = kinds
 		.filter((kind) => counts.has(kind))

@@ -1,6 +1,6 @@
 import { hideUrlSecrets } from "../../net/url-secrets.ts";
 
-const hidden = "<hidden>";
+const placeholder = "<hidden>";
 /**
  * A regular expression fragment that matches words which indicate a secret, such as `password`, `token` and `api_key`.
  */
@@ -9,36 +9,36 @@ const secretWords = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}s
 /**
  * Matches names of fields whose value is a secret: `Authorization`, `X-Consul-Token`, `DB_PASSWORD`, `clientSecret`.
  */
-const secretName = new RegExp(`(?:^|[_.\\- ])(?:${secretWords}|auth)s?$`, "i");
+const secretNamePattern = new RegExp(`(?:^|[_.\\- ])(?:${secretWords}|auth)s?$`, "i");
 
 /**
  * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The first group is
  * the text that stays visible, which includes the authorization scheme (`Basic`, `Bearer`). The second is the secret.
  */
-const secretInText = new RegExp(
+const secretInTextPattern = new RegExp(
 	String.raw`((?:^|[^a-z\d])(?:(?:${secretWords})"?\s*[=:]\s*(?:(?:basic|bearer)\s+)?|--(?:[a-z]+-)*(?:${secretWords})\s+))("[^"]*"|[^\s"',;&)\]}]+)`,
 	"gi",
 );
 
 /** Matches the credentials in an address that has no URL scheme, such as `user:PASSWORD@host:80`. */
-const addressWithoutScheme = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
+const addressWithPasswordPattern = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
 
 /**
  * Hides only the passwords and tokens inside URLs and addresses. Use it for error messages, in which `hideSecrets`
  * could also hide ordinary words.
  */
 export function hidePasswords(text: string): string {
-	return hideUrlSecrets(text).replace(addressWithoutScheme, "$1:***@");
+	return hideUrlSecrets(text).replace(addressWithPasswordPattern, "$1:***@");
 }
 
 /** Hides passwords, tokens and keys in text from other programs, such as logs and the output of checks. */
 export function hideSecrets(text: string): string {
-	return hidePasswords(text).replace(secretInText, `$1${hidden}`);
+	return hidePasswords(text).replace(secretInTextPattern, `$1${placeholder}`);
 }
 
 /** Hides the secrets in a parsed JSON value: the values of fields with secret names, and secrets within any string. */
 export function hideSecretFields(value: unknown, name = ""): unknown {
-	if (typeof value === "string") return value !== "" && isSecretName(name) ? hidden : hideSecrets(value);
+	if (typeof value === "string") return value !== "" && isSecretName(name) ? placeholder : hideSecrets(value);
 
 	if (Array.isArray(value)) {
 		// An array may be a command line, in which the previous element shows whether an argument is a secret.
@@ -51,12 +51,12 @@ export function hideSecretFields(value: unknown, name = ""): unknown {
 
 /** Returns whether a field with this name holds a secret. `clientSecret` is treated like `client_secret`. */
 function isSecretName(name: string): boolean {
-	return secretName.test(name.replace(/([a-z\d])([A-Z])/g, "$1_$2"));
+	return secretNamePattern.test(name.replace(/([a-z\d])([A-Z])/g, "$1_$2"));
 }
 
 /** Hides a command-line argument if the preceding option takes a secret, as in `--password X` and `-u USER:X`. */
 function hideSecretArgument(word: unknown, previous: unknown): unknown {
 	if (typeof word !== "string" || typeof previous !== "string" || !/^--?[a-z]/i.test(previous)) return word;
 	if (/^(?:-u|--user)$/.test(previous)) return word.replace(/^([^:]*):.+$/s, "$1:***");
-	return isSecretName(previous.replace(/^-+/, "")) ? hidden : word;
+	return isSecretName(previous.replace(/^-+/, "")) ? placeholder : word;
 }

@@ -1,7 +1,7 @@
 import type { VerdictOverview } from "../problems.ts";
 import { conditionTags } from "../server-condition.ts";
 import type { Facts } from "./facts.ts";
-import { backupOverview } from "./rules/backup-rules.ts";
+import { buildBackupOverview } from "./rules/backup-rules.ts";
 import { requiredServerCount } from "./rules/server-rules.ts";
 
 const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
@@ -16,14 +16,14 @@ export function buildOverview(
 	nowMs: number,
 ): VerdictOverview {
 	const { servers, members, routes, etcd, lostServers } = facts;
-	const namesWithStatus = (wanted: keyof typeof memberStatus) =>
-		members.filter(({ Status }) => Status === memberStatus[wanted]).map(({ Name }) => Name);
+	const namesWithStatus = (status: keyof typeof memberStatus) =>
+		members.filter(({ Status }) => Status === memberStatus[status]).map(({ Name }) => Name);
 	const agents = { Alive: namesWithStatus("alive"), Failed: namesWithStatus("failed"), Left: namesWithStatus("left") };
 	const lostNames = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
 
 	const canWrite = (name: string) =>
 		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
-	const working = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+	const workingServers = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
 
 	// Lost servers still count towards the totals. An empty list of servers means that it could not be read.
 	const serverCount = servers.length === 0 ? 0 : servers.length + lostNames.length;
@@ -35,7 +35,7 @@ export function buildOverview(
 		Revision: facts.revision,
 		ApiVersion: facts.apiVersion,
 		Leader: facts.leader,
-		FailureTolerance: failureTolerance(facts),
+		FailureTolerance: computeFailureTolerance(facts),
 		Servers: servers.map(({ id, name, address, isVoter, isAlive, behindCount }) => ({
 			ID: id,
 			Node: name,
@@ -57,13 +57,13 @@ export function buildOverview(
 			},
 		}),
 		Agents: agents,
-		...backupOverview(facts, nowMs),
+		...buildBackupOverview(facts, nowMs),
 		Certificates: facts.certificates.map(({ source, notAfterMs }) => ({
 			Source: source,
 			ValidUntil: new Date(notAfterMs).toISOString(),
 		})),
 		Healthy: {
-			Servers: { Ready: working.length, Total: serverCount },
+			Servers: { Ready: workingServers.length, Total: serverCount },
 			Nodes: { Ready: agents.Alive.length, Total: nodeCount },
 			Services: services,
 			Routes: { Ready: routes.filter(({ State }) => State === "ok").length, Total: routes.length },
@@ -72,7 +72,7 @@ export function buildOverview(
 }
 
 /** Returns how many more servers can fail before writes stop. */
-function failureTolerance(facts: Facts): number {
+function computeFailureTolerance(facts: Facts): number {
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	if (facts.leader === "") return 0;
 

@@ -41,7 +41,7 @@ export type ServiceCounts = Pick<
 >;
 
 /** Returns whether the summaries include instance counts by status. Summaries from Consul agents do not. */
-export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
+export function hasInstanceCounts(summaries: readonly BriefServiceSummary[]): boolean {
 	return summaries[0] === undefined || Object.hasOwn(summaries[0], "Status");
 }
 

@@ -6,10 +6,10 @@ import { buildOverview } from "./overview.ts";
 import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
-import { unfinishedDeployments } from "./rules/deploy-rules.ts";
+import { findUnfinishedDeployments } from "./rules/deploy-rules.ts";
 import { findEarlyServices } from "./rules/early-services.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
-import { healthProblems } from "./rules/health-rules.ts";
+import { findUnhealthyServices } from "./rules/health-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
 import { memberRules } from "./rules/member-rules.ts";
 import { networkRules } from "./rules/network-rules.ts";
@@ -32,15 +32,15 @@ const rules: readonly Rule[] = [
 	...toolRules,
 	...routeRules,
 	...serviceRules,
-	unfinishedDeployments,
+	findUnfinishedDeployments,
 	...networkRules,
-	...[...accessRules, ...machineRules].map(aboutOwnNode),
+	...[...accessRules, ...machineRules].map(withNodeAsSubject),
 ];
 
-const healthCodes: readonly Finding["Code"][] = ["service-down", "service-degraded", "service-critical"];
+const serviceHealthCodes: readonly Finding["Code"][] = ["service-down", "service-degraded", "service-critical"];
 
 /** Makes the queried agent's node the default subject of a rule's problems. */
-function aboutOwnNode(rule: Rule): Rule {
+function withNodeAsSubject(rule: Rule): Rule {
 	return (facts, nowMs) => rule(facts, nowMs).map((found) => ({ ...about("node", facts.node), ...found }));
 }
 
@@ -49,13 +49,13 @@ function aboutOwnNode(rule: Rule): Rule {
  * web UI and the metric do not evaluate anything themselves; they only display this result.
  */
 export function buildVerdict(facts: Facts, nowMs: number): Verdict {
-	const health = healthProblems(facts);
+	const health = findUnhealthyServices(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
 
 	// A service is not reported as unhealthy if it is already serving requests, and Docker just has not noticed yet.
 	const earlyServices = findEarlyServices(facts);
 	const isFalseAlarm = ({ Code, Subject }: Finding) =>
-		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && healthCodes.includes(Code);
+		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && serviceHealthCodes.includes(Code);
 	const findings = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found];
 	const problems = findings
 		.filter((finding) => !isFalseAlarm(finding))
@@ -63,7 +63,7 @@ export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 
 	const verdict = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked });
 	const canReadAgent = facts.node !== "";
-	return canReadAgent ? { ...verdict, Overview: buildOverview(facts, health.share, nowMs) } : verdict;
+	return canReadAgent ? { ...verdict, Overview: buildOverview(facts, health.serviceCounts, nowMs) } : verdict;
 }
 
 const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
@@ -94,8 +94,8 @@ function summarize(
 	const isFailure = ({ Severity }: Problem) => Severity === "failure";
 	const sorted = [...all.filter(isFailure), ...all.filter((problem) => !isFailure(problem))];
 
-	const isUnknown = all.every(({ Code }) => unknownCodes.some((code) => code === Code));
-	const statusWithoutFailures = isUnknown ? "unknown" : "warning";
+	const isOnlyMissingData = all.every(({ Code }) => unknownCodes.some((code) => code === Code));
+	const statusWithoutFailures = isOnlyMissingData ? "unknown" : "warning";
 	const statusWithProblems = all.some(isFailure) ? "failure" : statusWithoutFailures;
 
 	return {

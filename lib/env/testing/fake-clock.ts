@@ -25,7 +25,7 @@ export class FakeClock implements Clock {
 
 	after(delayMs: number, callback: () => void): Timer {
 		const dueMs = this.#nowMs + Math.max(0, delayMs);
-		const pending = { dueMs, order: this.#createdCount++, callback, cancelled: false, taken: false };
+		const pending = { dueMs, order: this.#createdCount++, callback, cancelled: false, hasFired: false };
 		this.#pending.push(pending);
 		return { cancel: () => this.#pending.cancel(pending) };
 	}

@@ -13,7 +13,7 @@ interface File {
 	/**
 	 * Whether the file has preallocated space, which a crash leaves as zeros at its end (see `AppendFile.appendSynced`).
 	 */
-	hasReserve?: boolean;
+	isPreallocated?: boolean;
 }
 
 /** The unit in which a disk writes. After a crash, each unsynced sector is either written or not. */
@@ -134,7 +134,7 @@ export class FakeDisk implements Disk {
 			run("append", () => {
 				const unwrittenBytes = appendTo(file, pieces, this.#freeBytes);
 				if (unwrittenBytes === 0) return;
-				file.hasReserve = false;
+				file.isPreallocated = false;
 				throw noSpace();
 			});
 
@@ -153,7 +153,7 @@ export class FakeDisk implements Disk {
 			append,
 			sync,
 			appendSynced: async (pieces) => {
-				file.hasReserve = true;
+				file.isPreallocated = true;
 				await append(pieces);
 				await sync();
 			},
@@ -163,16 +163,16 @@ export class FakeDisk implements Disk {
 					file.syncedSizeBytes = file.bytes.length;
 				}),
 			close: async () => {
-				file.hasReserve = false;
+				file.isPreallocated = false;
 			},
 		};
 	}
 
 	list(dir: string): Promise<string[]> {
 		return this.#run("list", dir, () => {
-			const inside = normalizePath(dir) === "" ? "" : `${normalizePath(dir)}/`;
+			const prefix = normalizePath(dir) === "" ? "" : `${normalizePath(dir)}/`;
 			const paths = [...this.#files.keys(), ...this.#dirs];
-			const names = paths.filter((path) => path.startsWith(inside)).map((path) => path.slice(inside.length));
+			const names = paths.filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length));
 			return [...new Set(names.map((name) => name.split("/")[0] as string).filter((name) => name !== ""))].sort();
 		});
 	}
@@ -238,25 +238,25 @@ function noSpace(): DiscoError {
  * Returns what remains of a file after a crash: the synced part and some of the rest, in which sectors can be missing
  * (filled with zeros) although later ones were written.
  */
-function fileAfterCrash({ bytes, syncedSizeBytes, hasReserve = false }: File, random: Random): File {
+function fileAfterCrash({ bytes, syncedSizeBytes, isPreallocated = false }: File, random: Random): File {
 	const cutAt = syncedSizeBytes + between(random, 0, bytes.length - syncedSizeBytes);
 
 	// Preallocated space survives about two crashes in three. The choice is derived from `cutAt` and draws no random
 	// number, so that a seed produces the same events with and without preallocation.
-	const keepsReserve = hasReserve && cutAt % 3 > 0;
+	const keepsPreallocation = isPreallocated && cutAt % 3 > 0;
 
 	// Writes into preallocated space do not change the file's size, so they are lost in whole sectors, not at any byte.
-	const endsAtSector = keepsReserve && cutAt > syncedSizeBytes;
-	const left = bytes.slice(0, endsAtSector ? nextSector(cutAt) : cutAt);
+	const endsAtSector = keepsPreallocation && cutAt > syncedSizeBytes;
+	const surviving = bytes.slice(0, endsAtSector ? nextSector(cutAt) : cutAt);
 
 	const hasHoles = random.next() < 0.5;
-	for (let from = syncedSizeBytes; hasHoles && from < left.length; from = nextSector(from))
-		if (random.next() < 0.5) left.fill(0, from, Math.min(nextSector(from), left.length));
+	for (let from = syncedSizeBytes; hasHoles && from < surviving.length; from = nextSector(from))
+		if (random.next() < 0.5) surviving.fill(0, from, Math.min(nextSector(from), surviving.length));
 
-	if (!keepsReserve) return { bytes: left, syncedSizeBytes: left.length };
-	const reserved = new Uint8Array(left.length + 2 * sectorSizeBytes);
-	reserved.set(left);
-	return { bytes: reserved, syncedSizeBytes: left.length };
+	if (!keepsPreallocation) return { bytes: surviving, syncedSizeBytes: surviving.length };
+	const padded = new Uint8Array(surviving.length + 2 * sectorSizeBytes);
+	padded.set(surviving);
+	return { bytes: padded, syncedSizeBytes: surviving.length };
 }
 
 /** Returns the offset at which the sector after the one that contains `at` begins. */

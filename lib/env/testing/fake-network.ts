@@ -3,7 +3,7 @@ import type { Clock } from "../clock.ts";
 import type { Address, Connection, DatagramSocket, Listener, Network } from "../network.ts";
 
 /** The network conditions between two hosts. The methods are called for each packet. */
-export interface Weather {
+export interface NetworkConditions {
 	/**
 	 * Returns one delay in milliseconds for each copy of a datagram that arrives: none if it is lost, and several if it
 	 * is duplicated.
@@ -14,7 +14,7 @@ export interface Weather {
 }
 
 /** Everything arrives immediately and in order. */
-const fairWeather: Weather = { datagram: () => [0], stream: () => 0 };
+const idealConditions: NetworkConditions = { datagram: () => [0], stream: () => 0 };
 
 /** The pause before an undelivered chunk is retried. */
 const streamRetryMs = 200;
@@ -35,12 +35,12 @@ interface Host {
  */
 export class FakeNetwork {
 	readonly #clock: Clock;
-	readonly #weather: Weather;
+	readonly #conditions: NetworkConditions;
 	readonly #hosts = new Map<string, Host>();
 
-	constructor(options: { readonly clock: Clock; readonly weather?: Weather }) {
+	constructor(options: { readonly clock: Clock; readonly weather?: NetworkConditions }) {
 		this.#clock = options.clock;
-		this.#weather = options.weather ?? fairWeather;
+		this.#conditions = options.weather ?? idealConditions;
 	}
 
 	/** Returns the network as a host with these addresses sees it. The host sends from the first address. */
@@ -72,10 +72,10 @@ export class FakeNetwork {
 	#bindDatagram(
 		host: Host,
 		addresses: readonly string[],
-		wanted: Address,
+		requested: Address,
 		onPacket: (packet: Uint8Array, from: Address) => void,
 	): DatagramSocket {
-		const local = allocateAddress(host, host.datagramSockets, addresses, wanted);
+		const local = allocateAddress(host, host.datagramSockets, addresses, requested);
 		host.datagramSockets.set(local.port, onPacket);
 		const isOpen = () => host.datagramSockets.get(local.port) === onPacket;
 
@@ -83,7 +83,7 @@ export class FakeNetwork {
 			local,
 			send: (packet, to) => {
 				if (!isOpen()) return;
-				for (const delayMs of this.#weather.datagram(local.host, to.host)) {
+				for (const delayMs of this.#conditions.datagram(local.host, to.host)) {
 					const copy = packet.slice();
 					this.#clock.after(delayMs, () => this.#hosts.get(to.host)?.datagramSockets.get(to.port)?.(copy, local));
 				}
@@ -97,10 +97,10 @@ export class FakeNetwork {
 	#listen(
 		host: Host,
 		addresses: readonly string[],
-		wanted: Address,
+		requested: Address,
 		onConnection: (connection: Connection) => void,
 	): Listener {
-		const local = allocateAddress(host, host.listeners, addresses, wanted);
+		const local = allocateAddress(host, host.listeners, addresses, requested);
 		host.listeners.set(local.port, onConnection);
 
 		return {
@@ -116,7 +116,7 @@ export class FakeNetwork {
 			const timeout = this.#clock.after(timeoutMs, () => reject(connectTimeout(to, timeoutMs)));
 
 			const attempt = () => {
-				const delayMs = this.#weather.stream(from, to.host);
+				const delayMs = this.#conditions.stream(from, to.host);
 				const peer = this.#hosts.get(to.host);
 				// If the peer is unreachable, nothing happens until the timeout fires.
 				if (delayMs === undefined || peer === undefined) return;
@@ -126,9 +126,9 @@ export class FakeNetwork {
 					const accept = peer.listeners.get(to.port);
 					if (accept === undefined) return reject(connectionRefused(to));
 
-					const [near, far] = this.#pair(host, peer, { host: from, port: host.nextPort++ }, to);
-					accept(far);
-					resolve(near);
+					const [clientEnd, serverEnd] = this.#createConnectionPair(host, peer, { host: from, port: host.nextPort++ }, to);
+					accept(serverEnd);
+					resolve(clientEnd);
 				});
 			};
 			attempt();
@@ -136,8 +136,8 @@ export class FakeNetwork {
 	}
 
 	/** Returns both ends of a new connection: first the connecting host's, then the peer's. */
-	#pair(host: Host, peer: Host, local: Address, remote: Address): readonly [Connection, Connection] {
-		const delay = (from: string, to: string) => () => this.#weather.stream(from, to);
+	#createConnectionPair(host: Host, peer: Host, local: Address, remote: Address): readonly [Connection, Connection] {
+		const delay = (from: string, to: string) => () => this.#conditions.stream(from, to);
 		const forward = new Pipe(this.#clock, delay(local.host, remote.host));
 		const backward = new Pipe(this.#clock, delay(remote.host, local.host));
 
@@ -203,13 +203,13 @@ class Pipe {
 		this.#ended = true;
 		this.#inTransit.push(null);
 		this.#deliverNext();
-		this.#drain();
+		this.#resumeWriters();
 	}
 
 	break(): void {
 		this.#broken = true;
 		this.#onArrival();
-		this.#drain();
+		this.#resumeWriters();
 	}
 
 	async *chunks(): AsyncGenerator<Uint8Array> {
@@ -218,7 +218,7 @@ class Pipe {
 			if (chunk === null) return;
 			if (chunk !== undefined) {
 				this.#unreadBytes -= chunk.length;
-				if (this.#unreadBytes <= bufferedBytesMax) this.#drain();
+				if (this.#unreadBytes <= bufferedBytesMax) this.#resumeWriters();
 				yield chunk;
 				continue;
 			}
@@ -230,7 +230,7 @@ class Pipe {
 		}
 	}
 
-	#drain(): void {
+	#resumeWriters(): void {
 		for (const resume of this.#onDrain.splice(0)) resume();
 	}
 
@@ -258,16 +258,16 @@ function allocateAddress(
 	host: Host,
 	taken: Map<number, unknown>,
 	addresses: readonly string[],
-	wanted: Address,
+	requested: Address,
 ): Address {
-	if (!addresses.includes(wanted.host)) {
-		const text = `${wanted.host}:${wanted.port}`;
+	if (!addresses.includes(requested.host)) {
+		const text = `${requested.host}:${requested.port}`;
 		throw new DiscoError("ADDRESS_NOT_AVAILABLE", `cannot listen on ${text}: this host has ${addresses.join(", ")}`);
 	}
 
-	const port = wanted.port === 0 ? host.nextPort++ : wanted.port;
-	if (taken.has(port)) throw new DiscoError("ADDRESS_IN_USE", `cannot listen on ${wanted.host}:${port}: it is in use`);
-	return { host: wanted.host, port };
+	const port = requested.port === 0 ? host.nextPort++ : requested.port;
+	if (taken.has(port)) throw new DiscoError("ADDRESS_IN_USE", `cannot listen on ${requested.host}:${port}: it is in use`);
+	return { host: requested.host, port };
 }
 
 function connectTimeout({ host, port }: Address, timeoutMs: number): DiscoError {

@@ -1,5 +1,5 @@
 /** A simulated environment that depends only on a seed, for tests and simulations. */
 export { FakeClock, settle } from "./fake-clock.ts";
 export { type DiskOperation, FakeDisk } from "./fake-disk.ts";
-export { FakeNetwork, type Weather } from "./fake-network.ts";
+export { FakeNetwork, type NetworkConditions } from "./fake-network.ts";
 export { between, fakeRandom } from "./fake-random.ts";

@@ -7,7 +7,7 @@ export interface PendingTimer {
 	callback: () => void;
 	cancelled: boolean;
 	/** Whether the timer is running or has run, in which case it is too late to cancel it. */
-	taken: boolean;
+	hasFired: boolean;
 }
 
 /**
@@ -39,7 +39,7 @@ export class TimerHeap {
 	}
 
 	cancel(timer: PendingTimer): void {
-		if (timer.cancelled || timer.taken) return;
+		if (timer.cancelled || timer.hasFired) return;
 		timer.cancelled = true;
 		timer.callback = noop;
 		this.#cancelledCount++;
@@ -58,7 +58,7 @@ export class TimerHeap {
 		const first = this.peek();
 		if (first === undefined) return undefined;
 		this.#removeFirst();
-		first.taken = true;
+		first.hasFired = true;
 		return first;
 	}
 

@@ -36,7 +36,7 @@ export class SimulatedVault {
 	readonly #grants = new Map<string, { readonly maxMs: number; endMs: number }>();
 
 	settings(config: Partial<VaultConfig> = {}, variables: Record<string, string> = {}) {
-		const mode = { once: false, lasts: true, dry: false, compat: false };
+		const mode = { once: false, keepsRunning: true, dry: false, compat: false };
 		return vaultSettings({ vault: { token: "root" }, autoAuth: undefined, ...mode, ...config }, variables);
 	}
 
@@ -74,7 +74,7 @@ export class SimulatedVault {
 		const stop = new AbortController();
 		const listener = {
 			onValue: (value: unknown) => void values.push(value as (typeof values)[number]),
-			onTrouble() {},
+			onTransientError() {},
 			onFailure: ({ message }: Error) => void failures.push(message),
 		};
 
@@ -108,13 +108,13 @@ export class SimulatedVault {
 	}
 
 	#reply(path: string, token: string, body: Record<string, string> | undefined): Reply {
-		const isLogin = token.startsWith("login");
+		const isLoginToken = token.startsWith("login");
 		if (path.endsWith("/login")) return [200, { auth: this.#auth(this.#create("login")) }];
-		if (isLogin && !this.isValid(token)) return [403, { errors: this.tokenErrors }];
+		if (isLoginToken && !this.isValid(token)) return [403, { errors: this.tokenErrors }];
 
 		if (path === "auth/token/lookup-self") return [200, { data: { ttl: 0 } }];
 		if (path === "auth/token/renew-self")
-			return isLogin ? [200, { auth: this.#auth(token) }] : [400, { errors: ["invalid lease ID"] }];
+			return isLoginToken ? [200, { auth: this.#auth(token) }] : [400, { errors: ["invalid lease ID"] }];
 
 		if (path.startsWith("sys/internal/ui/mounts/")) {
 			const mount = path.split("/")[4];

@@ -28,7 +28,7 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 			publicKey,
 			days: 1_000,
 			nowMs: Date.now() - 500 * dayMs,
-			authority: { permittedDomains: [] },
+			caConstraints: { permittedDomains: [] },
 			...(parent === undefined ? {} : { issuer: new X509Certificate(parent.cert) }),
 		},
 		parent === undefined ? privateKey : createPrivateKey(parent.key),

@@ -35,17 +35,17 @@ export function translateLabels(
 	context: TranslationContext,
 ): Translation {
 	const translations = dialects.map((dialect) => translators[dialect](container, context));
-	const all = translations.filter(({ routes }) => routes.length > 0);
-	const withAddresses = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
+	const withRoutes = translations.filter(({ routes }) => routes.length > 0);
+	const withAddresses = withRoutes.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
 
 	// Prefer a dialect that defines addresses over one whose routes only report a problem.
-	const preferred = withAddresses[0] ?? all[0];
+	const preferred = withAddresses[0] ?? withRoutes[0];
 	const chosen = preferred ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
 
 	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
 	if (withAddresses.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
 
-	const otherProblems = all.flatMap((each) =>
+	const otherProblems = withRoutes.flatMap((each) =>
 		each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? []),
 	);
 	return {

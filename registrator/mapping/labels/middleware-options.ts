@@ -12,8 +12,8 @@ import { isTrue, type Options, type Settings, splitList } from "./translation.ts
  */
 export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const prefixes = splitList(value).map((prefix) => prefix.replace(/\/$/, ""));
-	const strips = (path: string) => prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
-	if (paths?.every(strips)) return { rewrite: "/" };
+	const isFullyStripped = (path: string) => prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
+	if (paths?.every(isFullyStripped)) return { rewrite: "/" };
 	return prefixes.length > 0 && prefixes.every(isPlainPath) ? { strip: prefixes.join(",") } : undefined;
 }
 
@@ -39,9 +39,9 @@ export function translateRateLimit({ settings }: MiddlewareLabel): Options {
 	// The period is rounded up to whole seconds, which lowers the rate. If the period is less than half a second, that
 	// would more than halve the rate and reject ordinary clients, so the burst is ignored instead.
 	const burst = Number(settings.get("ratelimit.burst"));
-	const seconds = ((tryParseDurationMs(periodText) ?? 0) * burst) / Number(average) / 1000;
-	const keepsBurst = burst < Number(average) && seconds >= 0.5;
-	return { limit: keepsBurst ? `${burst}/${Math.ceil(seconds)}s` : `${average}/${periodText}` };
+	const burstSeconds = ((tryParseDurationMs(periodText) ?? 0) * burst) / Number(average) / 1000;
+	const keepsBurst = burst < Number(average) && burstSeconds >= 0.5;
+	return { limit: keepsBurst ? `${burst}/${Math.ceil(burstSeconds)}s` : `${average}/${periodText}` };
 }
 
 /** Splits the address of a forward auth service. The host is undefined if the address cannot be translated. */
@@ -55,12 +55,12 @@ export function translateForwardAuth({ settings, neighbours }: MiddlewareLabel):
 	const { host, port, path } = parseForwardAuthAddress(settings);
 	if (host === undefined) return undefined;
 
-	const headers = splitList(settings.get("forwardauth.authresponseheaders")).join(",");
-	const sent = splitList(settings.get("forwardauth.authrequestheaders")).join(",");
+	const responseHeaders = splitList(settings.get("forwardauth.authresponseheaders")).join(",");
+	const requestHeaders = splitList(settings.get("forwardauth.authrequestheaders")).join(",");
 	return {
 		forward_auth: `${neighbours?.serviceAt(host, port) ?? host}${path}`,
-		...(headers !== "" && { forward_auth_headers: headers }),
-		...(sent !== "" && { forward_auth_sends: sent }),
+		...(responseHeaders !== "" && { forward_auth_headers: responseHeaders }),
+		...(requestHeaders !== "" && { forward_auth_sends: requestHeaders }),
 	};
 }
 
@@ -104,20 +104,20 @@ export function translateCors({ settings }: MiddlewareLabel): Options {
  * Returns the translator for the header `name`. The boolean label `label` sets the header to `defaultValue`, and the
  * optional label `customLabel` sets it to any other value.
  */
-export function toggledHeader(name: string, defaultValue: string, label: string, custom = "") {
+export function toggledHeader(name: string, defaultValue: string, label: string, customLabel = "") {
 	return ({ settings }: MiddlewareLabel) =>
 		headerOption(
 			name,
-			settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? defaultValue : ""),
+			settings.get(`headers.${customLabel}`) || (isTrue(settings.get(`headers.${label}`)) ? defaultValue : ""),
 		);
 }
 
 export function translateHsts({ settings, isSecure }: MiddlewareLabel): Options | undefined {
-	const seconds = settings.get("headers.stsseconds") ?? "0";
+	const burstSeconds = settings.get("headers.stsseconds") ?? "0";
 	const isOn = (label: string) => isTrue(settings.get(`headers.${label}`));
-	if (!/^\d+$/.test(seconds)) return undefined;
-	if (Number(seconds) === 0 || !(isSecure || isOn("forcestsheader"))) return {};
+	if (!/^\d+$/.test(burstSeconds)) return undefined;
+	if (Number(burstSeconds) === 0 || !(isSecure || isOn("forcestsheader"))) return {};
 
 	const directives = `${isOn("stsincludesubdomains") ? "; includeSubDomains" : ""}${isOn("stspreload") ? "; preload" : ""}`;
-	return headerOption("strict-transport-security", `max-age=${seconds}${directives}`);
+	return headerOption("strict-transport-security", `max-age=${burstSeconds}${directives}`);
 }

@@ -42,7 +42,7 @@ const knownOptions = [
  * Matches a route label, including common misspellings of "route", after its separators have been removed. The groups
  * capture the prefix, the port, the route number and the option.
  */
-const squashedName = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
+const squashedNamePattern = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
 const addressPattern = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
 
 export function findNearLabels(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
@@ -61,7 +61,7 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(removeSeparators);
 	return [...variables, ...labels].flatMap(({ name, value, prefixes }) => {
 		const [, stem, port, number = "", rest = ""] =
-			squashedName.exec(removeSeparators(name.slice(0, nameLengthMax))) ?? [];
+			squashedNamePattern.exec(removeSeparators(name.slice(0, nameLengthMax))) ?? [];
 		if (stem === undefined || Number(number) > routeNumberMax) return [];
 
 		const metaKey = toMetadataKey(name, prefixes);
@@ -79,8 +79,8 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 		const looksLikeProtection =
 			protectingOptions.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
 		const looksLikeRouteLabel = isAddress || option !== undefined || (number !== "" && rest === "");
-		const isMeant = stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
-		if (!isMeant) return [];
+		const isMeantAsRouteLabel = stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
+		if (!isMeantAsRouteLabel) return [];
 
 		const suggestion = [port, "route", number, option].filter((part) => part).join("_");
 		return {
@@ -119,9 +119,9 @@ export function withNearLabels(
 	near: readonly NearLabel[],
 ): ReadonlyMap<number, RouteMeta> {
 	return new Map(
-		[...ports].map(([port, given], portIndex) => {
-			const meta = new Map(given);
-			const keys = [...given.keys()].filter(isAddressKey);
+		[...ports].map(([port, original], portIndex) => {
+			const meta = new Map(original);
+			const addressKeys = [...original.keys()].filter(isAddressKey);
 			const applicable = near.filter((label) => label.port === port || !ports.has(label.port ?? 0));
 
 			const disable = (key: string, problem: string) => {
@@ -134,9 +134,9 @@ export function withNearLabels(
 			let number = 100;
 			for (const label of applicable) {
 				if (label.addresses === undefined) {
-					const named = keys.filter((key) => key === label.route);
+					const named = addressKeys.filter((key) => key === label.route);
 					// An option for a route that is itself misspelt leaves the other routes alone.
-					const disabledKeys = named.length > 0 || nearRoutes.has(label.route ?? "") ? named : keys;
+					const disabledKeys = named.length > 0 || nearRoutes.has(label.route ?? "") ? named : addressKeys;
 					for (const key of disabledKeys) disable(key, label.problem);
 				} else if (label.port === port || portIndex === 0) {
 					while (meta.has(`route_${number}`)) number++;

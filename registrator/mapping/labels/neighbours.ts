@@ -20,19 +20,19 @@ export function dockerNames(container: Container): readonly string[] {
  */
 class NameIndex<Value> {
 	readonly #byName = new Map<string, Map<string, Value>>();
-	readonly #names = new Map<string, readonly string[]>();
+	readonly #namesByContainer = new Map<string, readonly string[]>();
 
 	/** Replaces all entries of the container with this ID. */
 	set(id: string, entries: readonly (readonly [name: string, value: Value])[]): void {
-		for (const name of this.#names.get(id) ?? []) {
+		for (const name of this.#namesByContainer.get(id) ?? []) {
 			const values = this.#byName.get(name);
 			if (values?.delete(id) && values.size === 0) this.#byName.delete(name);
 		}
 
 		for (const [name, value] of entries) this.#byName.set(name, (this.#byName.get(name) ?? new Map()).set(id, value));
 		const names = entries.map(([name]) => name);
-		if (names.length === 0) this.#names.delete(id);
-		else this.#names.set(id, names);
+		if (names.length === 0) this.#namesByContainer.delete(id);
+		else this.#namesByContainer.set(id, names);
 	}
 
 	get(name: string): readonly Value[] {

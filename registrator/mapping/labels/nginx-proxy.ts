@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { nginxProxyMeta } from "../../../lib/routes/nginx-proxy-meta.ts";
+import { encodeNginxProxyMeta } from "../../../lib/routes/nginx-proxy-meta.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
@@ -62,8 +62,8 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const isPlainPath = /^\/[^\s,]*$/.test(path);
 	const suffix = isPlainPath ? path.replace(/\/$/, "") : "";
 
-	const givenPort = variable("VIRTUAL_PORT");
-	const port = givenPort === undefined ? defaultPort : parsePort(givenPort);
+	const virtualPort = variable("VIRTUAL_PORT");
+	const port = virtualPort === undefined ? defaultPort : parsePort(virtualPort);
 	const access = variable("NETWORK_ACCESS")?.toLowerCase() ?? "external";
 	const protocol = variable("VIRTUAL_PROTO")?.toLowerCase() ?? "http";
 	const rewrite = variable("VIRTUAL_DEST");
@@ -72,7 +72,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		hsts.toLowerCase() !== "off" && method !== "noredirect" && hosts.some((host) => schemesForHost(host).includes(""));
 
 	const problem = [
-		port === undefined && `VIRTUAL_PORT: "${givenPort}" is not a port`,
+		port === undefined && `VIRTUAL_PORT: "${virtualPort}" is not a port`,
 		!isPlainPath && `VIRTUAL_PATH: "${path}" is not a plain path, so it cannot be translated`,
 		!["internal", "external"].includes(access) &&
 			`NETWORK_ACCESS: invalid value "${access}"; expected internal or external`,
@@ -102,7 +102,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
 		name: `${firstHost.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
 		// The balancer uses these values to find out which of nginx-proxy's files would have applied to the route.
-		meta: nginxProxyMeta({
+		meta: encodeNginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),
 			hasDefaultHsts: variable("HSTS") === undefined && method !== "noredirect",
 			ignoresCertificates: method === "nohttps",

@@ -48,14 +48,14 @@ export interface Section {
 
 function rowFactory(outcome: Outcome) {
 	/** `names` is a space-separated list, in which `a.{b,c}` stands for `a.b a.c`. */
-	return (names: string, note: string, more: Pick<Row, "unless" | "options"> = {}): Row => ({
+	return (names: string, note: string, extra: Pick<Row, "unless" | "options"> = {}): Row => ({
 		outcome,
 		names: names.split(" ").flatMap((name) => {
 			const [start = "", ends = ""] = name.split(/[{}]/);
 			return ends.split(",").map((end) => start + end);
 		}),
 		note,
-		...more,
+		...extra,
 	});
 }
 

@@ -18,7 +18,7 @@ const middlewaresMax = 100;
 /** Consul's limit for a Meta value. */
 const valueBytesMax = 512;
 /** Matches the request header options whose values are known not to be secrets, so that they can be stored in Meta. */
-const publicRequestHeader =
+const publicRequestHeaderPattern =
 	/^request_header_(?:host|x_(?:forwarded_(?:proto|scheme|ssl|host|port|prefix)|script_name|scheme))$/;
 
 type Context = Omit<MiddlewareLabel, "key" | "value">;
@@ -131,12 +131,12 @@ function expandChains(names: readonly string[], find: (key: string) => Settings 
 	for (let count = 0; pending.length > 0; count++) {
 		if (count + pending.length > middlewaresMax) return undefined;
 
-		const [given = "", ...rest] = pending;
-		const key = given.toLowerCase().replace(/@docker$/, "");
+		const [reference = "", ...rest] = pending;
+		const key = reference.toLowerCase().replace(/@docker$/, "");
 		const settings = find(key);
 		const chain = settings?.size === 1 ? settings.get("chain.middlewares") : undefined;
 		pending = [...splitList(chain), ...rest];
-		if (chain === undefined) members.set(key, { name: given.replace(/@.*/, ""), settings });
+		if (chain === undefined) members.set(key, { name: reference.replace(/@.*/, ""), settings });
 	}
 
 	return [...members.values()];
@@ -205,7 +205,7 @@ function checkFitsMeta(outcome: Outcome, previous: Options): Outcome {
 		if (key in previous && (previous[key] !== value || key === "limit"))
 			return { problem: `an earlier middleware sets ${label}, too` };
 
-		const mayBeSecret = key.startsWith("request_header_") && value !== "" && !publicRequestHeader.test(key);
+		const mayBeSecret = key.startsWith("request_header_") && value !== "" && !publicRequestHeaderPattern.test(key);
 		if (mayBeSecret || Buffer.byteLength(value) > valueBytesMax) {
 			return {
 				problem: `${label} ${mayBeSecret ? "may be a secret" : "is too long for Meta"}, so it needs "disco routes import traefik"`,

@@ -20,8 +20,8 @@ import type { Options, TranslatedRoute } from "./translation.ts";
  * Resolves conflicts between routers. Returns them with their final schemes, and with only the addresses that they
  * serve marked as claimed.
  */
-export function resolveRouterConflicts(given: readonly TranslatedRouter[]): readonly TranslatedRouter[] {
-	const routers = given.map((router) => withScheme(router, given));
+export function resolveRouterConflicts(unresolved: readonly TranslatedRouter[]): readonly TranslatedRouter[] {
+	const routers = unresolved.map((router) => withScheme(router, unresolved));
 	return routers.map((router) => {
 		const warnings = [...router.warnings];
 		const matches = router.matches.map((match) => {
@@ -52,11 +52,11 @@ export function resolveRouterConflicts(given: readonly TranslatedRouter[]): read
 	});
 }
 
-function claimsAddress(router: TranslatedRouter, scheme: string, own: RouterMatch): boolean {
+function claimsAddress(router: TranslatedRouter, scheme: string, target: RouterMatch): boolean {
 	const isSame = (match: RouterMatch) =>
-		match.host === own.host &&
-		match.path.toLowerCase() === own.path.toLowerCase() &&
-		isStartPage(match) === isStartPage(own);
+		match.host === target.host &&
+		match.path.toLowerCase() === target.path.toLowerCase() &&
+		isStartPage(match) === isStartPage(target);
 	return router.scheme === scheme && router.matches.some((match) => match.isClaimed && isSame(match));
 }
 
@@ -73,12 +73,12 @@ function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]):
 
 	// This router served plain HTTP if another one has the same rule and TLS, because otherwise that one would be
 	// pointless.
-	if (secure.some((other) => isTwin(router, other))) return { ...router, isOnBoth: false };
+	if (secure.some((other) => isHttpsCounterpart(router, other))) return { ...router, mayUseBothSchemes: false };
 
 	// If other routers redirect all of this router's HTTP requests, it can only have been reached with HTTPS.
 	const redirects = all.filter((other) => other.redirectsToHttps && other.scheme === "http");
-	if (router.matches.every((own) => redirects.some((other) => redirectsAll(other, router, own)))) {
-		return { ...router, scheme: "https", isOnBoth: false };
+	if (router.matches.every((target) => redirects.some((other) => redirectsAll(other, router, target)))) {
+		return { ...router, scheme: "https", mayUseBothSchemes: false };
 	}
 
 	return { ...router, warnings: [plainHttpWarning(router.name), ...router.warnings] };
@@ -93,9 +93,9 @@ function resolveRedirectRouter(router: TranslatedRouter, secure: readonly Transl
 	const isServed = router.matches.every((match) => secure.some((other) => claimsAddress(other, "https", match)));
 	const mayServe = router.isSchemeUnknown && !isServed;
 	const sharesHost = ({ matches }: TranslatedRouter) =>
-		matches.some(({ host }) => router.matches.some((own) => own.host === host));
+		matches.some(({ host }) => router.matches.some((target) => target.host === host));
 	const stricter = secure.find((other) => lacksProtection(router, other) && sharesHost(other));
-	if (mayServe && stricter === undefined) return { ...router, scheme: "https", isOnBoth: false };
+	if (mayServe && stricter === undefined) return { ...router, scheme: "https", mayUseBothSchemes: false };
 
 	const warning = `Traefik router ${router.name} only redirects; if it also served HTTPS, add the label tls=true to it`;
 	return {
@@ -103,22 +103,22 @@ function resolveRedirectRouter(router: TranslatedRouter, secure: readonly Transl
 		matches: router.matches.map((match) => ({ ...match, isClaimed: false })),
 		// The redirect counts as a protection, because it keeps clients off plain HTTP.
 		protections: [...router.protections, "redirect"],
-		isOnBoth: router.isOnBoth && router.protections.length > 0 && !secure.some((other) => isTwin(router, other)),
-		isExact: false,
+		mayUseBothSchemes: router.mayUseBothSchemes && router.protections.length > 0 && !secure.some((other) => isHttpsCounterpart(router, other)),
+		isFullyTranslated: false,
 		problem: undefined,
 		warnings: mayServe ? [warning] : [],
 	};
 }
 
 /** Returns whether `other` is the HTTPS counterpart of `router`, with the same priority and addresses. */
-function isTwin(router: TranslatedRouter, other: TranslatedRouter): boolean {
+function isHttpsCounterpart(router: TranslatedRouter, other: TranslatedRouter): boolean {
 	return router.priority === other.priority && router.matches.every((match) => claimsAddress(other, "https", match));
 }
 
 /** Returns whether the router `redirect` intercepts every request for one address of `router`. */
-function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, own: RouterMatch): boolean {
-	const covers = ({ host, path }: RouterMatch) => host === own.host && own.path.startsWith(path);
-	return redirect.isExact && redirect.priority >= router.priority && redirect.matches.some(covers);
+function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, target: RouterMatch): boolean {
+	const covers = ({ host, path }: RouterMatch) => host === target.host && target.path.startsWith(path);
+	return redirect.isFullyTranslated && redirect.priority >= router.priority && redirect.matches.some(covers);
 }
 
 /** Builds the routes of a router. Addresses that need different options from the rest get a separate route. */
@@ -129,16 +129,16 @@ export function buildRouterRoutes(
 	const { port, scheme, warnings } = router;
 	const routes = new Map<string, TranslatedRoute>();
 	for (const match of router.matches.filter(({ isClaimed }) => isClaimed)) {
-		// `closedBy` is a router that protects all of these requests, so this route must be disabled. `except` lists the
+		// `disabledBy` is a router that protects all of these requests, so this route must be disabled. `except` lists the
 		// paths that other routers protect, which this route must not serve.
-		const { closedBy, except } = compareRouters(router, match, all);
-		const cause = all.find((other) => other === closedBy)?.problem;
+		const { disabledBy, except } = compareRouters(router, match, all);
+		const cause = all.find((other) => other === disabledBy)?.problem;
 		const problem =
-			router.problem ?? (closedBy && `${disabledByRouterText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
+			router.problem ?? (disabledBy && `${disabledByRouterText(router, disabledBy)}${cause ? ` (${cause})` : ""}`);
 
 		const matchOptions: Options = {
 			...optionsAtHost(router.options, match.host),
-			...(match.isWhole && { exact: match.path || "/" }),
+			...(match.isExactPath && { exact: match.path || "/" }),
 		};
 		const options = except.length === 0 || problem ? matchOptions : { ...matchOptions, except: except.join(",") };
 

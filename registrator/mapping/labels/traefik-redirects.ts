@@ -53,26 +53,26 @@ export function translateRedirectRegex({ settings, hosts, isSecure }: Middleware
 	const { regex, target } = readRegexAndTarget(settings, "redirectregex");
 	if (/^http:\/\/\(\.[*+]\)$/.test(regex) && target === "https://$1") return { https_only: "true" };
 
-	const isFixed = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
-	if (/^(?:\.\*|\(\.\*\))$/.test(regex)) return isFixed ? { redirect: target } : undefined;
+	const isFixedTarget = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
+	if (/^(?:\.\*|\(\.\*\))$/.test(regex)) return isFixedTarget ? { redirect: target } : undefined;
 
 	// The only other supported form is a scheme, the start of a host and a wildcard, as in `https?://www.(.*)`.
-	const [, scheme, start, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
-	if (start === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
+	const [, scheme, hostPrefix, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
+	if (hostPrefix === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
 
 	// The expression must match exactly one of the router's hosts. Wildcards and host patterns might match too, so they
 	// prevent the translation.
 	const [host, secondHost] = new Set(
-		hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)),
+		hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(hostPrefix + slash)),
 	);
 	if (host === undefined) return {};
 	if (secondHost !== undefined || /^[*~]/.test(host)) return undefined;
 
 	// Apply the replacement to a sample URL, in which `#` stands for the path. If the result is an origin followed by the
 	// unchanged path, redirect to that origin, because ROUTE_REDIRECT keeps the path if its URL has none.
-	const captured = `${host}/#`.slice((start + slash).length);
+	const captured = `${host}/#`.slice((hostPrefix + slash).length);
 	const [, origin] = /^(https?:\/\/[\w.:-]+)\/#$/.exec(target.replace("$1", captured)) ?? [];
-	const redirect = isFixed ? target : origin;
+	const redirect = isFixedTarget ? target : origin;
 	return redirect === undefined ? undefined : { redirect, redirected_host: host };
 }
 

@@ -44,27 +44,27 @@ export interface RouterLabels {
 	/** The length of the rule as written, which is Traefik's default priority. */
 	readonly ruleBytes: number;
 	/** The problem caused by a misspelt label that was probably meant for this router. */
-	readonly stray: string | undefined;
+	readonly strayLabelProblem: string | undefined;
 }
 
 interface RouterContext {
 	readonly neighbours?: Neighbours | undefined;
 	/** Maps custom entry point names to the conventional ones. */
-	readonly roles: ReadonlyMap<string, string | undefined> | undefined;
+	readonly entryPointAliases: ReadonlyMap<string, string | undefined> | undefined;
 	/** Whether Traefik parsed rules with the version 3 syntax, unless a router specified another. */
 	readonly isV3: boolean;
 }
 
 /** Translates one router in isolation from the others. `defined` contains the middlewares that it can refer to. */
 export function translateRouter(
-	{ name, settings, ruleBytes, stray }: RouterLabels,
+	{ name, settings, ruleBytes, strayLabelProblem }: RouterLabels,
 	service: Service,
 	defined: ReadonlyMap<string, Settings>,
-	{ neighbours, roles, isV3 }: RouterContext,
+	{ neighbours, entryPointAliases, isV3 }: RouterContext,
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
 
-	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);
+	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map((each) => entryPointAliases?.get(each) ?? each);
 	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
 	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
 	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
@@ -77,13 +77,13 @@ export function translateRouter(
 
 	const findings = checkLabels(table.router, settings);
 	const priority = settings.get("priority") ?? "0";
-	const isNumber = /^[+-]?\d{1,19}$/.test(priority);
+	const isPriorityValid = /^[+-]?\d{1,19}$/.test(priority);
 	const matches = withoutSharedAddresses(rule.matches.map(checkMatch));
 	const unservedReasons = matches.flatMap(({ reason }) => reason ?? []);
 
 	// Each of these problems concerns a label that may have protected the router. Such a problem therefore counts as a
 	// protection when routers are compared.
-	const protectionProblem = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
+	const protectionProblem = findings.problems[0] ?? strayLabelProblem ?? middlewares.problem ?? service.problem;
 	const hasTlsOnPlainOnly = hasTls && isOnPlain && entryPoints.every((each) => plainEntryPoint.test(each));
 
 	// The first reason that applies disables the router.
@@ -94,7 +94,7 @@ export function translateRouter(
 		protectionProblem,
 		otherEntryPoint && `the entry point ${otherEntryPoint.slice(0, 40)} may be private; use web or websecure`,
 		hasTlsOnPlainOnly && "it has TLS, but its only entry point is for plain HTTP; use websecure",
-		!isNumber && "its priority is not a number; use digits only",
+		!isPriorityValid && "its priority is not a number; use digits only",
 	].find((text) => typeof text === "string");
 
 	const options = { ...service.options, ...middlewares.options };
@@ -108,10 +108,10 @@ export function translateRouter(
 		name,
 		// Traefik's default priority is the length of the rule. An invalid priority is treated as the highest one, so that
 		// no other router bypasses this router's protections.
-		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
+		priority: isPriorityValid ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
 		scheme: isSecure ? "https" : "http",
-		isOnBoth: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
-		isExact: reason === undefined && unservedReasons.length === 0 && !rule.matches.some(({ isWhole }) => isWhole),
+		mayUseBothSchemes: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
+		isFullyTranslated: reason === undefined && unservedReasons.length === 0 && !rule.matches.some(({ isExactPath }) => isExactPath),
 		protections: hashProtections(options, protectionProblem && withRouterName(protectionProblem)),
 		matches: matches.flatMap(({ match }) => match ?? []),
 		port: service.port,
@@ -146,16 +146,16 @@ interface CheckedMatch {
  * `PathPrefix` or an earlier `Path` has the same address.
  */
 function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedMatch[] {
-	return all.map((own, index) => {
-		const { match } = own;
-		if (!match?.isWhole || !match.isClaimed) return own;
+	return all.map((checked, index) => {
+		const { match } = checked;
+		if (!match?.isExactPath || !match.isClaimed) return checked;
 
 		const isRival = ({ match: other }: CheckedMatch, otherIndex: number) =>
 			other?.isClaimed &&
 			other.host === match.host &&
 			routePath(other) === routePath(match) &&
-			(!other.isWhole || otherIndex < index);
-		if (!all.some(isRival)) return own;
+			(!other.isExactPath || otherIndex < index);
+		if (!all.some(isRival)) return checked;
 
 		const reason = `Path ${match.path || "/"} is left out, because another part of its rule has the same address`;
 		return { match: { ...match, isClaimed: false }, reason };
@@ -166,7 +166,7 @@ function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedM
  * Validates a match, and converts it to the form that balancers read. A match that cannot become a route is usually
  * still returned, with `isClaimed` false, so that its protections are compared with those of other routers.
  */
-function checkMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
+function checkMatch({ host, path, isExactPath, ...pattern }: RuleMatch): CheckedMatch {
 	// The part of the path before the first unusual character, or empty or dot segment.
 	const safePrefix = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
 	// A host that begins with `~` is a pattern or stands for any host, and cannot have a route.
@@ -181,7 +181,7 @@ function checkMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatc
 		match = { host: parseRouteHost(host), path: safePrefix, isClaimed: false };
 		parseRouteAddress(host + path);
 		return safePrefix === path
-			? { match: { ...match, isClaimed: true, ...(isWhole && { isWhole }) } }
+			? { match: { ...match, isClaimed: true, ...(isExactPath && { isExactPath }) } }
 			: { match, reason: "a path has an empty segment" };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;

@@ -22,10 +22,10 @@ const patternLengthMax = 300;
 
 const matchAll = [{ host: anyHost, path: "" }];
 /** Matchers that Traefik supports, but that restrict neither the host nor the path. */
-const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
+const otherMatcherPattern = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
 
 /** Matches the {name:expression} placeholders that Traefik 2 embeds in plain text. */
-const v2Placeholder = /(?<!\\[px])\{[a-z_]/i;
+const v2PlaceholderPattern = /(?<!\\[px])\{[a-z_]/i;
 const v2SyntaxProblem = "it uses Traefik 2 syntax, so Traefik 3 did not serve it";
 
 /**
@@ -39,7 +39,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 	let position = 0;
 	let problem: string | undefined;
 	let isBroken = false;
-	let isDropped = false;
+	let isRejectedByV3 = false;
 
 	// Records a part that cannot be translated. It is assumed to match every request, which is the safe assumption.
 	const markUnsupported = (reason: string): readonly RuleMatch[] => {
@@ -72,13 +72,13 @@ export function parseRule(text: string, isV3 = false): Rule {
 
 	const intersect = (a: RuleMatch, b: RuleMatch): RuleMatch => {
 		const hasTwoHosts = a.host !== anyHost && b.host !== anyHost;
-		const hasTwoPaths = (a.path || a.isWhole) && (b.path || b.isWhole);
+		const hasTwoPaths = (a.path || a.isExactPath) && (b.path || b.isExactPath);
 		if (hasTwoHosts || hasTwoPaths) markUnsupported("it joins two hosts or two paths with &&");
 
 		// Take the host from `b` only if `a` has no literal host.
 		const bHasHost = b.host !== anyHost || b.regexp !== undefined;
 		const hostSource = a.host.startsWith("~") && bHasHost ? b : a;
-		const exactPath = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
+		const exactPath = (a.isExactPath ?? b.isExactPath) && { isExactPath: true as const };
 		return { ...hostSource, path: a.path || b.path, ...exactPath };
 	};
 
@@ -106,8 +106,8 @@ export function parseRule(text: string, isV3 = false): Rule {
 		const kind = name.toLowerCase();
 		// Traefik 3 drops a router whose matcher has several hosts or paths, and treats the braces in a pattern as literal
 		// text.
-		isDropped ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
-		if (isV3 && kind === "hostregexp" && values.some((value) => v2Placeholder.test(value))) return [];
+		isRejectedByV3 ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
+		if (isV3 && kind === "hostregexp" && values.some((value) => v2PlaceholderPattern.test(value))) return [];
 
 		if (kind === "host" || kind === "hostheader") {
 			if (values.some((value) => !/^[^\s,/{~]+$/.test(value)))
@@ -126,25 +126,25 @@ export function parseRule(text: string, isV3 = false): Rule {
 		// An unsupported matcher disables the router, but its matches are still estimated, so that other routes do not
 		// serve the requests that it protects.
 		if (kind !== "pathprefix" && kind !== "path") markUnsupported(`${name.slice(0, 40)} is not supported`);
-		if (kind === "hostregexp") return values.map(patternMatch);
+		if (kind === "hostregexp") return values.map(hostPatternMatch);
 		if (kind === "pathregexp") return values.map((value) => pathMatch(literalPrefix(value)));
-		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? matchAll : markBroken("");
+		if (kind !== "pathprefix" && kind !== "path") return otherMatcherPattern.test(kind) ? matchAll : markBroken("");
 
 		if (values.some((value) => !value.startsWith("/"))) return markBroken(`a value of ${name} does not begin with /`);
 		if (values.some((value) => value.includes("{"))) markUnsupported(`a value of ${name} is not a plain path`);
-		const whole = kind === "path" && { isWhole: true as const };
-		return values.map((value) => ({ ...pathMatch(value.replace(/\{.*/s, "")), ...whole }));
+		const exactPath = kind === "path" && { isExactPath: true as const };
+		return values.map((value) => ({ ...pathMatch(value.replace(/\{.*/s, "")), ...exactPath }));
 	};
 
 	const matches = parseOr();
 	if (position < tokens.length) markBroken("its syntax is invalid");
-	if (isDropped || (matches.length === 0 && !isBroken))
+	if (isRejectedByV3 || (matches.length === 0 && !isBroken))
 		return { matches: [], problem: v2SyntaxProblem, isBroken: true };
 	if (matches.every(({ host }) => host === anyHost)) markUnsupported("it has no Host");
 
 	// If the rule was not fully understood, treat each exact path as a prefix, because the rule may match more.
 	return {
-		matches: problem === undefined ? matches : matches.map(({ isWhole: _, ...prefix }) => prefix),
+		matches: problem === undefined ? matches : matches.map(({ isExactPath: _, ...prefix }) => prefix),
 		problem,
 		isBroken,
 	};
@@ -168,9 +168,9 @@ function wildcardFor(pattern: string): string | undefined {
 }
 
 /** Converts a `HostRegexp` pattern into a match that covers at least the same hosts. */
-function patternMatch(pattern: string): RuleMatch {
+function hostPatternMatch(pattern: string): RuleMatch {
 	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
-	const regexp = v2Placeholder.test(pattern)
+	const regexp = v2PlaceholderPattern.test(pattern)
 		? `^${pattern.replaceAll(/\{[a-z_]\w*(?::((?:[^{}]|\{[\d,]*\})*))?\}/gi, (_, inner = "[^.]+") => `(?:${inner})`)}$`
 		: pattern;
 	return { host: `~${literalSuffix(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
@@ -180,9 +180,9 @@ function patternMatch(pattern: string): RuleMatch {
  * Returns the literal text at the end of a regular expression or Traefik 2 pattern. Every matching host contains it.
  */
 function literalSuffix(pattern: string): string {
-	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
-	if (outside.includes("|")) return "";
-	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
+	const withoutGroups = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
+	if (withoutGroups.includes("|")) return "";
+	const plain = withoutGroups.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
 	// An escape such as `\d` is not literal text, so it is replaced, together with the word characters that follow it.
 	return (/[a-z0-9.-]*$/i.exec(plain.replaceAll(/\\\w+/g, "()"))?.[0] ?? "").toLowerCase();
 }

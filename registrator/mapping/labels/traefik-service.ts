@@ -26,20 +26,20 @@ export function translateServices(
 	defined: ReadonlyMap<string, Settings>,
 	defaultPort: number,
 	context: TranslationContext,
-): (given: string | undefined) => Service {
+): (reference: string | undefined) => Service {
 	const defaultService = { port: defaultPort, options: {}, middlewares: [], warnings: [] };
 	const services = new Map(
 		[...defined].map(([name, each]) => [name, translateService(name, each, defaultPort, context)]),
 	);
-	const [only = defaultService] = services.values();
+	const [onlyService = defaultService] = services.values();
 
-	return (given) => {
-		if (!given)
-			return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : only;
+	return (reference) => {
+		if (!reference)
+			return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : onlyService;
 
-		const label = given.split("@", 2).map(displayName).join("@");
+		const label = reference.split("@", 2).map(displayName).join("@");
 		const problem = `the service ${label} is not defined on this container`;
-		return services.get(given.toLowerCase().replace(/@docker$/, "")) ?? { ...defaultService, problem };
+		return services.get(reference.toLowerCase().replace(/@docker$/, "")) ?? { ...defaultService, problem };
 	};
 }
 

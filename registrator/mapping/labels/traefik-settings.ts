@@ -42,16 +42,16 @@ function parseRouters(text: string): TraefikSettings["routers"] {
 		);
 	if (findJsonSyntaxError(text) !== undefined) throw invalidError("the value is not valid JSON");
 
-	const entries = (value: unknown): [string, unknown][] => {
+	const objectEntries = (value: unknown): [string, unknown][] => {
 		if (typeof value === "object" && value !== null && !Array.isArray(value)) return Object.entries(value);
 		throw invalidError("expected a map from container names to their labels");
 	};
-	const label = ([key, value]: [string, unknown]) => {
+	const parseLabel = ([key, value]: [string, unknown]) => {
 		if (typeof value === "string") return [key.toLowerCase(), value] as const;
 		throw invalidError("a label's value is not a string");
 	};
 
-	return new Map(entries(JSON.parse(text)).map(([name, labels]) => [name, new Map(entries(labels).map(label))]));
+	return new Map(objectEntries(JSON.parse(text)).map(([name, labels]) => [name, new Map(objectEntries(labels).map(parseLabel))]));
 }
 
 /**
@@ -59,11 +59,11 @@ function parseRouters(text: string): TraefikSettings["routers"] {
  * exposed port that register it.
  */
 export function withForwardAuthNames(container: Container, settings: TraefikSettings | undefined): Container {
-	const own = settings?.logins.filter((login) => login.container === container.name) ?? [];
-	if (own.length === 0) return container;
+	const forwardAuthServices = settings?.logins.filter((login) => login.container === container.name) ?? [];
+	if (forwardAuthServices.length === 0) return container;
 	return {
 		...container,
-		environment: [...own.map(({ service, port }) => `SERVICE_${port}_NAME=${service}`), ...container.environment],
-		exposedPorts: [...new Set([...container.exposedPorts, ...own.map(({ port }) => `${port}/tcp`)])],
+		environment: [...forwardAuthServices.map(({ service, port }) => `SERVICE_${port}_NAME=${service}`), ...container.environment],
+		exposedPorts: [...new Set([...container.exposedPorts, ...forwardAuthServices.map(({ port }) => `${port}/tcp`)])],
 	};
 }

@@ -1,4 +1,4 @@
-import { notEnabledMeta } from "../../../lib/routes/translated-routers.ts";
+import { notEnabledMetaKey } from "../../../lib/routes/translated-routers.ts";
 import { type Container, findNetwork } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
 import { checkLabels, displayName, findRow } from "./rows.ts";
@@ -21,7 +21,7 @@ import {
 const routersMax = 100;
 const matchesMax = 1_000;
 
-const sectionLabel = /^http\.(routers|services|middlewares)\.([^.]+)\.(.+)$/s;
+const sectionLabelPattern = /^http\.(routers|services|middlewares)\.([^.]+)\.(.+)$/s;
 const entryPointNote =
 	"Traefik's own configuration is not read; if a middleware on its entry point protected this container, set an option such as SERVICE_ROUTE_AUTH";
 
@@ -53,7 +53,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	});
 	if (enable !== undefined && !isTrue(enable)) return failWith("traefik.enable must be true or false, without quotes");
 
-	const others = [...labels].filter(([key]) => !sectionLabel.test(key));
+	const others = [...labels].filter(([key]) => !sectionLabelPattern.test(key));
 	const generalWarnings = checkLabels(table.container, others).warnings.map((text) => `traefik.${text}`);
 	const defined = withDefaultRule(labels, container, context);
 	if (typeof defined === "string") return failWith(defined);
@@ -72,37 +72,37 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		const noRule =
 			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
 		// Having no router is not a mistake if the container is enabled only to define middlewares for other containers.
-		const isServed =
+		const isMeantToBeServed =
 			groupSections(labels, "services").size > 0 ||
 			(enable !== undefined && groupSections(labels, "middlewares").size === 0);
-		const problem = generalWarnings[0] ?? (isServed ? noRule : undefined);
+		const problem = generalWarnings[0] ?? (isMeantToBeServed ? noRule : undefined);
 		return problem === undefined ? { routes: [] } : failWith(problem);
 	}
 
 	const findService = translateServices(groupSections(labels, "services"), defaultPort, context);
 	const middlewares = groupSections(labels, "middlewares");
-	const findStrayProblem = findStrayLabels(labels, defined);
+	const findStrayProblem = createStrayLabelLookup(labels, defined);
 	const { neighbours, traefik } = context;
-	const routerContext = { neighbours, roles: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
+	const routerContext = { neighbours, entryPointAliases: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
 	const translated = [...defined].map(([name, settings]) => {
 		// Use the untrimmed rule, because its length is Traefik's default priority.
 		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""));
-		const own = {
+		const routerLabels = {
 			name: displayName(name).replaceAll(/[[\]]/g, "-"),
 			settings,
 			ruleBytes,
-			stray: findStrayProblem(name),
+			strayLabelProblem: findStrayProblem(name),
 		};
-		return translateRouter(own, findService(settings.get("service")), middlewares, routerContext);
+		return translateRouter(routerLabels, findService(settings.get("service")), middlewares, routerContext);
 	});
 
 	const findFileService = translateServices(groupSections(imported, "services"), defaultPort, context);
 	for (const [name, settings] of fileRouters) {
 		const ruleBytes = Buffer.byteLength(settings.get("rule") ?? "");
-		const own = { name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`, settings, ruleBytes, stray: undefined };
-		const given = settings.get("service");
-		const service = given?.endsWith("@docker") ? findService(given.replace(/@docker$/, "")) : findFileService(given);
-		translated.push(translateRouter(own, service, groupSections(imported, "middlewares"), routerContext));
+		const routerLabels = { name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`, settings, ruleBytes, strayLabelProblem: undefined };
+		const reference = settings.get("service");
+		const service = reference?.endsWith("@docker") ? findService(reference.replace(/@docker$/, "")) : findFileService(reference);
+		translated.push(translateRouter(routerLabels, service, groupSections(imported, "middlewares"), routerContext));
 	}
 	if (translated.flatMap(({ matches }) => matches).length > matchesMax) {
 		return failWith(`its Traefik rules have more than ${matchesMax} addresses`);
@@ -114,7 +114,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		...translation,
 		notes: [...notes, ...(translation.notes ?? [])],
 		network: network.name,
-		meta: enable === undefined && defined.size > 0 ? { [notEnabledMeta]: "true" } : {},
+		meta: enable === undefined && defined.size > 0 ? { [notEnabledMetaKey]: "true" } : {},
 	};
 }
 
@@ -176,10 +176,10 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 	const unroutedWarnings = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
 
 	const checks = new Map(routers.flatMap(({ port, check }) => (check === undefined ? [] : [[port, check] as const])));
-	const isUnused = ({ port, check }: TranslatedRouter) =>
+	const hasUnusedCheck = ({ port, check }: TranslatedRouter) =>
 		check !== undefined && JSON.stringify(check) !== JSON.stringify(checks.get(port));
-	const unused = routers
-		.filter(isUnused)
+	const unusedCheckWarnings = routers
+		.filter(hasUnusedCheck)
 		.map(
 			({ name }) =>
 				`Traefik router ${name}: its health check is not translated, because its port already has a different check`,
@@ -192,7 +192,7 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 			...(served.length > 0 ? problems : []),
 			...first.warnings,
 			...unroutedWarnings,
-			...unused,
+			...unusedCheckWarnings,
 			...generalWarnings,
 		],
 	};
@@ -223,7 +223,7 @@ function byKey([a]: readonly [string, string], [b]: readonly [string, string]): 
 function groupSections(labels: Settings, kind: string): ReadonlyMap<string, Settings> {
 	const found = new Map<string, Map<string, string>>();
 	for (const [label, value] of labels) {
-		const [, labelKind, name = "", key = ""] = sectionLabel.exec(label) ?? [];
+		const [, labelKind, name = "", key = ""] = sectionLabelPattern.exec(label) ?? [];
 		if (labelKind === kind) found.set(name, (found.get(name) ?? new Map<string, string>()).set(key, value));
 	}
 	return found;
@@ -233,14 +233,14 @@ function groupSections(labels: Settings, kind: string): ReadonlyMap<string, Sett
  * Finds misspelt labels such as `traefik.http.router.a.middlewares`, and returns a function that looks up the resulting
  * problem for a router.
  */
-function findStrayLabels(
+function createStrayLabelLookup(
 	labels: Settings,
 	routers: ReadonlyMap<string, Settings>,
 ): (router: string) => string | undefined {
 	// The key is the router that a label mentions. Under the key undefined, a problem applies to all routers.
 	const problems = new Map<string | undefined, string>();
 	for (const label of labels.keys()) {
-		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];
+		const [, kind, , key = label] = sectionLabelPattern.exec(label) ?? [];
 		if (kind === "routers" || kind === "middlewares" || !/router|middleware/.test(key)) continue;
 		if (findRow(kind === "services" ? table.service : table.container, key) !== undefined) continue;
 
@@ -252,14 +252,14 @@ function findStrayLabels(
 }
 
 /** Resolves the network in `traefik.docker.network`, even if the label omits the Compose project's prefix. */
-function resolveNetwork(container: Container, given: string | undefined, context: TranslationContext) {
+function resolveNetwork(container: Container, reference: string | undefined, context: TranslationContext) {
 	const { addresses, addresses6, networkMode } = container;
-	if (!given) return { name: undefined, warnings: [] };
+	if (!reference) return { name: undefined, warnings: [] };
 	// Skip the lookup if the container uses another container's networks, which are unknown here, or the host's network.
-	if (/^(host$|container:)/.test(networkMode)) return { name: given, warnings: [] };
+	if (/^(host$|container:)/.test(networkMode)) return { name: reference, warnings: [] };
 
 	const networks = Object.keys({ ...addresses, ...addresses6 });
-	const name = findNetwork(container, given);
-	const warning = `traefik.docker.network: the container is not in the network ${JSON.stringify(given.slice(0, 100))}; its networks: ${networks.join(", ")}`;
+	const name = findNetwork(container, reference);
+	const warning = `traefik.docker.network: the container is not in the network ${JSON.stringify(reference.slice(0, 100))}; its networks: ${networks.join(", ")}`;
 	return { name, warnings: name === undefined && context.internal ? [warning] : [] };
 }

@@ -1,4 +1,4 @@
-import { orderMeta, type Router, routersMeta } from "../../../lib/routes/translated-routers.ts";
+import { orderMetaKey, type Router, encodeRoutersMeta } from "../../../lib/routes/translated-routers.ts";
 import type { Container } from "../../docker/container.ts";
 import { problemOption, problemText, type RouteMeta } from "../route-keys.ts";
 
@@ -108,11 +108,11 @@ export function metaByPort({
 }: Translation): ReadonlyMap<number, TranslatedPort> {
 	return new Map(
 		[...new Set(routes.map(({ port }) => port))].map((port) => {
-			const own = routes.filter((route) => route.port === port);
+			const portRoutes = routes.filter((route) => route.port === port);
 			const meta = new Map<string, string>();
 			const warnings = new Map<string, string>();
 
-			for (const [index, { addresses, options, problem, warnings: texts }] of own.entries()) {
+			for (const [index, { addresses, options, problem, warnings: texts }] of portRoutes.entries()) {
 				const prefix = index === 0 ? "route" : `route_${index + 1}`;
 				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
 				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
@@ -121,11 +121,11 @@ export function metaByPort({
 				for (const [name, value] of Object.entries(rest)) meta.set(`${prefix}_${name}`, value);
 				// The order of middlewares is stored under a separate key rather than as a route option, because an older
 				// balancer would not know that option, and would disable the route.
-				if (order !== undefined) warnings.set(orderMeta(prefix), order);
+				if (order !== undefined) warnings.set(orderMetaKey(prefix), order);
 				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
 			}
 
-			const routerMeta = routersMeta(routers.filter((router) => router.port === port));
+			const routerMeta = encodeRoutersMeta(routers.filter((router) => router.port === port));
 			return [port, { meta: new Map([...meta, ...routerMeta, ...Object.entries(extraMeta)]), warnings }];
 		}),
 	);

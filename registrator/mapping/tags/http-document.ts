@@ -31,8 +31,8 @@ export function sharedDocuments(
 ): (url: string) => Promise<Uint8Array> {
 	const requests = new Map<string, Promise<Uint8Array>>();
 	return (url) => {
-		const known = requests.get(url);
-		if (known !== undefined) return known;
+		const pending = requests.get(url);
+		if (pending !== undefined) return pending;
 
 		const forget = () => void requests.delete(url);
 		const document = get(url);

@@ -100,7 +100,7 @@ function toGoValue(value: unknown, name: string): GoValue {
 		return goMap(
 			stringType,
 			hasOnlyStrings ? stringType : anyType,
-			new Map(entries.map(([key, e]) => [key, toGoValue(e, "")])),
+			new Map(entries.map(([key, element]) => [key, toGoValue(element, "")])),
 		);
 	}
 

@@ -18,7 +18,7 @@ export interface Assignment {
 	 * Whether anything other than a comment follows the closing quote on the same line. Compose reads that text as the
 	 * next variable.
 	 */
-	readonly hasTail: boolean;
+	readonly hasTrailingText: boolean;
 }
 
 /** A parsed value. `end` is the position in the file at which parsing continues. */
@@ -33,15 +33,15 @@ interface Value extends Omit<Assignment, "name" | "line"> {
  * variables are expanded from `lookup` first and then from earlier lines. The results are added to `variables`, which
  * may already hold variables from other files. Error: `SOURCE_INVALID`.
  */
-export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, string>): void {
-	const known: Lookup = (name) => lookup(name) ?? found.get(name);
+export function parseEnvFile(text: string, lookup: Lookup, variables: Map<string, string>): void {
+	const lookupWithEarlierLines: Lookup = (name) => lookup(name) ?? variables.get(name);
 
 	for (const { name, text: rawValue, isLiteral } of readAssignments(text)) {
 		let value: string | undefined;
 		if (rawValue === undefined) value = lookup(name);
-		else value = isLiteral ? rawValue : interpolate(rawValue, known);
+		else value = isLiteral ? rawValue : interpolate(rawValue, lookupWithEarlierLines);
 
-		if (value !== undefined) found.set(name, value);
+		if (value !== undefined) variables.set(name, value);
 	}
 }
 
@@ -70,7 +70,7 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 
 		const { end, ...value } = hasValue
 			? readValue(text, lineStartPattern.lastIndex, fail)
-			: { text: undefined, isLiteral: false, hasTail: false, end: endOfLine(text, lineStartPattern.lastIndex) + 1 };
+			: { text: undefined, isLiteral: false, hasTrailingText: false, end: endOfLine(text, lineStartPattern.lastIndex) + 1 };
 		if (name !== "") yield { name, line, ...value };
 
 		line += text.slice(position, end).split("\n").length - 1;
@@ -83,7 +83,7 @@ function readValue(text: string, start: number, fail: (problem: string) => Disco
 	if (quote !== '"' && quote !== "'") {
 		const end = endOfLine(text, start);
 		const plain = text.slice(start, end).replace(/ #.*$/s, "").trimEnd();
-		return { text: plain, isLiteral: false, hasTail: false, end: end + 1 };
+		return { text: plain, isLiteral: false, hasTrailingText: false, end: end + 1 };
 	}
 
 	// Find the closing quote, skipping escaped characters.
@@ -93,12 +93,12 @@ function readValue(text: string, start: number, fail: (problem: string) => Disco
 
 	const inner = text.slice(start + 1, end);
 	const isLiteral = quote === "'";
-	const tail = /[ \t\v\f\r]*[^\s#]/y;
-	tail.lastIndex = end + 1;
+	const trailingTextPattern = /[ \t\v\f\r]*[^\s#]/y;
+	trailingTextPattern.lastIndex = end + 1;
 	return {
 		text: isLiteral ? inner.replaceAll("\\'", "'") : decodeEscapes(inner),
 		isLiteral,
-		hasTail: tail.test(text),
+		hasTrailingText: trailingTextPattern.test(text),
 		end: end + 1,
 	};
 }
@@ -113,8 +113,8 @@ const escapes: Readonly<Record<string, string>> = {
 
 /** Decodes the escapes in a double-quoted value. `\0` starts an octal code, and unknown escapes are left unchanged. */
 function decodeEscapes(text: string): string {
-	return text.replace(/\\(0[0-7]{0,3}|.)/gs, (whole, code: string) =>
-		code.startsWith("0") ? String.fromCharCode(Number.parseInt(code, 8)) : (escapes[code] ?? whole),
+	return text.replace(/\\(0[0-7]{0,3}|.)/gs, (sequence, code: string) =>
+		code.startsWith("0") ? String.fromCharCode(Number.parseInt(code, 8)) : (escapes[code] ?? sequence),
 	);
 }
 

@@ -5,7 +5,7 @@ import { type Fields, isMap, toList, toPairStrings } from "./merge.ts";
 import type { Lookup } from "./variables.ts";
 
 /** Linux's default size limit for the environment of a process. */
-const environmentMax = 2 * 1024 * 1024;
+const environmentCharsMax = 2 * 1024 * 1024;
 
 /** Returns a lookup that tries `outer` first, then the variables in the files at `paths`. Missing files are skipped. */
 export async function lookupWithEnvFiles(
@@ -62,20 +62,20 @@ function parsePairs(fields: Fields, name: string, lookup: Lookup): Map<string, s
 	const value = fields[name] ?? [];
 	if (typeof value !== "object") throw invalid(`${name}: must be a map or a list`);
 
-	const found = new Map<string, string | undefined>();
+	const pairs = new Map<string, string | undefined>();
 	for (const pair of toPairStrings(value)) {
 		if (typeof pair === "object") throw invalid(`${name}: values must be text`);
 		const text = String(pair);
 		const equals = text.indexOf("=");
-		if (equals < 0) found.set(text, lookup(text));
-		else found.set(text.slice(0, equals), text.slice(equals + 1));
+		if (equals < 0) pairs.set(text, lookup(text));
+		else pairs.set(text.slice(0, equals), text.slice(equals + 1));
 	}
-	return found;
+	return pairs;
 }
 
 /** Reads the files that an `env_file` or `label_file` field lists. Later files override earlier ones. */
 async function readPairFiles(value: unknown, lookup: Lookup, files: ProjectFiles): Promise<Map<string, string>> {
-	const found = new Map<string, string>();
+	const pairs = new Map<string, string>();
 	for (const entry of toList(value)) {
 		const { path, required = true, format }: Fields = isMap(entry) ? entry : { path: entry };
 		const file = String(path);
@@ -83,10 +83,10 @@ async function readPairFiles(value: unknown, lookup: Lookup, files: ProjectFiles
 		const text = isOptional ? await files.readOptionalText(file) : await files.readText(file);
 		if (text === undefined) continue;
 
-		if (format !== "raw") withPathInErrors(file, () => parseEnvFile(text, lookup, found));
-		else for (const [name, variable] of parseRawPairs(text)) found.set(name, variable);
+		if (format !== "raw") withPathInErrors(file, () => parseEnvFile(text, lookup, pairs));
+		else for (const [name, variable] of parseRawPairs(text)) pairs.set(name, variable);
 	}
-	return found;
+	return pairs;
 }
 
 /** Reads a file with `format: raw`, in which everything after the equals sign is the value. */
@@ -99,6 +99,6 @@ function parseRawPairs(text: string): [string, string][] {
 
 function formatPairs(pairs: ReadonlyMap<string, string | undefined>): string[] {
 	const length = [...pairs.values()].reduce((sum, value) => sum + (value?.length ?? 0), 0);
-	if (length > environmentMax) throw invalid(`the variables or labels exceed ${environmentMax} characters in total`);
+	if (length > environmentCharsMax) throw invalid(`the variables or labels exceed ${environmentCharsMax} characters in total`);
 	return [...pairs].flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
 }

@@ -55,11 +55,11 @@ function checkTopLevelKeys(path: string, document: Fields): void {
 	);
 	if (isVersion1Format) throw invalid(`${path}: unknown key "${first}"; put the services under the key "services"`);
 
-	const meant = nearest(first, topLevelKeys);
+	const suggestion = nearest(first, topLevelKeys);
 	const advice =
-		meant === undefined
+		suggestion === undefined
 			? `expected ${topLevelKeys.join(", ")} or a key that begins with x-`
-			: `did you mean "${meant}"?`;
+			: `did you mean "${suggestion}"?`;
 	throw invalid(`${path}: unknown key "${first}"; ${advice}`);
 }
 

@@ -1,14 +1,14 @@
 /** Matches a key whose value has the tag `!reset` or `!override`. */
-const taggedKey = /(?<![\w."'/-])([\w."'/-]+)([ \t]*:[ \t]+)!(reset|override)(?![\w-])/g;
+const taggedKeyPattern = /(?<![\w."'/-])([\w."'/-]+)([ \t]*:[ \t]+)!(reset|override)(?![\w-])/g;
 /** Matches a key that `moveTagsToKeys` has rewritten. */
-const encodedKey = /^x-disco-(reset|override):(.*)$/s;
+const encodedKeyPattern = /^x-disco-(reset|override):(.*)$/s;
 
 /**
  * Rewrites YAML text so that Compose's tags `!reset` and `!override` become part of their keys: `ports: !reset []`
  * becomes `x-disco-reset:ports: []`. This is needed because our YAML parser drops the tags of values.
  */
-export function withTagsInKeys(text: string): string {
-	return text.replace(taggedKey, (_, key: string, colon: string, tag: string) => {
+export function moveTagsToKeys(text: string): string {
+	return text.replace(taggedKeyPattern, (_, key: string, colon: string, tag: string) => {
 		const unquotedKey = key.replace(/^(["'])(.*)\1$/, "$2");
 		return `x-disco-${tag}:${unquotedKey}${colon}`;
 	});
@@ -19,6 +19,6 @@ export function withTagsInKeys(text: string): string {
  * set, and `override` replaces that value instead of being merged with it.
  */
 export function parseTaggedKey(key: string): { readonly name: string; readonly tag?: "reset" | "override" } {
-	const [, tag, name = ""] = encodedKey.exec(key) ?? [];
+	const [, tag, name = ""] = encodedKeyPattern.exec(key) ?? [];
 	return tag === "reset" || tag === "override" ? { name, tag } : { name: key };
 }

@@ -14,7 +14,7 @@ interface Project {
 }
 
 /** Maximum length of a chain of files that include each other, or of services that extend each other. */
-const chainMax = 50;
+const chainLengthMax = 50;
 /** Maximum number of `include` entries in a project, because repeated includes can grow exponentially. */
 const includesMax = 1_000;
 
@@ -31,7 +31,7 @@ interface FileContext {
 	 * The chain of included files that led to this context, which is used to detect cycles. It is empty for the root
 	 * project.
 	 */
-	readonly trail: readonly string[];
+	readonly includeChain: readonly string[];
 	/** Returns the YAML documents of a file. Each file is read only once per project. */
 	readonly loadDocuments: (path: string) => Promise<readonly Fields[]>;
 	/** Counters for the whole project. */
@@ -65,19 +65,19 @@ export async function readProject(
 	const name = withPathInErrors(paths.join(", "), () => projectName(yamlDocuments, dir, variables));
 	const lookup: Lookup = (variable) => (variable === "COMPOSE_PROJECT_NAME" ? name : variables(variable));
 
-	const found = await collectServices(composeFiles, {
+	const servicesByName = await collectServices(composeFiles, {
 		files,
 		lookup,
 		projectLookup: lookup,
 		dir,
 		loadDocuments,
-		trail: [],
+		includeChain: [],
 		counts: { includes: 0 },
 	});
-	if (found.size === 0) throw invalid(`${paths.join(", ")} has no services`);
+	if (servicesByName.size === 0) throw invalid(`${paths.join(", ")} has no services`);
 
 	const profiles = new Set((lookup("COMPOSE_PROFILES") ?? "").split(",").map((profile) => profile.trim()));
-	const started = [...found.values()].filter((service) => isStarted(service.fields, profiles));
+	const started = [...servicesByName.values()].filter((service) => isStarted(service.fields, profiles));
 	return {
 		name,
 		services: await Promise.all(started.map((service) => withEnvironment(service, lookup, lookup, files))),
@@ -101,12 +101,12 @@ async function collectServices(
 	composeFiles: readonly ComposeFile[],
 	context: FileContext,
 ): Promise<ReadonlyMap<string, ProjectService>> {
-	const found = new Map<string, ProjectService>();
+	const servicesByName = new Map<string, ProjectService>();
 	for (const file of composeFiles) {
 		const { path } = file;
 		for (const document of file.documents) {
-			const declared = await ownServices(path, document, context);
-			for (const [name, service] of await includedServices(path, document, context)) {
+			const declared = await readDirectServices(path, document, context);
+			for (const [name, service] of await readIncludedServices(path, document, context)) {
 				if (declared.has(name)) {
 					const problem = invalid(`${path}: services: ${name}: an included file has a service with the same name`);
 					declared.set(name, { ...service, problem });
@@ -115,53 +115,53 @@ async function collectServices(
 
 			// A service with the tag `!reset` or `!override` discards its definition from earlier files.
 			for (const { name, tag } of Object.keys(serviceMap(path, document)).map(parseTaggedKey)) {
-				if (tag !== undefined) found.delete(name);
+				if (tag !== undefined) servicesByName.delete(name);
 			}
 
 			// Merge each service into its earlier definition. A problem in either one makes the result invalid.
 			for (const [name, service] of declared) {
-				const before = found.get(name);
+				const before = servicesByName.get(name);
 				const problem = before?.problem ?? service.problem;
 				const fields = mergeService(before?.fields ?? {}, service.fields);
-				found.set(name, { ...service, fields, ...(problem === undefined ? {} : { problem }) });
+				servicesByName.set(name, { ...service, fields, ...(problem === undefined ? {} : { problem }) });
 			}
 		}
 	}
-	return found;
+	return servicesByName;
 }
 
 /** Returns the services that a document defines itself, as opposed to those that it includes. */
-async function ownServices(path: string, document: Fields, context: FileContext): Promise<Map<string, ProjectService>> {
+async function readDirectServices(path: string, document: Fields, context: FileContext): Promise<Map<string, ProjectService>> {
 	const services = serviceMap(path, document);
-	const found = new Map<string, ProjectService>();
+	const servicesByName = new Map<string, ProjectService>();
 	for (const [key, declared] of Object.entries(services)) {
 		const { name, tag } = parseTaggedKey(key);
 		if (tag === "reset") continue;
 		try {
-			found.set(name, { path, name, fields: await resolveService(key, services, path, context, []) });
+			servicesByName.set(name, { path, name, fields: await resolveService(key, services, path, context, []) });
 		} catch (error) {
 			const problem = invalid(`${path}: services: ${name}: ${errorMessage(error)}`, error);
-			found.set(name, { path, name, fields: readableFields(declared, context.lookup), problem });
+			servicesByName.set(name, { path, name, fields: salvageFields(declared, context.lookup), problem });
 		}
 	}
-	return found;
+	return servicesByName;
 }
 
 /**
  * Salvages two fields of an invalid service: its container name, so that its registrations can be kept, and the
  * profiles that decide whether it is started.
  */
-function readableFields(declared: unknown, lookup: Lookup): Fields {
+function salvageFields(declared: unknown, lookup: Lookup): Fields {
 	if (!isMap(declared)) return {};
 	const { container_name: container, profiles } = declared;
-	const read = (value: unknown, fallback: unknown) => {
+	const interpolateOr = (value: unknown, fallback: unknown) => {
 		try {
 			return interpolateDeep(value, lookup);
 		} catch {
 			return fallback;
 		}
 	};
-	return { container_name: read(container, unknownName), profiles: read(profiles, []) };
+	return { container_name: interpolateOr(container, unknownName), profiles: interpolateOr(profiles, []) };
 }
 
 function serviceMap(path: string, document: Fields): Fields {
@@ -186,7 +186,7 @@ async function resolveService(
 		throw invalid(declared === undefined ? `extends: ${path} has no service "${name}"` : "must be a map");
 
 	const link = `${path}: ${name}`;
-	if (chain.includes(link) || chain.length >= chainMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
+	if (chain.includes(link) || chain.length >= chainLengthMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
 
 	const { extends: extension, ...directFields } = interpolateDeep(declared, context.lookup) as Fields;
 	const service = withAbsolutePaths(directFields, context.dir);
@@ -209,13 +209,13 @@ async function resolveService(
 }
 
 /** Returns the services from `include`. Each entry is a separate project with its own directory and `.env` file. */
-async function includedServices(
+async function readIncludedServices(
 	path: string,
 	document: Fields,
 	context: FileContext,
 ): Promise<ReadonlyMap<string, ProjectService>> {
-	const found = new Map<string, ProjectService>();
-	const { files, lookup, trail, loadDocuments, counts } = context;
+	const servicesByName = new Map<string, ProjectService>();
+	const { files, lookup, includeChain, loadDocuments, counts } = context;
 
 	const includes = withPathInErrors(path, () => interpolateDeep(document["include"], lookup));
 	for (const each of toList(includes)) {
@@ -223,7 +223,7 @@ async function includedServices(
 		const paths = toList(entry["path"]).map((part) => resolve(context.dir, String(part)));
 		const [main] = paths;
 		if (main === undefined) throw invalid(`${path}: include: path is missing`);
-		if (trail.includes(main) || trail.length >= chainMax) throw invalid(`${path}: include: ${main} includes itself`);
+		if (includeChain.includes(main) || includeChain.length >= chainLengthMax) throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 
 		const directory = entry["project_directory"];
@@ -234,31 +234,31 @@ async function includedServices(
 			...context,
 			dir,
 			lookup: await lookupWithEnvFiles(envFiles, lookup, files),
-			trail: [...trail, main],
+			includeChain: [...includeChain, main],
 		};
 
 		for (const [name, service] of await collectServices(await loadFiles(paths, loadDocuments), nestedContext)) {
-			found.set(name, await withEnvironment(service, nestedContext.lookup, context.projectLookup, files));
+			servicesByName.set(name, await withEnvironment(service, nestedContext.lookup, context.projectLookup, files));
 		}
 	}
 
-	return found;
+	return servicesByName;
 }
 
 /**
  * Expands the variables in all strings nested in `value`. A value that is shared through a YAML anchor is processed
  * only once.
  */
-function interpolateDeep(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>()): unknown {
+function interpolateDeep(value: unknown, lookup: Lookup, cache = new Map<unknown, unknown>()): unknown {
 	if (typeof value === "string") return interpolate(value, lookup);
 	if (typeof value !== "object" || value === null) return value;
-	const known = done.get(value);
+	const known = cache.get(value);
 	if (known !== undefined) return known;
 
 	const result = Array.isArray(value)
-		? value.map((element) => interpolateDeep(element, lookup, done))
-		: Object.fromEntries(Object.entries(value).map(([key, element]) => [key, interpolateDeep(element, lookup, done)]));
-	done.set(value, result);
+		? value.map((element) => interpolateDeep(element, lookup, cache))
+		: Object.fromEntries(Object.entries(value).map(([key, element]) => [key, interpolateDeep(element, lookup, cache)]));
+	cache.set(value, result);
 	return result;
 }
 
@@ -268,20 +268,20 @@ function withAbsolutePaths(service: Fields, dir: string): Fields {
 		if (isMap(entry)) return { ...entry, path: resolve(dir, String(entry["path"])) };
 		return resolve(dir, String(entry));
 	};
-	const changed = ["env_file", "label_file"].filter((name) => name in service);
-	return { ...service, ...Object.fromEntries(changed.map((name) => [name, toList(service[name]).map(toAbsolute)])) };
+	const pathFields = ["env_file", "label_file"].filter((name) => name in service);
+	return { ...service, ...Object.fromEntries(pathFields.map((name) => [name, toList(service[name]).map(toAbsolute)])) };
 }
 
 /**
  * Returns whether `docker compose up` starts a container for the service. That is the case unless it is scaled to 0, or
  * it has profiles and none of them is active.
  */
-function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
+function isStarted(fields: Fields, activeProfiles: ReadonlySet<string>): boolean {
 	const { scale, deploy } = fields;
 	const replicas = isMap(deploy) ? deploy["replicas"] : undefined;
 	if (String(scale ?? replicas) === "0") return false;
 	const profiles = toList(fields["profiles"]);
-	return profiles.length === 0 || active.has("*") || profiles.some((profile) => active.has(String(profile)));
+	return profiles.length === 0 || activeProfiles.has("*") || profiles.some((profile) => activeProfiles.has(String(profile)));
 }
 
 /** Returns the project's name: `COMPOSE_PROJECT_NAME`, else the name in the files, else the name of the directory. */

@@ -15,7 +15,7 @@ const nestingMax = 20;
  * The maximum length of a value after expansion, which is Linux's limit for one environment variable. Without a limit,
  * variables that each repeat the previous one would grow exponentially.
  */
-const textMax = 128 * 1024;
+const expandedLengthMax = 128 * 1024;
 
 /**
  * Expands the variables in a string from a Compose file: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:+instead}`,
@@ -29,8 +29,8 @@ export function interpolate(text: string, lookup: Lookup, depth = 0): string {
 	let result = "";
 	let position = 0;
 	for (;;) {
-		if (result.length > textMax)
-			throw invalid(`a value exceeds ${textMax} characters after its variables are expanded`);
+		if (result.length > expandedLengthMax)
+			throw invalid(`a value exceeds ${expandedLengthMax} characters after its variables are expanded`);
 
 		const dollar = text.indexOf("$", position);
 		if (dollar < 0) return result + text.slice(position);

@@ -10,9 +10,9 @@ import { quoteShort } from "../../../lib/text/index.ts";
 import { commandRefusedError } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";
-import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutExpiredBans } from "./ban-list.ts";
+import { type BanList, type BanPart, diffBans, createBanPart, networksIn, withoutExpiredBans } from "./ban-list.ts";
 
-const poll = { activeMs: 200, idleMs: 6_000 };
+const pollIntervals = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;
 /**
  * If there are more changes than this, the entire map is replaced instead of updated, because older versions of HAProxy
@@ -36,7 +36,7 @@ export class BanKeeper {
 	readonly #path: string;
 	readonly #deps: Dependencies;
 	/** The bans that should be active. */
-	#wanted: BanList = new Map();
+	#desired: BanList = new Map();
 	/** The list that was last written to the file. */
 	#written: BanList | undefined;
 	/** The list that was last sent to HAProxy, and the process that received it. */
@@ -68,7 +68,7 @@ export class BanKeeper {
 	async run(): Promise<void> {
 		// Start with the saved bans, under a placeholder key, until the KV store has been read.
 		const { bans } = parseBans(await readFile(this.#path, "utf8"));
-		this.#wanted = new Map([["", banPart(bans, this.#deps.clock.nowMs())]]);
+		this.#desired = new Map([["", createBanPart(bans, this.#deps.clock.nowMs())]]);
 		// This function runs until shutdown, so free the parsed copy now.
 		bans.clear();
 
@@ -102,25 +102,25 @@ export class BanKeeper {
 
 	async #loadBans(pairs: readonly KvPair[]): Promise<void> {
 		const { clock, log } = this.#deps;
-		const isKnown = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
-		if (pairs.length === this.#wanted.size && pairs.every(isKnown)) return;
+		const isUnchanged = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
+		if (pairs.length === this.#desired.size && pairs.every(isUnchanged)) return;
 
 		// A key that the token cannot see may still exist, so keep its bans.
-		const list = new Map<string, BanPart>(this.#hasHiddenKeys ? this.#wanted : []);
+		const list = new Map<string, BanPart>(this.#hasHiddenKeys ? this.#desired : []);
 		for (const pair of pairs) {
-			let part = isKnown(pair) ? this.#wanted.get(pair.Key) : undefined;
+			let part = isUnchanged(pair) ? this.#desired.get(pair.Key) : undefined;
 			if (part === undefined) {
 				const { bans, invalid } = parseBans(kvBytes(pair).toString());
 				if (invalid[0] !== undefined)
 					log.warn(`routes: ignoring invalid bans in ${quoteShort(pair.Key)}, such as ${quoteShort(invalid[0])}`);
-				part = banPart(bans, clock.nowMs());
+				part = createBanPart(bans, clock.nowMs());
 				// Yield, so that a long list does not delay route changes.
 				await pause(0, clock);
 			}
 			list.set(pair.Key, part);
 		}
 
-		this.#wanted = list;
+		this.#desired = list;
 		this.#deps.activity.notify();
 		this.#indexes = new Map(pairs.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
 	}
@@ -128,10 +128,10 @@ export class BanKeeper {
 	async #syncLoop(): Promise<void> {
 		const { clock, activity, signal, log } = this.#deps;
 		while (!signal.aborted) {
-			this.#wanted = withoutExpiredBans(this.#wanted, clock.nowMs());
+			this.#desired = withoutExpiredBans(this.#desired, clock.nowMs());
 
 			// Write and send independently, so that a full disk does not keep a ban from reaching HAProxy.
-			const results = await Promise.allSettled([this.#writeFile(this.#wanted), this.#sendToHaproxy(this.#wanted)]);
+			const results = await Promise.allSettled([this.#writeFile(this.#desired), this.#sendToHaproxy(this.#desired)]);
 			const [error] = results.flatMap((result) => (result.status === "rejected" ? errorMessage(result.reason) : []));
 
 			// A reload can interrupt a single attempt, so report an error only from the second failure in a row.
@@ -143,12 +143,12 @@ export class BanKeeper {
 			this.#error = error === undefined || isPersistent ? error : "";
 
 			// Poll at the fast interval if a ban is about to expire, or if the attempt must be retried.
-			const expiresSoon = [...this.#wanted.values()].some(
-				({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs,
+			const expiresSoon = [...this.#desired.values()].some(
+				({ nextExpiryAtMs }) => nextExpiryAtMs <= clock.nowMs() + pollIntervals.idleMs,
 			);
 			const hasWork = expiresSoon || error !== undefined;
 			if (isPersistent) await pause(retryMs, clock, signal);
-			else await activity.pause(poll, signal, hasWork);
+			else await activity.pause(pollIntervals, signal, hasWork);
 		}
 	}
 
@@ -165,7 +165,7 @@ export class BanKeeper {
 		const before = this.#sent?.pid === pid ? this.#sent?.list : undefined;
 		if (pid === undefined || before === list) return;
 
-		const changes = before && this.#hasMap ? banChanges(before, list, changesMax) : undefined;
+		const changes = before && this.#hasMap ? diffBans(before, list, changesMax) : undefined;
 		// If a command fails, the contents of the map are unknown, so the next attempt must replace all of it.
 		this.#sent = undefined;
 		if (changes === undefined) await this.#replaceMap(list);

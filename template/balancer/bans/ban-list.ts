@@ -7,24 +7,24 @@ import { type Bans, formatBans, parseBans } from "../../../lib/routes/index.ts";
 export interface BanPart {
 	readonly text: string;
 	/** The time at which the first of these bans expires, or `Infinity` if none does. */
-	readonly changesAtMs: number;
+	readonly nextExpiryAtMs: number;
 }
 
 /** The active bans, by KV key. */
 export type BanList = ReadonlyMap<string, BanPart>;
 
-export function banPart(bans: Bans, nowMs: number): BanPart {
-	let changesAtMs = Number.POSITIVE_INFINITY;
-	for (const endMs of bans.values()) if (endMs > nowMs) changesAtMs = Math.min(changesAtMs, endMs);
-	return { text: formatBans(bans, nowMs), changesAtMs };
+export function createBanPart(bans: Bans, nowMs: number): BanPart {
+	let nextExpiryAtMs = Number.POSITIVE_INFINITY;
+	for (const endMs of bans.values()) if (endMs > nowMs) nextExpiryAtMs = Math.min(nextExpiryAtMs, endMs);
+	return { text: formatBans(bans, nowMs), nextExpiryAtMs };
 }
 
 /** Removes expired bans. Returns the same list object if none has expired. */
 export function withoutExpiredBans(list: BanList, nowMs: number): BanList {
-	const withExpired = [...list].filter(([, { changesAtMs }]) => changesAtMs <= nowMs);
+	const withExpired = [...list].filter(([, { nextExpiryAtMs }]) => nextExpiryAtMs <= nowMs);
 	if (withExpired.length === 0) return list;
 
-	const rebuilt = withExpired.map(([key, { text }]) => [key, banPart(parseBans(text).bans, nowMs)] as const);
+	const rebuilt = withExpired.map(([key, { text }]) => [key, createBanPart(parseBans(text).bans, nowMs)] as const);
 	return new Map([...list, ...rebuilt]);
 }
 
@@ -33,7 +33,7 @@ export function networksIn(part: BanPart | undefined): readonly string[] {
 }
 
 /** Returns the networks to add and to remove, or undefined if there are more than `limit` changes. */
-export function banChanges(before: BanList, after: BanList, limit: number) {
+export function diffBans(before: BanList, after: BanList, limit: number) {
 	const added: string[] = [];
 	const removed: string[] = [];
 

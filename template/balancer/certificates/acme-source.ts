@@ -2,11 +2,11 @@ import { isIP } from "node:net";
 import { orderingText } from "../../../lib/routes/incidents.ts";
 import { acmeDirectories } from "../../config/index.ts";
 import type { Orderer, orderProblem } from "./acme/index.ts";
-import { type Copies, type OrderedCertificate, shortHash } from "./copies.ts";
+import { type LocalCopies, type OrderedCertificate, shortHash } from "./copies.ts";
 import type { ImportedCertificates } from "./imported.ts";
 import { isNewerThan, parseHostRecord, parseOrderLimits } from "./order-records.ts";
 import type { KeySharing } from "./shared-key.ts";
-import type { Finding, Source } from "./source.ts";
+import type { CertificateLookup, CertificateSource } from "./source.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import { coveringDomainSubjects, domainSubject, namesIn } from "./subjects.ts";
@@ -16,7 +16,7 @@ export interface AcmeDependencies {
 	readonly settings: CertificateSettings["acme"];
 	readonly store: Store;
 	/** This balancer's local copies of the ordered certificates, by subject. */
-	readonly copies: Copies<OrderedCertificate>;
+	readonly copies: LocalCopies<OrderedCertificate>;
 	/** Certificates that were imported from another proxy. They are used until they are due for renewal. */
 	readonly imported: ImportedCertificates;
 	readonly runtime: CertificateDependencies;
@@ -31,15 +31,15 @@ const stagingCaHash = shortHash(acmeDirectories.staging);
  * A subject is what one certificate is ordered for: a host, a wildcard, or a domain together with its wildcard
  * (`example.com,*.example.com`).
  */
-export class AcmeSource implements Source {
+export class AcmeSource implements CertificateSource {
 	readonly #deps: AcmeDependencies;
 	/** A hash of the CA's directory URL, which identifies the CA in KV keys and in a certificate's `authority` field. */
-	readonly #ca: string;
+	readonly #caHash: string;
 	/**
 	 * The subjects from `-acme-wildcards`. They are ordered even without a route, so that the first host in such a domain
 	 * does not have to wait for its certificate.
 	 */
-	readonly #domains: ReadonlySet<string>;
+	readonly #domainSubjects: ReadonlySet<string>;
 	/** The hosts that were passed to `acquire` and have not been released. */
 	readonly #requestedHosts = new Set<string>();
 	/** The subjects to order certificates for. */
@@ -55,18 +55,18 @@ export class AcmeSource implements Source {
 
 	constructor(deps: AcmeDependencies) {
 		this.#deps = deps;
-		this.#ca = shortHash(deps.settings?.directory ?? "");
-		this.#domains = new Set(deps.settings?.wildcards?.map(domainSubject));
+		this.#caHash = shortHash(deps.settings?.directory ?? "");
+		this.#domainSubjects = new Set(deps.settings?.wildcards?.map(domainSubject));
 	}
 
-	take(host: string, nowMs: number): Finding {
+	acquire(host: string, nowMs: number): CertificateLookup {
 		const { store } = this.#deps;
 		// A host in a domain from `-acme-wildcards` shares that domain's certificate.
-		const subject = coveringDomainSubjects(host).find((each) => this.#domains.has(each)) ?? host;
+		const subject = coveringDomainSubjects(host).find((each) => this.#domainSubjects.has(each)) ?? host;
 		const certificate = this.#bestCertificate(host, subject, nowMs);
 		this.#requestedHosts.add(host);
 
-		if (this.#isImported(subject, nowMs)) {
+		if (this.#isCoveredByImport(subject, nowMs)) {
 			this.#subjects.delete(subject);
 			return { certificate };
 		}
@@ -75,13 +75,13 @@ export class AcmeSource implements Source {
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
 		this.#subjects.add(subject);
 
-		const key = storeKeys.host(subject, this.#ca);
+		const key = storeKeys.host(subject, this.#caHash);
 		const record = parseHostRecord(store.get(key));
 		if (record.certificate !== undefined && this.#damaged.get(subject) === record.certificate.id) {
 			return { certificate, problem: `the stored certificate is missing or damaged; delete the key ${key}` };
 		}
 
-		const limits = parseOrderLimits(store.get(storeKeys.limits(this.#ca)));
+		const limits = parseOrderLimits(store.get(storeKeys.limits(this.#caHash)));
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
 			certificate,
@@ -89,7 +89,7 @@ export class AcmeSource implements Source {
 		};
 	}
 
-	drop(host: string): void {
+	release(host: string): void {
 		this.#requestedHosts.delete(host);
 		this.#subjects.delete(host);
 		this.#damaged.delete(host);
@@ -100,7 +100,7 @@ export class AcmeSource implements Source {
 
 		// Delete expired copies that no host needs any more.
 		for (const [host, { notAfterMs }] of copies.entries()) {
-			if (notAfterMs <= runtime.clock.nowMs() && !this.#requestedHosts.has(host) && !this.#domains.has(host))
+			if (notAfterMs <= runtime.clock.nowMs() && !this.#requestedHosts.has(host) && !this.#domainSubjects.has(host))
 				await copies.set(host, undefined);
 		}
 
@@ -110,11 +110,11 @@ export class AcmeSource implements Source {
 
 		// If the imported certificates have changed, decide again which hosts need an order.
 		if (await imported.update(sharing.secret, runtime.clock.nowMs()))
-			for (const host of this.#requestedHosts) this.take(host, runtime.clock.nowMs());
+			for (const host of this.#requestedHosts) this.acquire(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
 
-		for (const subject of this.#domains) {
-			if (this.#isImported(subject, runtime.clock.nowMs())) this.#subjects.delete(subject);
+		for (const subject of this.#domainSubjects) {
+			if (this.#isCoveredByImport(subject, runtime.clock.nowMs())) this.#subjects.delete(subject);
 			else this.#subjects.add(subject);
 		}
 
@@ -124,7 +124,7 @@ export class AcmeSource implements Source {
 		if (this.#ordering === undefined && hasWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
-			const orderingDependencies = { settings, sharing, runtime, copies, authority: this.#ca, hosts: this.#subjects };
+			const orderingDependencies = { settings, sharing, runtime, copies, authority: this.#caHash, hosts: this.#subjects };
 			this.#ordering = { sharing, orderer: startOrderer(orderingDependencies) };
 		}
 		this.#ordering?.orderer.wake();
@@ -160,13 +160,13 @@ export class AcmeSource implements Source {
 	 * Returns whether a subject needs no order yet, because imported certificates cover it and are not due for renewal.
 	 * Once a certificate has been ordered for the subject, this is always false.
 	 */
-	#isImported(subject: string, nowMs: number): boolean {
+	#isCoveredByImport(subject: string, nowMs: number): boolean {
 		const { copies, imported, store } = this.#deps;
 		// This record lists the names whose imported certificates must be replaced now; `*` stands for all names.
-		const due = store.get(storeKeys.dueImports) ?? {};
-		if (due["*"] === true) return false;
+		const replaceNow = store.get(storeKeys.dueImports) ?? {};
+		if (replaceNow["*"] === true) return false;
 
-		const isFresh = (name: string) => due[name] !== true && nowMs < (imported.find(name)?.renewAtMs ?? 0);
+		const isFresh = (name: string) => replaceNow[name] !== true && nowMs < (imported.find(name)?.renewAtMs ?? 0);
 		return namesIn(subject).every(isFresh) && copies.get(subject) === undefined;
 	}
 
@@ -183,7 +183,7 @@ export class AcmeSource implements Source {
 	}
 
 	#storedCertificate(host: string) {
-		return parseHostRecord(this.#deps.store.get(storeKeys.host(host, this.#ca))).certificate;
+		return parseHostRecord(this.#deps.store.get(storeKeys.host(host, this.#caHash))).certificate;
 	}
 
 	/** Returns whether the KV store has a certificate for the host that should replace the local copy. */
@@ -196,7 +196,7 @@ export class AcmeSource implements Source {
 		// a valid copy with it.
 		const nowMs = this.#deps.runtime.clock.nowMs();
 		if (stored.notAfterMs <= nowMs && nowMs < (copy?.notAfterMs ?? 0)) return false;
-		return !isNewerThan(copy, stored, this.#ca);
+		return !isNewerThan(copy, stored, this.#caHash);
 	}
 
 	async #fetch(host: string, { secret }: KeySharing): Promise<void> {
@@ -205,8 +205,8 @@ export class AcmeSource implements Source {
 		if (stored === undefined) return;
 
 		const { id, notBeforeMs, notAfterMs } = stored;
-		const key = storeKeys.certificate(host, this.#ca);
-		const pem = secret.open(await store.text(key), key);
+		const key = storeKeys.certificate(host, this.#caHash);
+		const pem = secret.open(await store.fetchText(key), key);
 		// The ID may also differ because the certificate was renewed just now. In that case, a record with the new ID
 		// follows shortly and causes another fetch.
 		if (pem === undefined || shortHash(pem) !== id) this.#damaged.set(host, id);
@@ -216,7 +216,7 @@ export class AcmeSource implements Source {
 				pem,
 				names: namesIn(host),
 				id,
-				authority: this.#ca,
+				authority: this.#caHash,
 				notBeforeMs,
 				notAfterMs,
 			});

@@ -1,18 +1,18 @@
 import { join } from "node:path";
-import { pause, untilBeatMs } from "../../../lib/env/index.ts";
+import { pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { asString } from "../../../lib/json/json-object.ts";
 import { AcmeSource } from "./acme-source.ts";
-import { Copies, type OrderedCertificate, type SharedKey } from "./copies.ts";
+import { LocalCopies, type OrderedCertificate, type SharedKey } from "./copies.ts";
 import { HostTable } from "./host-table.ts";
 import { pendingTokens } from "./http-tokens.ts";
 import { ImportedCertificates } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";
 import { LocalSource } from "./local-source.ts";
 import { formatUtcTime } from "./pair.ts";
-import { sharedSecret } from "./secret.ts";
+import { loadSharedSecret } from "./secret.ts";
 import type { KeySharing } from "./shared-key.ts";
-import type { Finding, Source } from "./source.ts";
+import type { CertificateLookup, CertificateSource } from "./source.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, CertificateSettings, CertificateState, Certificates } from "./types.ts";
@@ -27,7 +27,7 @@ const pollMsPerHost = 2;
  * The interval for background work while the balancer is idle and nothing is failing. The user's certificate files are
  * still checked on every poll.
  */
-const idleWorkMs = 30_000;
+const idleWorkIntervalMs = 30_000;
 
 export function createCertificates(settings: CertificateSettings, deps: CertificateDependencies): Certificates {
 	return new BalancerCertificates(settings, deps);
@@ -44,29 +44,29 @@ class BalancerCertificates implements Certificates {
 	readonly #closing = new AbortController();
 	readonly #table = new HostTable();
 	readonly #store: Store;
-	readonly #keys: Copies<SharedKey>;
-	readonly #ordered: Copies<OrderedCertificate>;
+	readonly #sharedKeyCopies: LocalCopies<SharedKey>;
+	readonly #orderedCopies: LocalCopies<OrderedCertificate>;
 	readonly #imported: ImportedCertificates;
 	/** The user's `-certificates` directory, if one is configured. */
-	readonly #dir: UserDirectory | undefined;
+	readonly #userDir: UserDirectory | undefined;
 	readonly #local: LocalSource;
 	readonly #acme: AcmeSource;
 	/**
 	 * The hosts that need a certificate. Undefined until `setHosts` is first called. The sources do no background work
 	 * before that, because they would delete certificates that only appear to be unused.
 	 */
-	#wanted: Set<string> | undefined;
+	#hosts: Set<string> | undefined;
 	/** Access to the keys that all balancers share. Undefined until the secret that decrypts them has been loaded. */
 	#sharing: KeySharing | undefined;
 	/** The current error of each step of the background work: loading the secret, and the work of each source. */
-	readonly #failures = new Map<Source | "secret", string>();
+	readonly #failures = new Map<CertificateSource | "secret", string>();
 	#isStarted = false;
 	/** Rejects the promise that `run` returned. */
-	#fail: ((error: unknown) => void) | undefined;
+	#rejectRun: ((error: unknown) => void) | undefined;
 	/** The background work that is in progress, if any. */
 	#working: Promise<void> | undefined;
 	/** Whether another pass of background work has been requested. */
-	#isDue = false;
+	#isWorkRequested = false;
 
 	constructor(settings: CertificateSettings, deps: CertificateDependencies) {
 		const { dataDir, dir, acme } = settings;
@@ -75,23 +75,23 @@ class BalancerCertificates implements Certificates {
 		this.#deps = deps;
 
 		this.#store = new Store(sourceDependencies, this.#closing.signal);
-		this.#keys = new Copies(join(dataDir, "shared-keys"), deps.log);
-		this.#ordered = new Copies(join(dataDir, "ordered"), deps.log);
+		this.#sharedKeyCopies = new LocalCopies(join(dataDir, "shared-keys"), deps.log);
+		this.#orderedCopies = new LocalCopies(join(dataDir, "ordered"), deps.log);
 		this.#imported = new ImportedCertificates(join(dataDir, "imported"), this.#store, deps.log);
 
-		this.#dir = dir === undefined ? undefined : new UserDirectory(dir, deps);
-		this.#local = new LocalSource(this.#keys, sourceDependencies);
+		this.#userDir = dir === undefined ? undefined : new UserDirectory(dir, deps);
+		this.#local = new LocalSource(this.#sharedKeyCopies, sourceDependencies);
 		this.#acme = new AcmeSource({
 			settings: acme,
 			store: this.#store,
-			copies: this.#ordered,
+			copies: this.#orderedCopies,
 			imported: this.#imported,
 			runtime: sourceDependencies,
 		});
 	}
 
 	async start(): Promise<void> {
-		await Promise.all([this.#keys.load(), this.#ordered.load(), this.#imported.load(), this.#dir?.scan()]);
+		await Promise.all([this.#sharedKeyCopies.load(), this.#orderedCopies.load(), this.#imported.load(), this.#userDir?.scan()]);
 		await this.#local.load();
 		this.#isStarted = true;
 		this.#publish();
@@ -100,31 +100,31 @@ class BalancerCertificates implements Certificates {
 	run(runSignal: AbortSignal): Promise<void> {
 		const signal = AbortSignal.any([runSignal, this.#closing.signal]);
 		return new Promise((resolve, reject) => {
-			this.#fail = reject;
+			this.#rejectRun = reject;
 			Promise.all([this.#store.follow(signal), this.#poll(signal)]).then(() => resolve(), reject);
 		});
 	}
 
-	want(hosts: ReadonlySet<string>): void {
+	setHosts(hosts: ReadonlySet<string>): void {
 		const nowMs = this.#deps.clock.nowMs();
-		let isChanged = this.#wanted === undefined;
-		this.#wanted ??= new Set();
+		let needsWork = this.#hosts === undefined;
+		this.#hosts ??= new Set();
 
-		for (const host of this.#wanted) {
+		for (const host of this.#hosts) {
 			if (hosts.has(host)) continue;
-			this.#wanted.delete(host);
-			this.#sourceFor(host).drop(host);
+			this.#hosts.delete(host);
+			this.#sourceFor(host).release(host);
 			this.#table.set(host, {});
 		}
 
 		for (const host of hosts) {
-			if (this.#wanted.has(host)) continue;
-			this.#wanted.add(host);
+			if (this.#hosts.has(host)) continue;
+			this.#hosts.add(host);
 			if (this.#isStarted) this.#updateHost(host, nowMs);
-			isChanged = true;
+			needsWork = true;
 		}
 
-		if (isChanged) this.#wake();
+		if (needsWork) this.#wake();
 	}
 
 	state(): CertificateState {
@@ -137,7 +137,7 @@ class BalancerCertificates implements Certificates {
 		await this.#acme.close();
 	}
 
-	#sourceFor(host: string): Source {
+	#sourceFor(host: string): CertificateSource {
 		return isLocalName(host) ? this.#local : this.#acme;
 	}
 
@@ -150,14 +150,14 @@ class BalancerCertificates implements Certificates {
 		const source = this.#sourceFor(host);
 
 		// First choice: a valid certificate from the user's files. The source then does not need to obtain one.
-		const { pair, problem: fileProblem } = this.#dir?.find(host, nowMs) ?? {};
+		const { pair, problem: fileProblem } = this.#userDir?.find(host, nowMs) ?? {};
 		const hasValidFile = pair !== undefined && pair.notBeforeMs <= nowMs && nowMs < pair.certificate.notAfterMs;
 		if (hasValidFile) {
-			source.drop(host);
+			source.release(host);
 			return this.#table.set(host, { certificate: pair.certificate, problem: fileProblem });
 		}
 
-		const fromSource = source.take(host, nowMs);
+		const fromSource = source.acquire(host, nowMs);
 		const agentProblem = this.#store.problem;
 		const workFailure = this.#failures.get("secret") ?? this.#failures.get(source);
 		const sourceProblem = workFailure ?? fromSource.problem;
@@ -173,7 +173,7 @@ class BalancerCertificates implements Certificates {
 
 		// Last resort: serve an invalid certificate, if there is one, and report every reason why there is no valid one.
 		const fallback = chooseFallback(fromSource, pair, nowMs);
-		const reasons = [fallback.problem, fileProblem ?? this.#dir?.problem, agentProblem ?? sourceProblem];
+		const reasons = [fallback.problem, fileProblem ?? this.#userDir?.problem, agentProblem ?? sourceProblem];
 		const problem = reasons.filter((reason) => reason !== undefined).join("; ");
 		return this.#table.set(host, { certificate: fallback.certificate, problem });
 	}
@@ -187,7 +187,7 @@ class BalancerCertificates implements Certificates {
 		const thumbprint = /^[\w-]{43}$/.exec(storedThumbprint)?.[0];
 		let hasChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
 
-		for (const host of this.#wanted ?? []) {
+		for (const host of this.#hosts ?? []) {
 			if (this.#updateHost(host, nowMs)) hasChanged = true;
 		}
 
@@ -198,22 +198,22 @@ class BalancerCertificates implements Certificates {
 	async #poll(signal: AbortSignal): Promise<void> {
 		const { clock, activity } = this.#deps;
 
-		for (let workedMs = clock.monotonicMs(); ; ) {
-			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0));
+		for (let lastWorkAtMs = clock.monotonicMs(); ; ) {
+			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#hosts?.size ?? 0));
 			// An idle balancer aligns this timer with its other timers, so that the process wakes up less often.
-			const delayMs = activity?.isIdle ? untilBeatMs(intervalMs, clock) : intervalMs;
+			const delayMs = activity?.isIdle ? untilNextTickMs(intervalMs, clock) : intervalMs;
 			await pause(delayMs, clock, signal);
 			if (signal.aborted) return;
-			await this.#dir?.scan();
+			await this.#userDir?.scan();
 
-			const isQuiet = activity?.isIdle === true && this.#failures.size === 0;
-			const isWorkDue = !isQuiet || clock.monotonicMs() - workedMs >= idleWorkMs;
+			const maySlowDown = activity?.isIdle === true && this.#failures.size === 0;
+			const isWorkDue = !maySlowDown || clock.monotonicMs() - lastWorkAtMs >= idleWorkIntervalMs;
 			// Publish changes to the user's files here instead of leaving that to the background work, which may be stuck
 			// waiting for the agent.
-			if (isWorkDue || this.#dir !== undefined) this.#publish();
+			if (isWorkDue || this.#userDir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
-			workedMs = clock.monotonicMs();
+			lastWorkAtMs = clock.monotonicMs();
 			const isPoll = true;
 			this.#wake(isPoll);
 		}
@@ -224,7 +224,7 @@ class BalancerCertificates implements Certificates {
 	 * write, which notifies this class, would trigger the next attempt in a tight loop.
 	 */
 	#wake(isPoll = false): void {
-		const hasRunBeenCalled = this.#fail !== undefined;
+		const hasRunBeenCalled = this.#rejectRun !== undefined;
 		if (!hasRunBeenCalled || this.#closing.signal.aborted) return;
 
 		if (this.#failures.size > 0 && !isPoll) {
@@ -232,10 +232,10 @@ class BalancerCertificates implements Certificates {
 			return;
 		}
 
-		this.#isDue = true;
+		this.#isWorkRequested = true;
 		this.#working ??= this.#work().catch((error: unknown) => {
 			this.#working = undefined;
-			this.#fail?.(error);
+			this.#rejectRun?.(error);
 		});
 	}
 
@@ -247,31 +247,31 @@ class BalancerCertificates implements Certificates {
 		do {
 			// Yield to the event loop, so that several requests in a row are handled by one pass.
 			await pause(0, clock, signal);
-			this.#isDue = false;
+			this.#isWorkRequested = false;
 
-			await this.#attempt("secret", () => this.#findSecret());
-			const sources = this.#wanted === undefined ? [] : [this.#local, this.#acme];
+			await this.#attempt("secret", () => this.#loadSecret());
+			const sources = this.#hosts === undefined ? [] : [this.#local, this.#acme];
 			for (const source of sources) await this.#attempt(source, () => source.work(this.#sharing));
 
 			this.#publish();
-		} while (this.#isDue && this.#failures.size === 0 && !signal.aborted);
+		} while (this.#isWorkRequested && this.#failures.size === 0 && !signal.aborted);
 
 		this.#working = undefined;
 	}
 
 	/** Loads the secret that encrypts the shared private keys, unless the one in memory still matches the KV store. */
-	async #findSecret(): Promise<void> {
+	async #loadSecret(): Promise<void> {
 		const records = this.#store;
-		const needsCertificates = Boolean(this.#wanted?.size || this.#settings.acme?.wildcards?.length);
+		const needsCertificates = Boolean(this.#hosts?.size || this.#settings.acme?.wildcards?.length);
 		if (this.#settings.waitsForHosts && !needsCertificates) return;
-		if (!records.isRead || this.#sharing?.secret.fits(records) === true) return;
+		if (!records.isLoaded || this.#sharing?.secret.matchesStore(records) === true) return;
 
 		// Clear it first, so that an outdated secret is not used if loading the new one fails.
 		this.#sharing = undefined;
 		this.#sharing = {
 			records,
-			copies: this.#keys,
-			secret: await sharedSecret(this.#settings.keyFile, records, this.#deps.random),
+			copies: this.#sharedKeyCopies,
+			secret: await loadSharedSecret(this.#settings.keyFile, records, this.#deps.random),
 		};
 	}
 
@@ -279,17 +279,17 @@ class BalancerCertificates implements Certificates {
 	 * Runs one step of the background work and records its outcome. An error is logged only if it differs from the step's
 	 * previous error.
 	 */
-	async #attempt(part: Source | "secret", work: () => Promise<void>): Promise<void> {
+	async #attempt(step: CertificateSource | "secret", work: () => Promise<void>): Promise<void> {
 		if (this.#closing.signal.aborted) return;
 
 		try {
 			await work();
-			this.#failures.delete(part);
+			this.#failures.delete(step);
 		} catch (error) {
 			const message = errorMessage(error);
-			if (this.#failures.get(part) !== message && !this.#closing.signal.aborted)
+			if (this.#failures.get(step) !== message && !this.#closing.signal.aborted)
 				this.#deps.log.error(`certificates: ${message}`);
-			this.#failures.set(part, message);
+			this.#failures.set(step, message);
 		}
 	}
 }
@@ -298,7 +298,7 @@ class BalancerCertificates implements Certificates {
  * Picks a certificate for a host that has no valid one, because an expired certificate is better than none. The
  * returned problem says why that certificate is invalid.
  */
-function chooseFallback(fromSource: Finding, userPair: UserPair | undefined, nowMs: number): Finding {
+function chooseFallback(fromSource: CertificateLookup, userPair: UserPair | undefined, nowMs: number): CertificateLookup {
 	const certificate = fromSource.certificate ?? userPair?.certificate;
 	const name = certificate === userPair?.certificate ? userPair?.path : "its certificate";
 

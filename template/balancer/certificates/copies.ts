@@ -31,7 +31,7 @@ export function shortHash(text: string): string {
  * Keeps this balancer's own copies of values from the KV store, in memory and as one JSON file each. The balancer
  * therefore has them even if it starts while the agent is down.
  */
-export class Copies<Value extends object> {
+export class LocalCopies<Value extends object> {
 	readonly #dir: string;
 	readonly #log: Logger;
 	readonly #values = new Map<string, Value>();

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Finding } from "./source.ts";
+import type { CertificateLookup } from "./source.ts";
 import type { CertificateState, HostCertificate } from "./types.ts";
 
 /**
@@ -14,7 +14,7 @@ export class HostTable {
 	#state: CertificateState | undefined;
 
 	/** Sets a host's certificate and problem. Returns whether anything changed. */
-	set(host: string, { certificate, problem }: Finding): boolean {
+	set(host: string, { certificate, problem }: CertificateLookup): boolean {
 		const previous = this.#certificates.get(host);
 		const isSame = previous?.pem === certificate?.pem;
 		if (isSame && this.#problems.get(host) === problem) return false;

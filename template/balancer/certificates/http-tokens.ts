@@ -1,5 +1,5 @@
 import { parseHostRecord } from "./order-records.ts";
-import type { Records } from "./store.ts";
+import type { SharedRecords } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateState } from "./types.ts";
 
@@ -11,7 +11,7 @@ import type { CertificateState } from "./types.ts";
 export const hostCheckPrefix = "disco-host-check-";
 
 /** Returns the HTTP-01 tokens of all open orders, by host. */
-export function pendingTokens(records: Records): ReadonlyMap<string, readonly string[]> {
+export function pendingTokens(records: SharedRecords): ReadonlyMap<string, readonly string[]> {
 	const byHost = new Map<string, readonly string[]>();
 
 	for (const key of records.keys()) {

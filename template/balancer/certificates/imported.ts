@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { asNumber, asString, parseObject } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { wildcardForHost } from "../../../lib/routes/index.ts";
-import { Copies, shortHash } from "./copies.ts";
+import { LocalCopies, shortHash } from "./copies.ts";
 import { certificateNames } from "./pair.ts";
 import type { Secret } from "./secret.ts";
 import type { Store } from "./store.ts";
@@ -27,7 +27,7 @@ const graceMs = 30 * 86_400_000;
  * How often to check whether the KV keys of imported certificates were deleted. They are outside the watched prefix, so
  * they must be polled.
  */
-const compareMs = 10_000;
+const deletionCheckIntervalMs = 10_000;
 /** Older versions of Consul allow only 64 operations in a transaction. */
 const removalsMax = 50;
 
@@ -35,7 +35,7 @@ const removalsMax = 50;
  * Parses a PEM text that `checkedPem` has validated. The certificate is due for renewal after two thirds of its
  * lifetime.
  */
-export function importedCertificate(pem: string): ImportedCertificate {
+export function parseImportedCertificate(pem: string): ImportedCertificate {
 	const leaf = new X509Certificate(pem);
 	const [notBeforeMs, notAfterMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
 	return {
@@ -52,16 +52,16 @@ export function importedCertificate(pem: string): ImportedCertificate {
  * its own encrypted key, and one additional key, the import list, maps their IDs to their expiry times.
  */
 export class ImportedCertificates {
-	readonly #copies: Copies<ImportedCertificate>;
+	readonly #copies: LocalCopies<ImportedCertificate>;
 	readonly #store: Store;
 	readonly #log: Logger;
 	#byName = new Map<string, ImportedCertificate>();
 	/** The version of the import list that was last processed completely. */
-	#list: object | undefined;
-	#comparedMs = 0;
+	#processedList: object | undefined;
+	#lastCheckAtMs = 0;
 
 	constructor(dir: string, store: Store, log: Logger) {
-		this.#copies = new Copies(dir, log);
+		this.#copies = new LocalCopies(dir, log);
 		this.#store = store;
 		this.#log = log;
 	}
@@ -85,9 +85,9 @@ export class ImportedCertificates {
 		await this.#removeExpired(nowMs - graceMs);
 
 		const list = this.#store.get(storeKeys.imports);
-		const isNew = list !== this.#list;
-		const isDeletionCheckDue = this.#byName.size > 0 && Math.abs(nowMs - this.#comparedMs) >= compareMs;
-		if (!isNew && !isDeletionCheckDue) return false;
+		const hasListChanged = list !== this.#processedList;
+		const isDeletionCheckDue = this.#byName.size > 0 && Math.abs(nowMs - this.#lastCheckAtMs) >= deletionCheckIntervalMs;
+		if (!hasListChanged && !isDeletionCheckDue) return false;
 
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));
 		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
@@ -95,29 +95,29 @@ export class ImportedCertificates {
 		// The encrypted check value is different each time it is created, so it serves as the store's ID. Read it last: if
 		// the agent has lost its data since the keys were listed, the ID has changed too, and the missing keys are not
 		// mistaken for deleted ones.
-		const secretCheck = parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "");
+		const secretCheck = parseObject((await this.#store.fetchText(storeKeys.secretCheck)) ?? "");
 		const storeId = asString(secretCheck["sealed"]);
 		if (storeId === undefined) return false;
 
 		for (const id of ids) {
-			const copy = this.#copies.get(id) ?? (isNew ? await this.#fetch(id, secret) : undefined);
+			const copy = this.#copies.get(id) ?? (hasListChanged ? await this.#fetch(id, secret) : undefined);
 			if (copy !== undefined && copy.storeId !== storeId) await this.#copies.set(id, { ...copy, storeId });
 		}
 
 		const deleted = [...this.#copies.entries()].filter(([id, copy]) => !ids.has(id) && copy.storeId === storeId);
 		for (const [id] of deleted) await this.#copies.set(id, undefined);
 
-		this.#list = list;
-		this.#comparedMs = nowMs;
-		if (!isNew && deleted.length === 0) return false;
+		this.#processedList = list;
+		this.#lastCheckAtMs = nowMs;
+		if (!hasListChanged && deleted.length === 0) return false;
 		this.#rebuildIndex();
 		return true;
 	}
 
 	async #fetch(id: string, secret: Secret): Promise<ImportedCertificate | undefined> {
 		const key = storeKeys.imported(id);
-		const pem = secret.open(await this.#store.text(key), key);
-		if (pem !== undefined && shortHash(pem) === id) return importedCertificate(pem);
+		const pem = secret.open(await this.#store.fetchText(key), key);
+		if (pem !== undefined && shortHash(pem) === id) return parseImportedCertificate(pem);
 
 		this.#log.error(`certificates: the key ${key} is missing or damaged; run the import again`);
 		return undefined;
@@ -134,10 +134,10 @@ export class ImportedCertificates {
 			const expired = listed.filter(([, endMs]) => (asNumber(endMs) ?? 0) < beforeMs).slice(0, removalsMax);
 			if (expired.length === 0) return undefined;
 
-			const kept = listed.filter((each) => !expired.includes(each));
+			const remaining = listed.filter((each) => !expired.includes(each));
 			return {
 				...Object.fromEntries(expired.map(([id]) => [storeKeys.imported(id), undefined])),
-				[storeKeys.imports]: kept.length === 0 ? undefined : Object.fromEntries(kept),
+				[storeKeys.imports]: remaining.length === 0 ? undefined : Object.fromEntries(remaining),
 			};
 		};
 

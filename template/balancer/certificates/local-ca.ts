@@ -10,8 +10,8 @@ import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
 
 const dayMs = 86_400_000;
-const caDays = 3_650;
-const hostDays = 30;
+const caLifetimeDays = 3_650;
+const certificateLifetimeDays = 30;
 
 /**
  * Describes how the local CA's key is stored, created and replaced. The CA can sign only for local names, so trusting
@@ -22,16 +22,16 @@ export function localCaKind(clock: Clock): KeyKind {
 		key: storeKeys.localAuthority,
 		publishedAt: routeKeys.localAuthority,
 		// Replace the CA as soon as a newly issued certificate would outlive it.
-		isExpired: (certificate) => Date.parse(new X509Certificate(certificate).validTo) < clock.nowMs() + hostDays * dayMs,
+		isExpired: (certificate) => Date.parse(new X509Certificate(certificate).validTo) < clock.nowMs() + certificateLifetimeDays * dayMs,
 		create() {
 			const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 			const content = {
 				// Make the name unique, because trust stores confuse CAs that have the same name.
 				subject: [["CN", `disco local authority ${keyId(publicKey).toString("hex", 0, 4)}`]] as const,
 				publicKey,
-				days: caDays,
+				days: caLifetimeDays,
 				nowMs: clock.nowMs(),
-				authority: { permittedDomains: localDomains, excludesAddresses: true, isLast: true },
+				caConstraints: { permittedDomains: localDomains, excludesAddresses: true, signsLeavesOnly: true },
 			};
 			return { publicPart: createCertificate(content, privateKey), privateKey: privateKeyText(privateKey) };
 		},
@@ -62,18 +62,18 @@ export class LocalCa {
 			// A common name is limited to 64 characters. Clients ignore it anyway, so longer hosts get a subject without one.
 			subject: [host.length > 64 ? (["O", "disco"] as const) : (["CN", host] as const)],
 			publicKey: this.#hostKey.publicKey,
-			days: hostDays,
+			days: certificateLifetimeDays,
 			nowMs,
 			dnsNames: [host],
 			usages: ["server"] as const,
 		};
 
 		const pem = createCertificate(content, this.#signer) + this.#hostKeyText;
-		return { source: "local", pem, notAfterMs: nowMs + hostDays * dayMs };
+		return { source: "local", pem, notAfterMs: nowMs + certificateLifetimeDays * dayMs };
 	}
 
 	/** Returns whether a certificate is due for renewal, which is after two thirds of its lifetime. */
 	isDue({ notAfterMs }: HostCertificate, nowMs: number): boolean {
-		return notAfterMs - nowMs < (hostDays * dayMs) / 3;
+		return notAfterMs - nowMs < (certificateLifetimeDays * dayMs) / 3;
 	}
 }

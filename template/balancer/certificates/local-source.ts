@@ -1,10 +1,10 @@
 import { basename } from "node:path";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
-import type { Copies, SharedKey } from "./copies.ts";
+import type { LocalCopies, SharedKey } from "./copies.ts";
 import type { LocalCa } from "./local-ca.ts";
 import { ensureSharedKey, type KeySharing } from "./shared-key.ts";
-import type { Finding, Source } from "./source.ts";
+import type { CertificateLookup, CertificateSource } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, HostCertificate } from "./types.ts";
 
@@ -15,8 +15,8 @@ import type { CertificateDependencies, HostCertificate } from "./types.ts";
 const immediateMax = 50;
 
 /** Provides certificates from disco's local CA. */
-export class LocalSource implements Source {
-	readonly #keys: Copies<SharedKey>;
+export class LocalSource implements CertificateSource {
+	readonly #keys: LocalCopies<SharedKey>;
 	readonly #deps: CertificateDependencies;
 	/** The certificate of each acquired host; undefined until one has been issued. */
 	readonly #hosts = new Map<string, HostCertificate | undefined>();
@@ -25,7 +25,7 @@ export class LocalSource implements Source {
 	#ca: LocalCa | undefined;
 	#immediateCount = 0;
 
-	constructor(keys: Copies<SharedKey>, deps: CertificateDependencies) {
+	constructor(keys: LocalCopies<SharedKey>, deps: CertificateDependencies) {
 		this.#keys = keys;
 		this.#deps = deps;
 	}
@@ -40,7 +40,7 @@ export class LocalSource implements Source {
 		for (const host of this.#hosts.keys()) this.#outdated.add(host);
 	}
 
-	take(host: string, nowMs: number): Finding {
+	acquire(host: string, nowMs: number): CertificateLookup {
 		if (!this.#hosts.has(host)) {
 			// The first new host in this iteration of the event loop schedules the reset of the counter.
 			if (this.#immediateCount === 0)
@@ -57,7 +57,7 @@ export class LocalSource implements Source {
 		return certificate === undefined ? { problem: "waiting for disco's local CA" } : { certificate };
 	}
 
-	drop(host: string): void {
+	release(host: string): void {
 		this.#hosts.delete(host);
 		this.#outdated.delete(host);
 	}
@@ -66,18 +66,18 @@ export class LocalSource implements Source {
 		if (this.#hosts.size === 0) return;
 
 		// Issue with the CA that is already loaded, which works even while the agent is down.
-		await inSlices(this.#issue(), this.#deps.clock);
+		await inSlices(this.#issueDue(), this.#deps.clock);
 
 		// Then create or fetch the shared CA. If it differs from the loaded one, all certificates are issued again.
 		if (sharing === undefined) return;
 		const { localCaKind } = await import("./local-ca.ts");
 		await ensureSharedKey(localCaKind(this.#deps.clock), sharing);
 		await this.load();
-		await inSlices(this.#issue(), this.#deps.clock);
+		await inSlices(this.#issueDue(), this.#deps.clock);
 	}
 
 	// Issues a certificate for each host whose certificate is missing, due for renewal, or from a previous CA.
-	*#issue(): Steps<void> {
+	*#issueDue(): Steps<void> {
 		const ca = this.#ca;
 		if (ca === undefined) return;
 

@@ -5,7 +5,7 @@
  */
 import { getDomain } from "tldts";
 import { asNumber } from "../../../lib/json/json-object.ts";
-import type { HostRecord, Limits } from "./order-records.ts";
+import type { HostRecord, AccountLimits } from "./order-records.ts";
 
 export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;
@@ -21,14 +21,14 @@ interface Bucket {
  * The limit on all orders. It stays below that of Let's Encrypt, which allows a burst of 300 orders, and one more every
  * 36 seconds.
  */
-const orders: Bucket = { size: 250, refillMs: 40_000 };
+const orderBucket: Bucket = { size: 250, refillMs: 40_000 };
 /**
  * An order is "unchecked" if its host has failed our reachability check. Such orders may use only part of the order
  * bucket, so that misconfigured hosts do not delay working ones.
  */
-const uncheckedOrders: Bucket = { ...orders, size: 50 };
+const uncheckedOrderBucket: Bucket = { ...orderBucket, size: 50 };
 /** The limit on new certificates under one registered domain. Renewals do not count. */
-const domainCertificates: Bucket = { size: 50, refillMs: 202 * minuteMs };
+const domainBucket: Bucket = { size: 50, refillMs: 202 * minuteMs };
 /**
  * The limit on failed orders per host per hour. It stays below the five failed validations that Let's Encrypt allows.
  */
@@ -38,7 +38,7 @@ export const hourlyFailuresMax = 4;
 export interface OrderState {
 	readonly host: string;
 	readonly record: HostRecord;
-	readonly limits: Limits;
+	readonly limits: AccountLimits;
 }
 
 /**
@@ -81,8 +81,8 @@ export function allowedAtMs(state: OrderState, isChecked = true): number {
 	const { record, limits } = state;
 	const isRenewal = record.certificate !== undefined;
 
-	const orderLimitEndMs = availableAtMs(isChecked ? orders : uncheckedOrders, limits.ordersFullAtMs);
-	const domainLimitEndMs = isRenewal ? 0 : availableAtMs(domainCertificates, domainFullAtMs(state));
+	const orderLimitEndMs = availableAtMs(isChecked ? orderBucket : uncheckedOrderBucket, limits.ordersFullAtMs);
+	const domainLimitEndMs = isRenewal ? 0 : availableAtMs(domainBucket, domainFullAtMs(state));
 	const sameNameLimitEndMs = availableAtMs(sameNameBucket(record), record.issuedFullAtMs);
 
 	// The hourly limit ends when the oldest of the failures that reached it is an hour old.
@@ -93,26 +93,26 @@ export function allowedAtMs(state: OrderState, isChecked = true): number {
 }
 
 /** Counts an order against the limits, along with the certificate that it may produce. */
-export function withOrder(state: OrderState, nowMs: number): Limits {
-	const limits = withDomain(state, spend(domainCertificates, domainFullAtMs(state), nowMs), nowMs);
-	return { ...limits, ordersFullAtMs: spend(orders, limits.ordersFullAtMs, nowMs) };
+export function chargeOrder(state: OrderState, nowMs: number): AccountLimits {
+	const limits = setDomainFullAt(state, spend(domainBucket, domainFullAtMs(state), nowMs), nowMs);
+	return { ...limits, ordersFullAtMs: spend(orderBucket, limits.ordersFullAtMs, nowMs) };
 }
 
 /** Refunds the certificate that was counted for a failed order. */
-export function withoutCertificate(state: OrderState, nowMs: number): Limits {
-	return withDomain(state, (domainFullAtMs(state) ?? 0) - domainCertificates.refillMs, nowMs);
+export function refundCertificate(state: OrderState, nowMs: number): AccountLimits {
+	return setDomainFullAt(state, (domainFullAtMs(state) ?? 0) - domainBucket.refillMs, nowMs);
 }
 
 /** Blocks new certificates under the host's domain until the time that the CA specified. */
-export function withDomainRefused(state: OrderState, untilMs: number, nowMs: number): Limits {
-	return withDomain(state, untilMs - availableAtMs(domainCertificates), nowMs);
+export function blockDomainUntil(state: OrderState, untilMs: number, nowMs: number): AccountLimits {
+	return setDomainFullAt(state, untilMs - availableAtMs(domainBucket), nowMs);
 }
 
 /**
  * Counts the newly issued `record.certificate` against the limit on certificates for one name. Returns the new value
  * for `issuedFullAtMs`.
  */
-export function afterIssue(record: HostRecord, nowMs: number): number {
+export function chargeSameNameLimit(record: HostRecord, nowMs: number): number {
 	return spend(sameNameBucket(record), record.issuedFullAtMs, nowMs);
 }
 
@@ -120,7 +120,7 @@ export function afterIssue(record: HostRecord, nowMs: number): number {
  * Updates the bucket of the host's registered domain, and drops the buckets that are full again. Renewals do not count
  * against this limit, so they change nothing.
  */
-function withDomain({ host, record, limits }: OrderState, fullAtMs: number, nowMs: number): Limits {
+function setDomainFullAt({ host, record, limits }: OrderState, fullAtMs: number, nowMs: number): AccountLimits {
 	if (record.certificate !== undefined) return limits;
 
 	const entries = Object.entries({ ...limits.domainsFullAtMs, [registeredDomain(host)]: fullAtMs });

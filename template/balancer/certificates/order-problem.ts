@@ -6,18 +6,18 @@ import { formatUtcTime } from "./pair.ts";
  * from the records in the KV store, so that every balancer reports the same thing. The exception is `localProblem`, the
  * reason why this particular balancer cannot order certificates, which takes precedence.
  */
-export function orderProblem(state: OrderState, nowMs: number, ownProblem: string | undefined): string | undefined {
-	const { certificate, order, checkProblem, dnsProblem, orderProblem: failure, retryAtMs = 0 } = state.record;
+export function orderProblem(state: OrderState, nowMs: number, localProblem: string | undefined): string | undefined {
+	const { certificate, order, checkProblem, dnsProblem, orderProblem: orderFailure, retryAtMs = 0 } = state.record;
 	const { problem: caProblem, pausedUntilMs = 0 } = state.limits;
 	if (certificate !== undefined && nowMs < certificate.renewAtMs) return undefined;
 
-	const limitedMs = order === undefined ? allowedAtMs(state) : 0;
-	const nextMs = Math.max(order?.resumeAtMs ?? retryAtMs, pausedUntilMs, limitedMs);
-	const nextAttempt = nextMs > nowMs ? `; the next attempt is at ${formatUtcTime(nextMs)}` : "";
+	const rateLimitedUntilMs = order === undefined ? allowedAtMs(state) : 0;
+	const nextAttemptAtMs = Math.max(order?.resumeAtMs ?? retryAtMs, pausedUntilMs, rateLimitedUntilMs);
+	const nextAttempt = nextAttemptAtMs > nowMs ? `; the next attempt is at ${formatUtcTime(nextAttemptAtMs)}` : "";
 
-	if (ownProblem !== undefined) return ownProblem;
+	if (localProblem !== undefined) return localProblem;
 	if (dnsProblem !== undefined) return dnsProblem;
-	if (checkProblem !== undefined) return failure === undefined ? checkProblem : `${checkProblem}; ${failure}`;
-	if (caProblem !== undefined || failure !== undefined) return `${caProblem ?? failure}${nextAttempt}`;
-	return limitedMs > nowMs ? `waiting because of the CA's rate limits${nextAttempt}` : undefined;
+	if (checkProblem !== undefined) return orderFailure === undefined ? checkProblem : `${checkProblem}; ${orderFailure}`;
+	if (caProblem !== undefined || orderFailure !== undefined) return `${caProblem ?? orderFailure}${nextAttempt}`;
+	return rateLimitedUntilMs > nowMs ? `waiting because of the CA's rate limits${nextAttempt}` : undefined;
 }

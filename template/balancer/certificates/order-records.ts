@@ -55,7 +55,7 @@ export interface HostRecord {
 }
 
 /** The rate-limit and outage state of the account at one CA, which applies to all hosts. */
-export interface Limits {
+export interface AccountLimits {
 	/** When the rate-limit bucket for orders will be full again (see order-limits.ts). */
 	readonly ordersFullAtMs?: number | undefined;
 	/** For each registered domain, when its bucket for new certificates will be full again. */
@@ -68,7 +68,7 @@ export interface Limits {
 	readonly problem?: string | undefined;
 }
 
-const hostRecords = new WeakMap<JsonObject, HostRecord>();
+const parsedHostRecords = new WeakMap<JsonObject, HostRecord>();
 
 /**
  * Parses a host record, and caches the result. Fields of the wrong type are treated as missing, because operators can
@@ -77,7 +77,7 @@ const hostRecords = new WeakMap<JsonObject, HostRecord>();
 export function parseHostRecord(stored: JsonObject | undefined): HostRecord {
 	if (stored === undefined) return {};
 
-	const record = hostRecords.get(stored) ?? {
+	const record = parsedHostRecords.get(stored) ?? {
 		certificate: parseStoredCertificate(asObject(stored["certificate"])),
 		order: parseOpenOrder(asObject(stored["order"])),
 		checkProblem: asString(stored["checkProblem"]),
@@ -91,7 +91,7 @@ export function parseHostRecord(stored: JsonObject | undefined): HostRecord {
 		issuedFullAtMs: asNumber(stored["issuedFullAtMs"]),
 	};
 
-	hostRecords.set(stored, record);
+	parsedHostRecords.set(stored, record);
 	return record;
 }
 
@@ -132,7 +132,7 @@ function parseOpenOrder(stored: JsonObject): OpenOrder | undefined {
 	};
 }
 
-export function parseOrderLimits(stored: JsonObject = {}): Limits {
+export function parseOrderLimits(stored: JsonObject = {}): AccountLimits {
 	return {
 		ordersFullAtMs: asNumber(stored["ordersFullAtMs"]),
 		domainsFullAtMs: asObject(stored["domainsFullAtMs"]),
@@ -149,8 +149,8 @@ export function parseOrderLimits(stored: JsonObject = {}): Limits {
 export function isNewerThan(
 	copy: OrderedCertificate | undefined,
 	stored: StoredCertificate | undefined,
-	ca: string,
+	caHash: string,
 ): boolean {
-	if (copy?.authority !== ca) return false;
+	if (copy?.authority !== caHash) return false;
 	return stored === undefined || (copy.notBeforeMs > stored.notBeforeMs && copy.notAfterMs > stored.notAfterMs);
 }

@@ -12,7 +12,7 @@ const pemBytesMax = 14_000;
 export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): string {
 	const pem = formatPemPair(chain, key);
 	const rejection = opensslRejection([pem]);
-	if (rejection !== undefined) throw unusable(rejection);
+	if (rejection !== undefined) throw unusableError(rejection);
 	return pem;
 }
 
@@ -21,10 +21,10 @@ export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): s
  * check many pairs together.
  */
 export function formatPemPair(chain: readonly X509Certificate[], key: KeyObject): string {
-	if (chain[0]?.checkPrivateKey(key) !== true) throw unusable("its private key does not match");
+	if (chain[0]?.checkPrivateKey(key) !== true) throw unusableError("its private key does not match");
 
 	const pem = chain.map((each) => each.toString()).join("") + privateKeyText(key);
-	if (pem.length > pemBytesMax) throw unusable(`the chain and key take up more than ${pemBytesMax} bytes`);
+	if (pem.length > pemBytesMax) throw unusableError(`the chain and key take up more than ${pemBytesMax} bytes`);
 	return pem;
 }
 
@@ -49,8 +49,8 @@ export function privateKeyText(key: KeyObject): string {
  * names.
  */
 export function certificateNames({ subjectAltName = "", subject = "" }: X509Certificate): readonly string[] {
-	const found = [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([\w*.-]+)(?=,|$)/g)];
-	const matches = found.length > 0 ? found : [...subject.matchAll(/^CN=([\w*.-]+)$/gm)];
+	const alternativeNames = [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([\w*.-]+)(?=,|$)/g)];
+	const matches = alternativeNames.length > 0 ? alternativeNames : [...subject.matchAll(/^CN=([\w*.-]+)$/gm)];
 	return matches.map(([, name = ""]) => name.toLowerCase());
 }
 
@@ -59,6 +59,6 @@ export function formatUtcTime(epochMs: number): string {
 	return `${new Date(epochMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }
 
-function unusable(reason: string): DiscoError {
+function unusableError(reason: string): DiscoError {
 	return new DiscoError("CERTIFICATE_UNUSABLE", reason);
 }

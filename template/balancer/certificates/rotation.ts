@@ -9,7 +9,7 @@ import { localCaKind } from "./local-ca.ts";
 import { type CommandDependencies, commandStore, type RequestedRenewals, renewAll } from "./renewal-requests.ts";
 import { readKey, Secret, secretBytes } from "./secret.ts";
 import { sharedKeyChanges } from "./shared-key.ts";
-import type { Changes, Store } from "./store.ts";
+import type { RecordChanges, Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 
 export interface RotationOptions extends CommandDependencies {
@@ -25,7 +25,7 @@ export interface Rotation extends RequestedRenewals {
 	readonly hasLocalCa: boolean;
 }
 
-type Opener = Pick<Secret, "open">;
+type Decrypter = Pick<Secret, "open">;
 
 /**
  * The most previous ACME account keys that are kept. Each one costs a request to the CA before a balancer can start
@@ -42,21 +42,21 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	const { keyFile, force, random } = options;
 	const { secretCheck, localAuthority } = storeKeys;
 	const store = commandStore(options);
-	const journal = `${keyFile}.previous`;
+	const journalPath = `${keyFile}.previous`;
 
-	const previousKeys = await readPreviousKeys(keyFile, journal);
+	const previousKeys = await readPreviousKeys(keyFile, journalPath);
 	const secrets = previousKeys.map((key) => new Secret(Buffer.from(key, "base64"), random));
-	const previous: Opener = {
+	const previous: Decrypter = {
 		open: (...args) => secrets.map((each) => each.open(...args)).find((text) => text !== undefined),
 	};
 
 	// Before changing any key file, verify that the ACL token has write permission, by writing the check value back
 	// unchanged. The result also shows whether the KV store has any encrypted data yet.
-	const isSealed = await store.update(
+	const hasEncryptedData = await store.update(
 		[secretCheck],
 		() => store.get(secretCheck) && { [secretCheck]: store.get(secretCheck) },
 	);
-	if (isSealed && !force && !secrets.some((each) => each.fits(store))) {
+	if (hasEncryptedData && !force && !secrets.some((each) => each.matchesStore(store))) {
 		throw new DiscoError(
 			"ROUTES_SECRET",
 			`${keyFile} cannot decrypt the stored keys; specify the balancers' key file with -key-file. If that secret is lost, use -force`,
@@ -64,7 +64,7 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	}
 
 	const key = Buffer.from(random.bytes(secretBytes));
-	await writeFileAtomic(journal, previousKeys.join("\n"), { mode: 0o600 });
+	await writeFileAtomic(journalPath, previousKeys.join("\n"), { mode: 0o600 });
 	await options.distribute(key.toString("base64"));
 
 	const next = new Secret(key, random);
@@ -72,16 +72,16 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	await replaceSharedKeys(store, previous, next, options);
 	const renewals = await renewAll(store);
 
-	await rm(journal, { force: true });
+	await rm(journalPath, { force: true });
 	return { ...renewals, hasLocalCa: store.get(localAuthority) !== undefined };
 }
 
 /** Returns the current secret and any secrets that an interrupted rotation has left in the journal, in base64. */
-async function readPreviousKeys(keyFile: string, journal: string): Promise<readonly string[]> {
+async function readPreviousKeys(keyFile: string, journalPath: string): Promise<readonly string[]> {
 	const key = await readKey(keyFile);
 	if (key === undefined) throw new DiscoError("ROUTES_SECRET", `the key file ${keyFile} is missing`);
 
-	const interrupted = existsSync(journal) ? (await readFile(journal, "utf8")).split("\n") : [];
+	const interrupted = existsSync(journalPath) ? (await readFile(journalPath, "utf8")).split("\n") : [];
 	return [...new Set([Buffer.from(key).toString("base64"), ...interrupted])];
 }
 
@@ -91,7 +91,7 @@ async function readPreviousKeys(keyFile: string, journal: string): Promise<reado
  */
 async function resealCertificates(
 	store: Store,
-	previous: Opener,
+	previous: Decrypter,
 	next: Secret,
 	{ client }: CommandDependencies,
 ): Promise<void> {
@@ -110,7 +110,7 @@ async function resealCertificates(
 /** Switches all balancers to the new secret, ACME account key and local CA in one transaction. */
 async function replaceSharedKeys(
 	store: Store,
-	previous: Opener,
+	previous: Decrypter,
 	next: Secret,
 	{ clock }: CommandDependencies,
 ): Promise<void> {
@@ -128,7 +128,7 @@ async function replaceSharedKeys(
  * Returns the KV writes that replace the ACME account's key. The previous keys are stored next to the new one, because
  * the CA accepts a key change only if it is signed with the account's previous key.
  */
-function accountChanges(store: Store, previous: Opener, next: Secret): Changes {
+function accountChanges(store: Store, previous: Decrypter, next: Secret): RecordChanges {
 	const { account } = storeKeys;
 	const record = store.get(account);
 	if (record === undefined) return {};

@@ -4,7 +4,7 @@ import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { asString } from "../../../lib/json/json-object.ts";
 import { readTextFile, stageFile } from "../../../lib/node/index.ts";
-import type { Records } from "./store.ts";
+import type { SharedRecords } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 
 export const secretBytes = 32;
@@ -42,7 +42,7 @@ export class Secret {
 	 * Returns whether this is the secret that the records in the KV store were sealed with, by trying to open their check
 	 * value.
 	 */
-	fits(records: Records): boolean {
+	matchesStore(records: SharedRecords): boolean {
 		return this.open(asString(records.get(storeKeys.secretCheck)?.["sealed"]), storeKeys.secretCheck) !== undefined;
 	}
 }
@@ -52,22 +52,22 @@ export class Secret {
  * first balancer creates the file, and stores the check value that later balancers compare with. Error:
  * `ROUTES_SECRET`.
  */
-export async function sharedSecret(path: string, records: Records, random: Random): Promise<Secret> {
+export async function loadSharedSecret(path: string, records: SharedRecords, random: Random): Promise<Secret> {
 	const { secretCheck } = storeKeys;
-	const isFirst = () => records.get(secretCheck) === undefined;
+	const isFirstBalancer = () => records.get(secretCheck) === undefined;
 	const advice = "copy the first balancer's key file to that path";
 
-	const key = (await readKey(path)) ?? (isFirst() ? await createKey(path, random) : undefined);
-	if (key === undefined) throw unusable(`the key file ${path} is missing; ${advice}`);
+	const key = (await readKey(path)) ?? (isFirstBalancer() ? await createKey(path, random) : undefined);
+	if (key === undefined) throw secretError(`the key file ${path} is missing; ${advice}`);
 	const secret = new Secret(key, random);
 
-	if (isFirst()) {
+	if (isFirstBalancer()) {
 		const check = { [secretCheck]: { sealed: secret.seal("", secretCheck) } };
-		await records.update([secretCheck], () => (isFirst() ? check : undefined));
+		await records.update([secretCheck], () => (isFirstBalancer() ? check : undefined));
 	}
 
-	if (!secret.fits(records))
-		throw unusable(
+	if (!secret.matchesStore(records))
+		throw secretError(
 			`the key file ${path} contains a different secret from the one that the other balancers use; ${advice}`,
 		);
 	return secret;
@@ -80,11 +80,11 @@ export async function readKey(path: string): Promise<Uint8Array | undefined> {
 		text = (await readTextFile(path, { maxBytes: 1_024 })).trim();
 	} catch (error) {
 		if (errorCode(error) === "ENOENT") return undefined;
-		throw unusable(`cannot read the key file: ${errorMessage(error)}`);
+		throw secretError(`cannot read the key file: ${errorMessage(error)}`);
 	}
 
 	if (!/^[\w+/-]{43}=?$/.test(text))
-		throw unusable(`the key file ${path} must contain one line with ${secretBytes} bytes in base64`);
+		throw secretError(`the key file ${path} must contain one line with ${secretBytes} bytes in base64`);
 	return Buffer.from(text, "base64");
 }
 
@@ -97,12 +97,12 @@ async function createKey(path: string, random: Random): Promise<Uint8Array | und
 		await link(staged.temporary, path).finally(staged.discard);
 		await staged.settle();
 	} catch (error) {
-		if (errorCode(error) !== "EEXIST") throw unusable(`cannot create the key file ${path}: ${errorMessage(error)}`);
+		if (errorCode(error) !== "EEXIST") throw secretError(`cannot create the key file ${path}: ${errorMessage(error)}`);
 	}
 
 	return readKey(path);
 }
 
-function unusable(message: string): DiscoError {
+function secretError(message: string): DiscoError {
 	return new DiscoError("ROUTES_SECRET", message);
 }

@@ -1,16 +1,16 @@
 import { basename } from "node:path";
 import { DiscoError } from "../../../lib/errors.ts";
 import { asString } from "../../../lib/json/json-object.ts";
-import type { Copies, SharedKey } from "./copies.ts";
+import type { LocalCopies, SharedKey } from "./copies.ts";
 import type { Secret } from "./secret.ts";
-import type { Changes, Records } from "./store.ts";
+import type { RecordChanges, SharedRecords } from "./store.ts";
 
 /** Everything that is needed to read and write the private keys that all balancers share. */
 export interface KeySharing {
-	readonly records: Records;
+	readonly records: SharedRecords;
 	readonly secret: Secret;
 	/** This balancer's decrypted copies on disk. */
-	readonly copies: Copies<SharedKey>;
+	readonly copies: LocalCopies<SharedKey>;
 }
 
 /** Describes one of the shared private keys: that of the local CA, or that of the ACME account. */
@@ -58,7 +58,7 @@ export function sharedKeyChanges(
 	{ publicPart, privateKey }: SharedKey,
 	secret: Secret,
 	fields: object = {},
-): Changes {
+): RecordChanges {
 	return {
 		[key]: { ...fields, publicPart, sealed: secret.seal(privateKey, key + publicPart) },
 		...(publishedAt === undefined ? {} : { [publishedAt]: publicPart }),

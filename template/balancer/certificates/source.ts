@@ -2,20 +2,20 @@ import type { KeySharing } from "./shared-key.ts";
 import type { HostCertificate } from "./types.ts";
 
 /** The result of looking up a host in one source: its certificate, a problem, or both. */
-export interface Finding {
+export interface CertificateLookup {
 	readonly certificate?: HostCertificate | undefined;
 	readonly problem?: string | undefined;
 }
 
 /** Obtains and renews certificates from one CA: disco's local CA, or an ACME CA. */
-export interface Source {
+export interface CertificateSource {
 	/**
 	 * Registers that a host needs a certificate, and returns what is available now. The source obtains and renews the
 	 * certificate in the background until `release` is called. Repeated calls for the same host are fine.
 	 */
-	take(host: string, nowMs: number): Finding;
+	acquire(host: string, nowMs: number): CertificateLookup;
 	/** Stops obtaining and renewing a certificate for a host. */
-	drop(host: string): void;
+	release(host: string): void;
 	/**
 	 * Does any background work that is due. Calls never overlap. `sharing` is undefined until the KV records have been
 	 * read and the secret that decrypts them has been loaded.

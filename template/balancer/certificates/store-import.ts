@@ -4,7 +4,7 @@ import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { shortHash } from "./copies.ts";
 import { type CommandDependencies, commandStore } from "./renewal-requests.ts";
-import { readKey, Secret, sharedSecret } from "./secret.ts";
+import { readKey, Secret, loadSharedSecret } from "./secret.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
@@ -32,7 +32,7 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 	const keyFile = await chooseKeyFile(keyFiles, store, random);
 	if (dry) return;
 
-	const secret = await openSecret(keyFile, store, random);
+	const secret = await loadSecret(keyFile, store, random);
 	const written: Record<string, number> = {};
 	try {
 		for (const { pem, notAfterMs } of certificates) {
@@ -61,13 +61,13 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
  * which to create one.
  */
 async function chooseKeyFile(paths: readonly string[], store: Store, random: Random): Promise<string> {
-	const isFirst = store.get(storeKeys.secretCheck) === undefined;
+	const isStoreEmpty = store.get(storeKeys.secretCheck) === undefined;
 	const reasons: string[] = [];
 
 	for (const path of paths.filter((each) => existsSync(each))) {
 		try {
 			const key = await readKey(path);
-			if (key !== undefined && (isFirst || new Secret(key, random).fits(store))) return path;
+			if (key !== undefined && (isStoreEmpty || new Secret(key, random).matchesStore(store))) return path;
 			reasons.push(`${path} contains a different secret from the one that the balancers use`);
 		} catch (error) {
 			reasons.push(errorMessage(error));
@@ -76,7 +76,7 @@ async function chooseKeyFile(paths: readonly string[], store: Store, random: Ran
 
 	// The balancer in the disco-all image does not create its key file until it has a route, so the import may have to
 	// create it.
-	const newPath = isFirst && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
+	const newPath = isStoreEmpty && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
 	if (newPath !== undefined) return newPath;
 
 	const reason = reasons.join("; ") || `no key file found at ${paths.join(" or ")}`;
@@ -90,10 +90,10 @@ async function chooseKeyFile(paths: readonly string[], store: Store, random: Ran
  * Loads or creates the secret. If root creates the key file, the file is given to the owner of its directory, because
  * the balancer may not run as root.
  */
-async function openSecret(path: string, store: Store, random: Random): Promise<Secret> {
+async function loadSecret(path: string, store: Store, random: Random): Promise<Secret> {
 	const isNew = !existsSync(path);
 	try {
-		return await sharedSecret(path, store, random);
+		return await loadSharedSecret(path, store, random);
 	} finally {
 		if (isNew && existsSync(path) && process.getuid?.() === 0) {
 			const { uid, gid } = statSync(dirname(path));

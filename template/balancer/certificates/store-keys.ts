@@ -31,7 +31,7 @@ export const storeKeys = {
 	challenges: `${watched}challenges/`,
 	/** Only the balancer that holds this lock orders certificates. */
 	lock: `${routeKeys.state}lock`,
-	limits: (ca: string) => `${watched}limits/${ca}`,
-	host: (host: string, ca: string) => `${watched}hosts/${host}/${ca}`,
-	certificate: (host: string, ca: string) => `${routeKeys.state}certificates/${host}/${ca}`,
+	limits: (caHash: string) => `${watched}limits/${caHash}`,
+	host: (host: string, caHash: string) => `${watched}hosts/${host}/${caHash}`,
+	certificate: (host: string, caHash: string) => `${routeKeys.state}certificates/${host}/${caHash}`,
 } as const;

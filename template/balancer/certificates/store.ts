@@ -6,10 +6,10 @@ import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies } from "./types.ts";
 
 /** New values by key. Objects are stored as JSON, and undefined deletes a key. */
-export type Changes = Readonly<Record<string, object | string | undefined>>;
+export type RecordChanges = Readonly<Record<string, object | string | undefined>>;
 
 /** The JSON records in the KV store through which balancers share their certificate state. */
-export interface Records {
+export interface SharedRecords {
 	/** Returns a record as it was last seen. A value that is not a JSON object is treated as an empty object. */
 	get(key: string): JsonObject | undefined;
 	keys(): Iterable<string>;
@@ -18,7 +18,7 @@ export interface Records {
 	 * If another balancer changes one of the keys in between, the whole update is retried. Returns whether anything was
 	 * written.
 	 */
-	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean>;
+	update(keys: readonly string[], change: () => RecordChanges | undefined): Promise<boolean>;
 }
 
 interface Entry {
@@ -29,7 +29,7 @@ interface Entry {
 const attemptsMax = 5;
 
 /** Watches and updates the shared records in the KV store. */
-export class Store implements Records {
+export class Store implements SharedRecords {
 	readonly #deps: Omit<CertificateDependencies, "log">;
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
@@ -40,7 +40,7 @@ export class Store implements Records {
 	readonly #touched = new Set<string>();
 	/** The last update. Updates run one at a time, in order. */
 	#queue: Promise<unknown> = Promise.resolve();
-	#isRead = false;
+	#isLoaded = false;
 	#problem: string | undefined;
 
 	constructor(deps: Omit<CertificateDependencies, "log">, signal: AbortSignal) {
@@ -52,8 +52,8 @@ export class Store implements Records {
 	 * Whether the records have been loaded from the agent. Until then, `get` returns undefined even for records that
 	 * exist.
 	 */
-	get isRead(): boolean {
-		return this.#isRead;
+	get isLoaded(): boolean {
+		return this.#isLoaded;
 	}
 
 	/** Why the records cannot be read from the agent at the moment. */
@@ -83,8 +83,8 @@ export class Store implements Records {
 			this.#problem = undefined;
 
 			const hasChanged = this.#replaceEntries(response.value, response.index);
-			if (hasChanged || !this.#isRead) {
-				this.#isRead = true;
+			if (hasChanged || !this.#isLoaded) {
+				this.#isLoaded = true;
 				onChange();
 			}
 			return response;
@@ -100,7 +100,7 @@ export class Store implements Records {
 	}
 
 	/** Fetches the value of a key from the agent, for keys outside the watched prefix. */
-	async text(key: string): Promise<string | undefined> {
+	async fetchText(key: string): Promise<string | undefined> {
 		const { value } = await this.#deps.client.kv.get(key, { signal: this.#signal });
 		return value && kvText(value);
 	}
@@ -111,14 +111,14 @@ export class Store implements Records {
 		return value;
 	}
 
-	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
+	update(keys: readonly string[], change: () => RecordChanges | undefined): Promise<boolean> {
 		const run = () => this.#update(keys, change).finally(this.#deps.onChange);
 		const result = this.#queue.then(run, run);
 		this.#queue = result;
 		return result;
 	}
 
-	async #update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
+	async #update(keys: readonly string[], change: () => RecordChanges | undefined): Promise<boolean> {
 		const { client } = this.#deps;
 		const signal = this.#signal;
 
@@ -151,7 +151,7 @@ export class Store implements Records {
 	 * Builds the transaction operation for one change. Only watched keys use check-and-set, because only their indexes
 	 * are known.
 	 */
-	#toOperation(key: string, content: Changes[string]): TxnKvOperation {
+	#toOperation(key: string, content: RecordChanges[string]): TxnKvOperation {
 		const index = this.#entries.get(key)?.index ?? 0;
 		const isWatched = key.startsWith(storeKeys.watched);
 

@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { asList, asObject, asString } from "../../../lib/json/json-object.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
-import { type ImportedCertificate, importedCertificate } from "./imported.ts";
+import { type ImportedCertificate, parseImportedCertificate } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";
 import { checkedPem, formatUtcTime } from "./pair.ts";
 import { parsePemFile } from "./pem-file.ts";
@@ -59,7 +59,7 @@ function parseCertificateEntry(entry: unknown, nowMs: number): ImportedCertifica
 	if (key === undefined) throw new Error("its private key is missing or damaged");
 
 	if (/\(STAGING\)|Fake LE /.test(leaf.issuer)) throw new Error("it is from a staging CA, which browsers do not trust");
-	const certificate = importedCertificate(checkedPem(chain, key));
+	const certificate = parseImportedCertificate(checkedPem(chain, key));
 	const notBeforeMs = Date.parse(leaf.validFrom);
 	if (certificate.notAfterMs <= nowMs) throw new Error(`it expired on ${formatUtcTime(certificate.notAfterMs)}`);
 	if (nowMs < notBeforeMs) throw new Error(`it is not valid before ${formatUtcTime(notBeforeMs)}`);

@@ -99,7 +99,7 @@ export interface Certificates {
 	 * Sets the hosts and wildcards that need a certificate. Certificates that are already available appear in `state`
 	 * immediately.
 	 */
-	want(hosts: ReadonlySet<string>): void;
+	setHosts(hosts: ReadonlySet<string>): void;
 	state(): CertificateState;
 	close(): Promise<void>;
 }

@@ -25,10 +25,10 @@ export class UserDirectory {
 	readonly #dir: string;
 	readonly #deps: Pick<CertificateDependencies, "clock" | "log">;
 	#files = new Map<string, VersionedFile>();
-	#found: UserPairs = { pairs: new Map(), problems: new Map() };
+	#current: UserPairs = { pairs: new Map(), problems: new Map() };
 	/** Pairs that are still in use even though their files are now broken. */
 	#retained = new Set<UserPair>();
-	#problem: string | undefined;
+	#dirProblem: string | undefined;
 	#fileProblem: string | undefined;
 
 	constructor(dir: string, deps: Pick<CertificateDependencies, "clock" | "log">) {
@@ -41,7 +41,7 @@ export class UserDirectory {
 	 * belong to any of them.
 	 */
 	get problem(): string | undefined {
-		return this.#problem ?? this.#fileProblem;
+		return this.#dirProblem ?? this.#fileProblem;
 	}
 
 	/**
@@ -49,7 +49,7 @@ export class UserDirectory {
 	 * expires last, and has the longest chain.
 	 */
 	find(host: string, nowMs: number): { readonly pair: UserPair | undefined; readonly problem: string | undefined } {
-		const { pairs, problems } = this.#found;
+		const { pairs, problems } = this.#current;
 		const wildcard = wildcardForHost(host) ?? "";
 		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
 		const validPair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
@@ -66,15 +66,15 @@ export class UserDirectory {
 
 	/** Reads the files that have changed. If the directory cannot be read, its certificates are kept. */
 	async scan(): Promise<void> {
-		const previousProblem = this.#problem;
+		const previousProblem = this.#dirProblem;
 		const versions = new Map<string, string>();
 
 		try {
 			await inSlices(listFileVersions(this.#dir, 0, { versions, entries: 0 }), this.#deps.clock);
-			this.#problem = undefined;
+			this.#dirProblem = undefined;
 		} catch (error) {
-			this.#problem = `cannot read the -certificates directory: ${errorMessage(error)}`;
-			if (this.#problem !== previousProblem) this.#deps.log.error(this.#problem);
+			this.#dirProblem = `cannot read the -certificates directory: ${errorMessage(error)}`;
+			if (this.#dirProblem !== previousProblem) this.#deps.log.error(this.#dirProblem);
 			return;
 		}
 
@@ -82,7 +82,7 @@ export class UserDirectory {
 		if (versions.size === this.#files.size && [...versions].every(isSame)) return;
 
 		const files = await inSlices(this.#readChanged(versions), this.#deps.clock);
-		this.#found = this.#merge(await inSlices(pairFiles(files), this.#deps.clock), files);
+		this.#current = this.#merge(await inSlices(pairFiles(files), this.#deps.clock), files);
 		this.#files = files;
 		const broken = [...files].find(([, { problem }]) => problem !== undefined);
 		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
@@ -121,7 +121,7 @@ export class UserDirectory {
 	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
 		const pairs = new Map(next.pairs);
 		this.#retained = new Set();
-		for (const [name, previous] of this.#found.pairs) {
+		for (const [name, previous] of this.#current.pairs) {
 			const isBroken = ({ path }: UserPair) => next.problems.has(name) || files.get(path)?.problem !== undefined;
 			if (pairs.has(name) || !previous.some(isBroken)) continue;
 			pairs.set(name, previous);
@@ -129,7 +129,7 @@ export class UserDirectory {
 		}
 
 		for (const [name, problem] of next.problems) {
-			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem)
+			if (!next.pairs.has(name) && this.#current.problems.get(name) !== problem)
 				this.#deps.log.warn(problem, { host: name });
 		}
 

@@ -175,7 +175,7 @@ test("a balancer has nothing before its start, and reports a file that has expir
 		onChange() {},
 	});
 
-	certificates.want(new Set(["shop.example.com"]));
+	certificates.setHosts(new Set(["shop.example.com"]));
 	expect(certificates.state()).toEqual({ certificates: new Map(), problems: new Map(), thumbprint: undefined });
 	await certificates.start();
 	void certificates.run(new AbortController().signal);

@@ -35,10 +35,10 @@ const chainLengthMax = 8;
 const chainsPerCheck = 32;
 
 // Exporting keys and checking chains are slow, so the results are cached for files that have not changed.
-const publicKeys = new WeakMap<KeyObject | X509Certificate, string>();
+const publicKeyCache = new WeakMap<KeyObject | X509Certificate, string>();
 const pemCache = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
 /** For each leaf certificate, the PEM text (chain and key) that OpenSSL has accepted. */
-const accepted = new WeakMap<X509Certificate, string>();
+const acceptedPems = new WeakMap<X509Certificate, string>();
 
 /**
  * Finds the private key and the chain for each certificate in the user's files, which are passed by path. Keys are
@@ -55,13 +55,13 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 
 	// Have OpenSSL check the new candidates in batches. Only if a batch is rejected are its candidates checked one by
 	// one.
-	const unchecked = candidates.filter(({ leaf, pem }) => accepted.get(leaf) !== pem);
+	const unchecked = candidates.filter(({ leaf, pem }) => acceptedPems.get(leaf) !== pem);
 	while (unchecked.length > 0) {
 		const batch = unchecked.splice(0, chainsPerCheck);
 		const areAllUsable = opensslRejection(batch.map(({ pem }) => pem)) === undefined;
 		for (const { path, leaf, pem } of batch) {
 			const rejection = areAllUsable ? undefined : opensslRejection([pem]);
-			if (rejection === undefined) accepted.set(leaf, pem);
+			if (rejection === undefined) acceptedPems.set(leaf, pem);
 			else reject(path, leaf, rejection);
 			yield;
 		}
@@ -69,7 +69,7 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 
 	const pairs = new Map<string, UserPair[]>();
 	for (const { path, leaf, pem } of candidates) {
-		if (accepted.get(leaf) !== pem) continue;
+		if (acceptedPems.get(leaf) !== pem) continue;
 		const notBeforeMs = Date.parse(leaf.validFrom);
 		const certificate = { source: "file", pem, notBeforeMs, notAfterMs: Date.parse(leaf.validTo) } as const;
 		for (const name of certificateNames(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
@@ -84,16 +84,16 @@ function* findCandidates(
 	files: ReadonlyMap<string, PemFile>,
 	reject: (path: string, leaf: X509Certificate, reason: string) => void,
 ): Steps<readonly Candidate[]> {
-	const caCerts = new Map<string, X509Certificate[]>();
+	const caCertsByDir = new Map<string, X509Certificate[]>();
 	for (const [path, file] of files) {
-		for (const certificate of file.certificates) if (certificate.ca) append(caCerts, dirname(path), certificate);
+		for (const certificate of file.certificates) if (certificate.ca) append(caCertsByDir, dirname(path), certificate);
 		yield;
 	}
 
 	// Building the index exports every key, so do it only if a certificate's key is not in its own file.
 	let index: ReadonlyMap<string, KeyObject> | undefined;
-	function* findKey(leaf: X509Certificate, [ownKey]: readonly KeyObject[]): Steps<KeyObject> {
-		if (ownKey !== undefined && leaf.checkPrivateKey(ownKey)) return ownKey;
+	function* findKey(leaf: X509Certificate, [keyInSameFile]: readonly KeyObject[]): Steps<KeyObject> {
+		if (keyInSameFile !== undefined && leaf.checkPrivateKey(keyInSameFile)) return keyInSameFile;
 
 		index ??= yield* indexKeys(files);
 		const key = index.get(publicKeyText(leaf));
@@ -104,7 +104,7 @@ function* findCandidates(
 	const candidates: Candidate[] = [];
 	for (const [path, { certificates, keys }] of files) {
 		// A file with several certificates contains its own chain. Otherwise, look for the issuers in the same directory.
-		const issuers = certificates.length > 1 ? certificates : (caCerts.get(dirname(path)) ?? []);
+		const issuers = certificates.length > 1 ? certificates : (caCertsByDir.get(dirname(path)) ?? []);
 		for (const leaf of certificates) {
 			if (certificateNames(leaf).length === 0) continue;
 			try {
@@ -161,11 +161,11 @@ function cachedPem(leaf: X509Certificate, certificates: readonly X509Certificate
 }
 
 function publicKeyText(source: KeyObject | X509Certificate): string {
-	let text = publicKeys.get(source);
+	let text = publicKeyCache.get(source);
 	if (text === undefined) {
 		const key = "publicKey" in source ? source.publicKey : createPublicKey(source);
 		text = key.export({ type: "spki", format: "der" }).toString("base64");
-		publicKeys.set(source, text);
+		publicKeyCache.set(source, text);
 	}
 	return text;
 }

@@ -10,8 +10,8 @@ import {
 	type ZoneEntry,
 } from "./host-records.ts";
 import { allPages, cachedBriefly, request } from "./http-api.ts";
-import { fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
-import { publicServer } from "./name-servers.ts";
+import { fromZoneText, normalizeDnsName, type RecordType, toZoneText } from "./message.ts";
+import { publicNameServer } from "./name-servers.ts";
 import {
 	DnsError,
 	type DnsProvider,
@@ -28,11 +28,11 @@ const recordsPageSize = 2_000;
 /** Cloudflare's value for an automatic TTL, which is the only TTL that proxied records can have. */
 const automaticTtl = 1;
 /** Cloudflare's error codes for adding a record that already exists. */
-const existsCodes = [81_057, 81_058];
+const alreadyExistsCodes = [81_057, 81_058];
 /** Cloudflare's error code for deleting a record that does not exist. */
-const goneCodes = [81_044];
+const notFoundCodes = [81_044];
 /** Cloudflare returns this code, with status 400, for a malformed credential. */
-const malformedCode = 6_003;
+const malformedCredentialCode = 6_003;
 /** The window of Cloudflare's rate limit. */
 const rateLimitWindowMs = 5 * 60_000;
 /** How long we assume propagation takes, because Cloudflare does not report when all its locations have a record. */
@@ -49,7 +49,7 @@ export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvid
 				id: requireField(each, "id"),
 				name: domainToASCII(requireField(each, "name")),
 				status: asString(each["status"]) ?? "active",
-				servers: asList(each["name_servers"]).map((name) => publicServer(plainName(String(name)), deps)),
+				servers: asList(each["name_servers"]).map((name) => publicNameServer(normalizeDnsName(String(name)), deps)),
 			})),
 	);
 
@@ -81,14 +81,14 @@ export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvid
 				content: toZoneText(record),
 				ttl: ttlSeconds,
 			});
-			await callApi({ method: "POST", path: recordsPath(zone), body, harmless: existsCodes }, deps);
+			await callApi({ method: "POST", path: recordsPath(zone), body, ignoredCodes: alreadyExistsCodes }, deps);
 			const addedMs = clock.monotonicMs();
 			return { hasPropagated: async () => clock.monotonicMs() >= addedMs + propagationMs };
 		},
 		async remove(zone, { name, type, value }) {
 			for (const { id } of (await listRecords(zone, name, type)).filter((each) => each.value === value))
 				await callApi(
-					{ method: "DELETE", path: `${recordsPath(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes },
+					{ method: "DELETE", path: `${recordsPath(zone)}/${encodeURIComponent(id)}`, ignoredCodes: notFoundCodes },
 					deps,
 				);
 		},
@@ -118,12 +118,12 @@ function toZoneEntry(item: JsonObject): ZoneEntry {
 function recordsToCreate({ host, add, remove }: HostChange): readonly object[] {
 	const addresses = host.records.filter(isAddress);
 	const wasProxied = addresses.length > 0 ? addresses.some(({ isProxied }) => isProxied) : host.isBelowProxy === true;
-	const annotated = [...remove, ...addresses].filter(({ notes = {} }) => Object.keys(notes).length > 0);
+	const recordsWithNotes = [...remove, ...addresses].filter(({ notes = {} }) => Object.keys(notes).length > 0);
 
 	return add.map((record) => {
 		const proxied = isAddress(record) && wasProxied;
 		const predecessor =
-			annotated.find(({ type }) => type === record.type) ?? annotated.find(({ name }) => name === record.name);
+			recordsWithNotes.find(({ type }) => type === record.type) ?? recordsWithNotes.find(({ name }) => name === record.name);
 
 		return {
 			...predecessor?.notes,
@@ -157,14 +157,14 @@ interface Call {
 	readonly path: string;
 	readonly body?: string;
 	/** The error codes that count as success. */
-	readonly harmless?: readonly unknown[];
+	readonly ignoredCodes?: readonly unknown[];
 }
 
-async function callApi({ method, path, body, harmless = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
+async function callApi({ method, path, body, ignoredCodes = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
 	const { variables, clock } = deps;
 	const base = variables.get("CLOUDFLARE_BASE_URL", "CF_BASE_URL") ?? "https://api.cloudflare.com/client/v4";
-	const isForZones = path.startsWith("/zones?");
-	const headers = { ...authHeaders(isForZones, deps), "Content-Type": "application/json" };
+	const isZoneListing = path.startsWith("/zones?");
+	const headers = { ...authHeaders(isZoneListing, deps), "Content-Type": "application/json" };
 	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, deps);
 
 	const { status } = reply;
@@ -175,7 +175,7 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 	const errors = asList(json["errors"])
 		.flatMap((each) => [each, ...asList(asObject(each)["error_chain"])])
 		.map(asObject);
-	if (errors.some(({ code }) => harmless.includes(code))) return json;
+	if (errors.some(({ code }) => ignoredCodes.includes(code))) return json;
 
 	const reasons = errors.map(({ message, code }) => `${asString(message)} (${asNumber(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
@@ -185,21 +185,21 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 		throw new DnsError(text, retryAtMs);
 	}
 	if (status >= 500) throw outageError(text, clock);
-	if (errors.some(({ code }) => code === malformedCode))
+	if (errors.some(({ code }) => code === malformedCredentialCode))
 		throw new DnsError(
 			`${text}; set CF_DNS_API_TOKEN to a token, CF_DNS_API_TOKEN_FILE to a path, or CF_API_KEY to the global key`,
 		);
 
-	const advice = `; check the token, which needs the permission ${isForZones ? "Zone:Read" : "DNS:Edit"}`;
+	const advice = `; check the token, which needs the permission ${isZoneListing ? "Zone:Read" : "DNS:Edit"}`;
 	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
 
 /**
  * Returns the authentication headers. Listing zones can use a separate token, and the global API key is the fallback.
  */
-function authHeaders(isForZones: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
+function authHeaders(isZoneListing: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
 	const secret = (name: string) => variables.secret(`CLOUDFLARE_${name}`, `CF_${name}`);
-	const token = (isForZones ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");
+	const token = (isZoneListing ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");
 	if (token !== undefined) return { Authorization: `Bearer ${token}` };
 
 	const [email, key] = [variables.get("CLOUDFLARE_EMAIL", "CF_API_EMAIL"), secret("API_KEY")];

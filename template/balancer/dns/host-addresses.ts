@@ -21,7 +21,7 @@ export async function resolveHostAddresses(
 ): Promise<readonly string[] | string> {
 	// Like the system resolver, ignore a hosts file that cannot be read.
 	const lines = (await readFile(hostsFile, "utf8").catch(() => "")).toLowerCase().split("\n");
-	const listed = lines
+	const fromHostsFile = lines
 		.filter((line) => line.includes(host))
 		.map((line) => line.replace(/#.*/s, "").trim().split(/\s+/))
 		.flatMap(([address = "", ...names]) => {
@@ -29,7 +29,7 @@ export async function resolveHostAddresses(
 			const isUsable = isIP(address) !== 0 && !address.includes("%");
 			return isUsable && names.includes(host) ? address : [];
 		});
-	if (listed.length > 0) return listed.slice(0, addressesMax);
+	if (fromHostsFile.length > 0) return fromHostsFile.slice(0, addressesMax);
 
 	const lookups = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
 	const found = lookups.flatMap((each) =>

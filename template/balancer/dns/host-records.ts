@@ -98,17 +98,17 @@ export function hostsFromZoneEntries(
 	};
 
 	return names.map((name) => {
-		const own = [
+		const hostEntries = [
 			...entriesAt(name).filter(({ type }) => type !== "TXT"),
 			...entriesAt(markName(name)).filter(({ type }) => type === "TXT"),
 		];
 		const obstacle = withParents(name).some(isDelegated)
 			? delegatedObstacle
-			: own.find((each) => each.obstacle)?.obstacle;
+			: hostEntries.find((each) => each.obstacle)?.obstacle;
 
 		return {
 			name,
-			records: own.flatMap(({ records }) => records),
+			records: hostEntries.flatMap(({ records }) => records),
 			exists: existing.has(name),
 			obstacle,
 			...(isBelowProxy(name) && { isBelowProxy: true }),
@@ -117,7 +117,7 @@ export function hostsFromZoneEntries(
 }
 
 /** The most records that Cloudflare's free plan accepts in a batch. This many also fit into one DNS message. */
-const changedMax = 200;
+const changedRecordsMax = 200;
 /**
  * The most record values in a batch. Route 53 accepts up to 1,000 values totalling 32,000 characters. It replaces a
  * record set by deleting and recreating it, so existing values count twice.
@@ -127,19 +127,19 @@ const valuesMax = 600;
 /** Splits changes into batches that every provider accepts. */
 export function splitIntoBatches(changes: readonly HostChange[]): (readonly HostChange[])[] {
 	const batches: HostChange[][] = [];
-	let [changed, values] = [0, 0];
+	let [batchRecords, batchValues] = [0, 0];
 
 	for (const change of changes) {
-		const count = change.remove.length + change.add.length;
-		const size = 2 * change.host.records.length + change.add.length;
-		if (batches.length === 0 || changed + count > changedMax || values + size > valuesMax) {
+		const recordCount = change.remove.length + change.add.length;
+		const valueCount = 2 * change.host.records.length + change.add.length;
+		if (batches.length === 0 || batchRecords + recordCount > changedRecordsMax || batchValues + valueCount > valuesMax) {
 			batches.push([]);
-			[changed, values] = [0, 0];
+			[batchRecords, batchValues] = [0, 0];
 		}
 
 		batches.at(-1)?.push(change);
-		changed += count;
-		values += size;
+		batchRecords += recordCount;
+		batchValues += valueCount;
 	}
 
 	return batches;

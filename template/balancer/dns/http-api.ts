@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { exchange, type Reply } from "../../../lib/fetch/exchange.ts";
+import { exchange, type ExchangeResponse } from "../../../lib/fetch/exchange.ts";
 import type { SendOptions } from "../../../lib/fetch/send-request.ts";
 import { DnsError, outageError, type ProviderDependencies } from "./provider.ts";
 
@@ -17,7 +17,7 @@ export async function request(
 	url: URL,
 	options: Pick<SendOptions, "method" | "headers" | "body">,
 	{ variables, clock }: ProviderDependencies,
-): Promise<Reply> {
+): Promise<ExchangeResponse> {
 	// The requests carry credentials, so plain HTTP is allowed only on loopback.
 	if (url.protocol !== "https:" && !/^(?:127[.\d]+|\[::1\]|localhost)$/.test(url.hostname))
 		throw new DnsError(`the API URL for ${url.host} must begin with https://`);

@@ -28,10 +28,10 @@ const updateFlags = 5 << 11;
 const classNone = 254;
 const typeAny = 255;
 /** The names of the response codes, indexed by their number. */
-const codes = "NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE".split(" ");
+const responseCodeNames = "NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE".split(" ");
 
 /** Returns a name in lower case and without a trailing dot. */
-export function plainName(name: string): string {
+export function normalizeDnsName(name: string): string {
 	return name.toLowerCase().replace(/\.$/, "");
 }
 
@@ -97,7 +97,7 @@ export function encodeNameNotInUseCheck(zone: string, name: string): Buffer {
 export function decodeReply(message: Buffer): DnsReply {
 	const { flags = 0, flag_aa: isAuthoritative, answers = [], authorities = [] } = decode(message);
 	const codeNumber = flags & 15;
-	return { code: codes[codeNumber] ?? `code ${codeNumber}`, isAuthoritative, answers, authorities };
+	return { code: responseCodeNames[codeNumber] ?? `code ${codeNumber}`, isAuthoritative, answers, authorities };
 }
 
 /** Returns whether a reply states authoritatively which records a name has. */
@@ -108,7 +108,7 @@ export function isConclusive({ code, isAuthoritative }: DnsReply): boolean {
 /** Returns the values of the answers with this name and type. */
 export function valuesIn({ answers }: DnsReply, name: string, type: RecordType): readonly string[] {
 	return answers.flatMap((each) => {
-		if (each.type !== type || plainName(each.name) !== name) return [];
+		if (each.type !== type || normalizeDnsName(each.name) !== name) return [];
 		return each.type === "TXT" ? [each.data].flat().join("") : fromZoneText(type, each.data);
 	});
 }
@@ -125,7 +125,7 @@ export function toZoneText({ type, value }: DnsRecord): string {
 export function fromZoneText(type: RecordType, text: string): string {
 	if (type !== "TXT") {
 		const address = parseIpAddress(text);
-		return address === undefined ? plainName(text) : formatIpAddress(address);
+		return address === undefined ? normalizeDnsName(text) : formatIpAddress(address);
 	}
 
 	if (!text.startsWith('"')) return text;

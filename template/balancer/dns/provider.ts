@@ -10,7 +10,7 @@ export interface DnsProvider {
 	findZone(name: string): Promise<Zone | undefined>;
 	list(zone: Zone, name: string, type: RecordType): Promise<readonly string[]>;
 	/** Adds a record and keeps the name's other values. Succeeds if the record already exists. */
-	add(zone: Zone, record: DnsRecord): Promise<Change>;
+	add(zone: Zone, record: DnsRecord): Promise<DnsChange>;
 	/** Removes a record and keeps the name's other values. Succeeds if the record is already gone. */
 	remove(zone: Zone, record: DnsRecord): Promise<void>;
 }
@@ -23,10 +23,10 @@ export interface Zone {
 
 export interface NameServer {
 	readonly name: string;
-	ask(name: string, type: RecordType): Promise<DnsReply>;
+	query(name: string, type: RecordType): Promise<DnsReply>;
 }
 
-export interface Change {
+export interface DnsChange {
 	/**
 	 * Returns whether the change has reached all of the provider's locations. A DNS query cannot show that, because an
 	 * anycast name server replies only from the nearest location.

@@ -15,17 +15,17 @@ export type ProviderName = keyof typeof providers;
  */
 export function openProvider(name: ProviderName, deps: ProviderDependencies): DnsProvider & HostProvider {
 	const provider = providers[name](deps);
-	let paused: DnsError | undefined;
+	let pauseError: DnsError | undefined;
 
 	async function guarded<Result>(work: () => Promise<Result>): Promise<Result> {
-		if (deps.clock.nowMs() < (paused?.retryAtMs ?? 0)) throw paused;
+		if (deps.clock.nowMs() < (pauseError?.retryAtMs ?? 0)) throw pauseError;
 
 		try {
 			return await work();
 		} catch (cause) {
 			const retryAtMs = cause instanceof DnsError ? cause.retryAtMs : undefined;
-			const error = new DnsError(`DNS provider ${name}: ${deps.variables.hide(errorMessage(cause))}`, retryAtMs);
-			if ((retryAtMs ?? 0) > (paused?.retryAtMs ?? 0)) paused = error;
+			const error = new DnsError(`DNS provider ${name}: ${deps.variables.redact(errorMessage(cause))}`, retryAtMs);
+			if ((retryAtMs ?? 0) > (pauseError?.retryAtMs ?? 0)) pauseError = error;
 			throw error;
 		}
 	}

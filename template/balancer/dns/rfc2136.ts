@@ -8,11 +8,11 @@ import {
 	encodeQuestion,
 	encodeUpdate,
 	isConclusive,
-	plainName,
+	normalizeDnsName,
 	type RecordType,
 	valuesIn,
 } from "./message.ts";
-import { isDelegation, publicServer, serversMax } from "./name-servers.ts";
+import { isDelegation, publicNameServer, serversMax } from "./name-servers.ts";
 import {
 	DnsError,
 	type DnsProvider,
@@ -24,7 +24,7 @@ import {
 	type Zone,
 } from "./provider.ts";
 import { readPrimaryServer, readTsigKey } from "./rfc2136-settings.ts";
-import { askByTcp } from "./transport.ts";
+import { sendOverTcp } from "./transport.ts";
 import { signMessage, verifyReply } from "./tsig.ts";
 
 const timeoutMs = 10_000;
@@ -36,22 +36,22 @@ const readsMax = 8;
  * because a server with split-horizon DNS may use the key to select its view of the zone.
  */
 export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider {
-	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
+	const query = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
 	const rejectionError = rejectionErrorFactory(deps);
 
 	/** Returns the primary server and the zone's other name servers, all of which must receive a new record. */
 	async function findNameServers(zone: string): Promise<readonly NameServer[]> {
 		const primary = readPrimaryServer(deps.variables);
-		const servers: NameServer[] = [{ name: primary.name, ask }];
+		const servers: NameServer[] = [{ name: primary.name, query }];
 
-		for (const name of valuesIn(await ask(zone, "NS"), zone, "NS").slice(0, serversMax)) {
+		for (const name of valuesIn(await query(zone, "NS"), zone, "NS").slice(0, serversMax)) {
 			// The primary knows a server's addresses only if the server's name is inside the zone.
 			const types = isWithin(name, zone) ? (["A", "AAAA"] as const) : [];
-			const lookups = types.map(async (type) => valuesIn(await ask(name, type), name, type));
+			const lookups = types.map(async (type) => valuesIn(await query(name, type), name, type));
 			const addresses = (await Promise.all(lookups)).flat();
 
-			const isPrimary = [name, ...addresses].includes(plainName(primary.host));
-			if (!isPrimary) servers.push(publicServer(name, deps, addresses));
+			const isPrimary = [name, ...addresses].includes(normalizeDnsName(primary.host));
+			if (!isPrimary) servers.push(publicNameServer(name, deps, addresses));
 		}
 
 		return servers;
@@ -71,23 +71,23 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 	return {
 		async findZone(name) {
 			// Query the SOA record of the name, and then of each parent, until a reply names the zone.
-			for (let rest = name; rest !== ""; rest = rest.replace(/^[^.]*\.?/, "")) {
-				const reply = await ask(rest, "SOA");
+			for (let candidate = name; candidate !== ""; candidate = candidate.replace(/^[^.]*\.?/, "")) {
+				const reply = await query(candidate, "SOA");
 
 				// For an alias, the reply describes the zone of the alias's target, so continue with the parent.
-				if (valuesIn(reply, rest, "CNAME").length > 0) continue;
+				if (valuesIn(reply, candidate, "CNAME").length > 0) continue;
 				if (!["NOERROR", "NXDOMAIN", "REFUSED", "NOTAUTH"].includes(reply.code))
-					throw rejectionError(reply, `a query for ${rest}`);
+					throw rejectionError(reply, `a query for ${candidate}`);
 				if (!isConclusive(reply)) return undefined;
 
 				const soa = [...reply.answers, ...reply.authorities].find(({ type }) => type === "SOA");
-				const zone = plainName(soa?.name ?? "");
+				const zone = normalizeDnsName(soa?.name ?? "");
 				if (isWithin(name, zone)) return { id: zone, name: zone, servers: await findNameServers(zone) };
 			}
 			return undefined;
 		},
 		async list(_zone, name, type) {
-			const reply = await ask(name, type);
+			const reply = await query(name, type);
 			if (!isConclusive(reply)) throw rejectionError(reply, `a query for ${name}, with no authoritative answer`);
 			return valuesIn(reply, name, type);
 		},
@@ -123,23 +123,23 @@ async function readHost(zone: Zone, name: string, deps: ProviderDependencies): P
 	const read = async (owner: string, type: RecordType) =>
 		recordsIn(await send(encodeQuestion(owner, type), deps), owner, type);
 
-	const host = { name, records: [], exists: false, obstacle: undefined };
+	const emptyHost = { name, records: [], exists: false, obstacle: undefined };
 	const reply = await send(encodeQuestion(name, "A"), deps);
-	if (isDelegation(reply, zone)) return { ...host, obstacle: delegatedObstacle };
+	if (isDelegation(reply, zone)) return { ...emptyHost, obstacle: delegatedObstacle };
 
 	const addressRecords = [...recordsIn(reply, name, "A"), ...recordsIn(reply, name, "CNAME")];
 	const marks = (await read(markName(name), "TXT")).filter(({ value }) => value.startsWith(markPrefix));
-	if (reply.code === "NXDOMAIN" && addressRecords.length === 0) return { ...host, records: marks };
+	if (reply.code === "NXDOMAIN" && addressRecords.length === 0) return { ...emptyHost, records: marks };
 
 	const records = [...marks, ...addressRecords, ...(await read(name, "AAAA"))];
 	// In two cases the name itself must exist: if it has our ownership mark, and if it has no addresses although the
 	// reply was not NXDOMAIN.
-	if (marks.length > 0 || records.length === 0) return { ...host, records, exists: true };
+	if (marks.length > 0 || records.length === 0) return { ...emptyHost, records, exists: true };
 
 	// The addresses may come from a wildcard, so check whether the name itself exists.
 	const existenceReply = await send(encodeNameNotInUseCheck(zone.name, name), deps);
-	if (existenceReply.code === "YXDOMAIN") return { ...host, records, exists: true };
-	if (existenceReply.code === "NOERROR") return host;
+	if (existenceReply.code === "YXDOMAIN") return { ...emptyHost, records, exists: true };
+	if (existenceReply.code === "NOERROR") return emptyHost;
 	throw rejectionError(existenceReply, `an empty update; check that the key may change ${zone.name}`);
 }
 
@@ -152,7 +152,7 @@ function rejectionErrorFactory({ variables }: ProviderDependencies) {
 async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies): Promise<DnsReply> {
 	const [primary, key] = [readPrimaryServer(variables), readTsigKey(variables)];
 	const signed = key && { key, ...signMessage(unsigned, key, clock.nowMs()) };
-	const bytes = await askByTcp({ ...primary, timeoutMs }, signed?.message ?? unsigned).catch((error: unknown) => {
+	const bytes = await sendOverTcp({ ...primary, timeoutMs }, signed?.message ?? unsigned).catch((error: unknown) => {
 		throw outageError(`cannot reach ${primary.name} over TCP: ${errorMessage(error) || errorCode(error)}`, clock);
 	});
 

@@ -7,8 +7,8 @@ import {
 	type ZoneEntry,
 } from "./host-records.ts";
 import { allPages, cachedBriefly } from "./http-api.ts";
-import { type DnsRecord, fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
-import { publicServer } from "./name-servers.ts";
+import { type DnsRecord, fromZoneText, normalizeDnsName, type RecordType, toZoneText } from "./message.ts";
+import { publicNameServer } from "./name-servers.ts";
 import {
 	DnsError,
 	type DnsProvider,
@@ -28,12 +28,12 @@ const attemptsMax = 3;
 export function route53(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
 	// Changes are sent one at a time, because each one reads a record set and then replaces it.
-	const changes = new InOrder();
+	const changeQueue = new InOrder();
 
 	const list = async (id: string, name: string, type: RecordType) =>
-		(await readSet(id, name, type, deps)).texts.map((text) => fromZoneText(type, text));
+		(await readRecordSet(id, name, type, deps)).texts.map((text) => fromZoneText(type, text));
 	const zones = cachedBriefly(clock, async () =>
-		(await hostedZones(deps)).map(({ id, name }) => ({
+		(await listHostedZones(deps)).map(({ id, name }) => ({
 			id,
 			name,
 			servers: cachedBriefly(clock, () => list(id, name, "NS")),
@@ -45,16 +45,16 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 			const [zone, duplicate] = innermostZones(await zones(), name);
 			if (duplicate !== undefined)
 				throw new DnsError(`several public zones are named ${duplicate.name}; set AWS_HOSTED_ZONE_ID`);
-			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicServer(each, deps)) };
+			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicNameServer(each, deps)) };
 		},
 		list: ({ id }, name, type) => list(id, name, type),
 		readHosts: async (zone, names) => hostsFromZoneEntries(zone, await listZone(zone, deps), names),
 		async changeHosts({ id }, hosts) {
-			await changes.run(() => sendSteps(id, hosts.map(formatHostSteps).join(""), deps));
+			await changeQueue.run(() => sendChangeBatch(id, hosts.map(formatHostChanges).join(""), deps));
 		},
 		async add(zone, record) {
 			const shouldExist = true;
-			const id = await changes.run(() => changeRecord(zone, record, shouldExist, deps));
+			const id = await changeQueue.run(() => changeRecord(zone, record, shouldExist, deps));
 
 			return {
 				async hasPropagated() {
@@ -66,12 +66,12 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 		},
 		async remove(zone, record) {
 			const shouldExist = false;
-			await changes.run(() => changeRecord(zone, record, shouldExist, deps));
+			await changeQueue.run(() => changeRecord(zone, record, shouldExist, deps));
 		},
 	};
 }
 
-async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zone, "servers">[]> {
+async function listHostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zone, "servers">[]> {
 	const configuredId = deps.variables.get("AWS_HOSTED_ZONE_ID");
 	if (configuredId !== undefined) {
 		// The records at the zone's apex are listed first, so the first one carries the zone's name.
@@ -99,7 +99,7 @@ async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zo
  * Returns the TTL and the values of the record set with this name and type. The API cannot fetch one set; it only
  * starts a listing there. If the set does not exist, the API returns the next one, so the result must be checked.
  */
-async function readSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
+async function readRecordSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
 	const query = new URLSearchParams({ name: apiName(name), type, maxitems: "1" });
 	const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
 	const set = findElements(page, "ResourceRecordSet").find(
@@ -131,22 +131,22 @@ function parseRecordSet(set: Xml) {
 async function changeRecord(
 	{ id }: Zone,
 	record: DnsRecord,
-	isWanted: boolean,
+	shouldExist: boolean,
 	deps: ProviderDependencies,
 ): Promise<string | undefined> {
 	const { name, type, value } = record;
 	for (let attempt = 1; ; attempt++) {
-		const { ttl, texts } = await readSet(id, name, type, deps);
+		const { ttl, texts } = await readRecordSet(id, name, type, deps);
 		const others = texts.filter((text) => fromZoneText(type, text) !== value);
 		const exists = others.length < texts.length;
-		if (exists === isWanted) return undefined;
+		if (exists === shouldExist) return undefined;
 
-		const head = formatSetHead(record, ttl);
-		const steps =
-			formatStep("DELETE", head, texts) +
-			formatStep("CREATE", head, isWanted ? [...others, toZoneText(record)] : others);
+		const setHeader = formatSetHeader(record, ttl);
+		const changesXml =
+			formatChange("DELETE", setHeader, texts) +
+			formatChange("CREATE", setHeader, shouldExist ? [...others, toZoneText(record)] : others);
 		try {
-			return await sendSteps(id, steps, deps);
+			return await sendChangeBatch(id, changesXml, deps);
 		} catch (error) {
 			if (!(error instanceof RejectedChangeError) || attempt === attemptsMax) throw error;
 		}
@@ -180,44 +180,44 @@ function parseZoneEntry(xml: Xml): ZoneEntry {
  * Returns the `<Change>` elements that replace each changed record set of a host. The CNAME set comes first, because no
  * address record can be created while a CNAME exists.
  */
-function formatHostSteps({ host, remove, add }: HostChange): string {
-	const steps = (["CNAME", "TXT", "A", "AAAA"] as const).map((type) => {
+function formatHostChanges({ host, remove, add }: HostChange): string {
+	const changesXml = (["CNAME", "TXT", "A", "AAAA"] as const).map((type) => {
 		const isOfType = (record: DnsRecord) => record.type === type;
 		const changed = [...remove, ...add].find(isOfType);
 		if (changed === undefined) return "";
 
 		const { ttl = "", texts = [] } = host.records.find(isOfType)?.set ?? {};
-		const kept = texts.filter(
+		const remainingTexts = texts.filter(
 			(text) => !remove.some((each) => isOfType(each) && each.value === fromZoneText(type, text)),
 		);
-		const wanted = [...kept, ...add.filter(isOfType).map(toZoneText)];
+		const newTexts = [...remainingTexts, ...add.filter(isOfType).map(toZoneText)];
 
 		// The set gets our TTL if we add a value, and otherwise keeps its own.
 		const newTtl = add.some(isOfType) ? String(ttlSeconds) : ttl;
 		return (
-			formatStep("DELETE", formatSetHead(changed, ttl), texts) +
-			formatStep("CREATE", formatSetHead(changed, newTtl), wanted)
+			formatChange("DELETE", formatSetHeader(changed, ttl), texts) +
+			formatChange("CREATE", formatSetHeader(changed, newTtl), newTexts)
 		);
 	});
-	return steps.join("");
+	return changesXml.join("");
 }
 
 /** Sends `<Change>` elements for a zone as one atomic batch. Returns the ID of the change. */
-async function sendSteps(id: string, steps: string, deps: ProviderDependencies): Promise<string> {
-	const batch = `<ChangeBatch><Changes>${steps}</Changes></ChangeBatch>`;
+async function sendChangeBatch(id: string, changesXml: string, deps: ProviderDependencies): Promise<string> {
+	const batch = `<ChangeBatch><Changes>${changesXml}</Changes></ChangeBatch>`;
 	return parseId(
 		requiredText(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"),
 	);
 }
 
-function formatSetHead({ name, type }: DnsRecord, ttl: string): string {
+function formatSetHeader({ name, type }: DnsRecord, ttl: string): string {
 	return textElement("Name", apiName(name)) + textElement("Type", type) + textElement("TTL", ttl);
 }
 
-function formatStep(action: string, head: string, texts: readonly string[]): string {
+function formatChange(action: string, setHeader: string, texts: readonly string[]): string {
 	if (texts.length === 0) return "";
 	const values = texts.map((text) => `<ResourceRecord>${textElement("Value", text)}</ResourceRecord>`).join("");
-	const set = `<ResourceRecordSet>${head}<ResourceRecords>${values}</ResourceRecords></ResourceRecordSet>`;
+	const set = `<ResourceRecordSet>${setHeader}<ResourceRecords>${values}</ResourceRecords></ResourceRecordSet>`;
 	return `<Change><Action>${action}</Action>${set}</Change>`;
 }
 
@@ -232,7 +232,7 @@ function apiName(name: string): string {
 }
 
 function readName(xml: Xml): string {
-	return plainName(requiredText(xml, "Name").replace("\\052", "*"));
+	return normalizeDnsName(requiredText(xml, "Name").replace("\\052", "*"));
 }
 
 function requiredText(xml: Xml, name: string): string {

@@ -5,7 +5,7 @@ import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
 import { headerBytes } from "./message.ts";
 
 /** The DNS server to send a message to. */
-export interface Peer {
+export interface DnsEndpoint {
 	readonly host: string;
 	readonly port: number;
 	readonly timeoutMs: number;
@@ -15,7 +15,7 @@ const replyFlag = 0x8000;
 const truncatedFlag = 0x0200;
 
 /** Sends a DNS message on its own connection, and returns the reply. */
-export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Promise<Buffer> {
+export function sendOverTcp({ host, port, timeoutMs }: DnsEndpoint, message: Buffer): Promise<Buffer> {
 	return withTimeout(timeoutMs, async (signal) => {
 		const socket = connect({ host, port, signal });
 		// Over TCP, each message is preceded by its length in two bytes.
@@ -36,11 +36,11 @@ export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Prom
 }
 
 /** Sends a DNS message over UDP, and retries over TCP if the reply is truncated. */
-export async function askByUdp(peer: Peer, message: Buffer): Promise<Buffer> {
-	const socket = createSocket(isIPv6(peer.host) ? "udp6" : "udp4");
+export async function sendOverUdp(endpoint: DnsEndpoint, message: Buffer): Promise<Buffer> {
+	const socket = createSocket(isIPv6(endpoint.host) ? "udp6" : "udp4");
 
-	const reply = await withTimeout(peer.timeoutMs, async (signal) => {
-		socket.connect(peer.port, peer.host);
+	const reply = await withTimeout(endpoint.timeoutMs, async (signal) => {
+		socket.connect(endpoint.port, endpoint.host);
 		await once(socket, "connect", { signal });
 		socket.send(message);
 		for await (const [each] of on(socket, "message", { signal }) as AsyncIterable<[Buffer]>)
@@ -49,7 +49,7 @@ export async function askByUdp(peer: Peer, message: Buffer): Promise<Buffer> {
 	}).finally(() => socket.close());
 
 	const isTruncated = (reply.readUInt16BE(2) & truncatedFlag) !== 0;
-	return isTruncated ? askByTcp(peer, message) : reply;
+	return isTruncated ? sendOverTcp(endpoint, message) : reply;
 }
 
 /**

@@ -38,8 +38,8 @@ export function signMessage(
 	const mac = computeMac(key, [unsigned], [times, noError]);
 
 	const messageId = unsigned.subarray(0, 2);
-	const data = Buffer.concat([wireName(key.algorithm), times, withLength(mac), messageId, noError]);
-	const message = Buffer.concat([unsigned, wireName(key.name), encodeInteger(tsigType), classAndTtl, withLength(data)]);
+	const data = Buffer.concat([encodeName(key.algorithm), times, withLengthPrefix(mac), messageId, noError]);
+	const message = Buffer.concat([unsigned, encodeName(key.name), encodeInteger(tsigType), classAndTtl, withLengthPrefix(data)]);
 	message.writeUInt16BE(unsigned.readUInt16BE(additionalCountAt) + 1, additionalCountAt);
 	return { message, mac };
 }
@@ -66,7 +66,7 @@ export function verifyReply(reply: Buffer, key: TsigKey, requestMac: Buffer, now
 
 	const times = reply.subarray(timesAt, timesAt + 8);
 	const errorAndOtherData = reply.subarray(macEnd + 2);
-	const expected = computeMac(key, [withLength(requestMac), unsigned], [times, errorAndOtherData]);
+	const expected = computeMac(key, [withLengthPrefix(requestMac), unsigned], [times, errorAndOtherData]);
 	const mac = reply.subarray(macAt, macEnd);
 	if (mac.length !== expected.length || !timingSafeEqual(mac, expected))
 		throw new Error("its reply has an invalid signature");
@@ -111,17 +111,17 @@ function computeMac(
 	message: readonly Buffer[],
 	fields: readonly Buffer[],
 ): Buffer {
-	const signed = Buffer.concat([...message, wireName(name), classAndTtl, wireName(algorithm), ...fields]);
+	const signed = Buffer.concat([...message, encodeName(name), classAndTtl, encodeName(algorithm), ...fields]);
 	return createHmac(algorithm.replace("hmac-", ""), secret).update(signed).digest();
 }
 
-function wireName(name: string): Buffer {
+function encodeName(name: string): Buffer {
 	return Buffer.concat(
 		[...name.split("."), ""].flatMap((label) => [encodeInteger(label.length, 1), Buffer.from(label)]),
 	);
 }
 
-function withLength(bytes: Buffer): Buffer {
+function withLengthPrefix(bytes: Buffer): Buffer {
 	return Buffer.concat([encodeInteger(bytes.length), bytes]);
 }
 

@@ -3,7 +3,7 @@ import { readTextFileSync } from "../../../lib/node/index.ts";
 
 const fileBytesMax = 64 * 1024;
 /** Secrets shorter than this are not masked in messages, because they could match ordinary words. */
-const hiddenLengthMin = 8;
+const redactedLengthMin = 8;
 
 /**
  * Reads a DNS provider's settings from environment variables. Instead of `NAME`, the user can set `NAME_FILE` to the
@@ -32,7 +32,7 @@ export class ProviderVariables {
 	/** Works like `get`, and remembers the value so that `redact` can mask it in messages. */
 	secret(...names: readonly string[]): string | undefined {
 		const value = this.get(...names);
-		if (value !== undefined && value.length >= hiddenLengthMin) this.#secrets.set(names.join(), value);
+		if (value !== undefined && value.length >= redactedLengthMin) this.#secrets.set(names.join(), value);
 		return value;
 	}
 
@@ -56,13 +56,13 @@ export class ProviderVariables {
 	}
 
 	/** Replaces the secrets that have been read so far with `<hidden>`. */
-	hide(text: string): string {
+	redact(text: string): string {
 		return [...this.#secrets.values()].reduce((rest, secret) => rest.replaceAll(secret, "<hidden>"), text);
 	}
 }
 
 /** Decodes a secret in base64 or base64url. `name` is the variable that it came from. Error: `VARIABLE_INVALID`. */
-export function secretBytes(text: string, name: string): Buffer {
+export function decodeBase64Secret(text: string, name: string): Buffer {
 	if (!/^[\w+/-]{2,}={0,2}$/.test(text)) throw invalid(`${name} is not valid base64`);
 	return Buffer.from(text, "base64");
 }

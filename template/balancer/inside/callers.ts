@@ -4,9 +4,9 @@ import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { Route } from "../routes/types.ts";
 
 /** Describes which containers on this machine ("callers") may use which routes with internal names. */
-export interface Access {
+export interface CallerAccess {
 	/** The routes of each caller. Callers without routes are included. */
-	readonly routesOf: ReadonlyMap<Caller, readonly Route[]>;
+	readonly routesByCaller: ReadonlyMap<Caller, readonly Route[]>;
 	/** By route key: the reason why a caller is rejected even though the route lists it. */
 	readonly conflicts: ReadonlyMap<string, string>;
 }
@@ -16,14 +16,14 @@ export interface Access {
  * `ROUTE_CALLERS`. If a caller may use several routes that the balancer cannot tell apart, it gets none of them, and
  * the conflict is reported.
  */
-export function computeAccess(scoped: readonly Route[], callers: readonly Caller[]): Access {
-	const listed = scoped.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
-	const byName = groupBy(listed, ({ name }) => name);
+export function computeAccess(scopedRoutes: readonly Route[], callers: readonly Caller[]): CallerAccess {
+	const grants = scopedRoutes.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
+	const grantsByCallerName = groupBy(grants, ({ name }) => name);
 
 	const conflicts = new Map<string, string>();
-	const routesOf = new Map<Caller, readonly Route[]>();
+	const routesByCaller = new Map<Caller, readonly Route[]>();
 	for (const caller of callers) {
-		const routes = new Set(callerNames(caller).flatMap((name) => byName.get(name)?.map(({ route }) => route) ?? []));
+		const routes = new Set(callerNames(caller).flatMap((name) => grantsByCallerName.get(name)?.map(({ route }) => route) ?? []));
 		const chosen = [...groupBy(routes, visibleAddress).values()].flatMap((sameAddress) => {
 			// A route without instances is a rival only while it still holds requests for a replacement instance. Its callers
 			// must not be sent to the other route in the meantime, which may have different data.
@@ -36,10 +36,10 @@ export function computeAccess(scoped: readonly Route[], callers: readonly Caller
 			for (const { key } of rivals) conflicts.set(key, text);
 			return [];
 		});
-		routesOf.set(caller, chosen);
+		routesByCaller.set(caller, chosen);
 	}
 
-	return { routesOf, conflicts };
+	return { routesByCaller, conflicts };
 }
 
 /**

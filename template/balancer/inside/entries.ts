@@ -1,5 +1,5 @@
 import { groupBy } from "../../../lib/collections/group-by.ts";
-import type { Access } from "./callers.ts";
+import type { CallerAccess } from "./callers.ts";
 
 /** An entry in HAProxy's route map for an internal name, with a key such as `shop@https://api.internal/v1/`. */
 interface Entry {
@@ -19,23 +19,23 @@ interface Entry {
  * - `caller://IP/`: marks the container as known. Requests from unknown addresses wait briefly for this entry.
  * - `URL`: `forbidden`, which rejects all other clients.
  */
-export function addCallerEntries(entries: Map<string, string>, { routesOf }: Access): void {
-	const internal = [...entries.keys()].flatMap((key): Entry[] => {
+export function addCallerEntries(entries: Map<string, string>, { routesByCaller }: CallerAccess): void {
+	const internalEntries = [...entries.keys()].flatMap((key): Entry[] => {
 		const [, scope, url, host] = /^(?:([\w.-]+)@)?(https?:\/\/([^/]+\.internal)\/.*)$/.exec(key) ?? [];
 		return url === undefined || host === undefined ? [] : [{ key, scope, url, host }];
 	});
-	const byPlace = groupBy(internal, ({ scope = "", host }) => `${scope}@${host}`);
+	const byScopeAndHost = groupBy(internalEntries, ({ scope = "", host }) => `${scope}@${host}`);
 
-	for (const [{ addresses }, routes] of routesOf) {
+	for (const [{ addresses }, routes] of routesByCaller) {
 		const callerEntries = new Map<string, string | undefined>();
 		const httpRoutes = routes.filter(({ address }) => address.scheme !== "tcp");
 
 		// The map matches by prefix, so a permitted path would also cover the longer paths of other routes on that host. To
 		// prevent that, first forbid all of the project's routes on the host, and then copy the unrestricted routes.
 		for (const { host, scope } of httpRoutes.map(({ address }) => address))
-			for (const { url } of byPlace.get(`${scope}@${host}`) ?? []) callerEntries.set(url, "forbidden");
+			for (const { url } of byScopeAndHost.get(`${scope}@${host}`) ?? []) callerEntries.set(url, "forbidden");
 		for (const { address } of httpRoutes)
-			for (const { url, key } of byPlace.get(`@${address.host}`) ?? []) callerEntries.set(url, entries.get(key));
+			for (const { url, key } of byScopeAndHost.get(`@${address.host}`) ?? []) callerEntries.set(url, entries.get(key));
 
 		// Then add the caller's own routes, which overwrite those entries.
 		for (const { key, address } of routes) {
@@ -43,8 +43,8 @@ export function addCallerEntries(entries: Map<string, string>, { routesOf }: Acc
 			callerEntries.set(url, entries.get(key));
 
 			// The value `https` redirects plain HTTP requests to HTTPS.
-			const plain = url.replace(/^https:/, "http:");
-			if (entries.get(`${address.scope}@${plain}`) === "https") callerEntries.set(plain, "https");
+			const httpUrl = url.replace(/^https:/, "http:");
+			if (entries.get(`${address.scope}@${httpUrl}`) === "https") callerEntries.set(httpUrl, "https");
 		}
 
 		for (const address of addresses) {
@@ -53,5 +53,5 @@ export function addCallerEntries(entries: Map<string, string>, { routesOf }: Acc
 		}
 	}
 
-	for (const { url } of internal) if (!entries.has(url)) entries.set(url, "forbidden");
+	for (const { url } of internalEntries) if (!entries.has(url)) entries.set(url, "forbidden");
 }

@@ -2,15 +2,15 @@ import type { Activity } from "../../../lib/env/index.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
-import { type Access, computeAccess } from "./callers.ts";
+import { type CallerAccess, computeAccess } from "./callers.ts";
 
 /** How often the ports are tested again. */
-const retry = { activeMs: 2_000, idleMs: 60_000 };
+const portCheckInterval = { activeMs: 2_000, idleMs: 60_000 };
 const portsMax = 1_000;
 
 /** The state of the internal names that this machine serves. */
 export interface InternalNamesState {
-	readonly access: Access;
+	readonly access: CallerAccess;
 	/** The IP address at which containers reach this machine; empty if it is unknown. */
 	readonly gateway: string;
 	/** The TCP ports to open at the gateway. */
@@ -27,7 +27,7 @@ export interface InternalNamesState {
  */
 export class InternalNames {
 	readonly #ports: FreePorts;
-	#wanted: Parameters<FreePorts["check"]>[0] = [];
+	#listeners: Parameters<FreePorts["check"]>[0] = [];
 	#wake = new AbortController();
 
 	constructor(proxy: RunningProxy) {
@@ -42,10 +42,10 @@ export class InternalNames {
 		signal.addEventListener("abort", () => this.#wake.abort());
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
-			if (await this.#ports.check(this.#wanted)) onChange();
+			if (await this.#ports.check(this.#listeners)) onChange();
 
-			const hasBlockedPorts = this.#ports.free.length < this.#wanted.length;
-			await activity.pause(retry, this.#wake.signal, hasBlockedPorts);
+			const hasBlockedPorts = this.#ports.free.length < this.#listeners.length;
+			await activity.pause(portCheckInterval, this.#wake.signal, hasBlockedPorts);
 		}
 	}
 
@@ -53,33 +53,33 @@ export class InternalNames {
 	 * Computes the state for a route table, and schedules a test of any new ports. Returns undefined if no route is
 	 * restricted to certain callers.
 	 */
-	stateOf(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
-		const scoped = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
+	computeState(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
+		const scopedRoutes = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
 		const { gateway = "", callers = [] } = local ?? {};
 
-		const tcp = scoped.filter(({ address }) => address.scheme === "tcp");
-		const tcpPorts = [...new Set(tcp.map(({ address }) => address.port))].sort((a, b) => a - b);
-		const wanted = new Set(gateway === "" ? [] : tcpPorts.slice(0, portsMax));
-		this.#wanted = [...wanted].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
-		if (scoped.length === 0) return undefined;
+		const tcpRoutes = scopedRoutes.filter(({ address }) => address.scheme === "tcp");
+		const tcpPorts = [...new Set(tcpRoutes.map(({ address }) => address.port))].sort((a, b) => a - b);
+		const requiredPorts = new Set(gateway === "" ? [] : tcpPorts.slice(0, portsMax));
+		this.#listeners = [...requiredPorts].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
+		if (scopedRoutes.length === 0) return undefined;
 
-		const ports = this.#ports.free.flatMap(({ host, port }) => (host === gateway && wanted.has(port) ? port : []));
+		const ports = this.#ports.free.flatMap(({ host, port }) => (host === gateway && requiredPorts.has(port) ? port : []));
 		// A port that is neither free nor known to have a problem has not been tested yet.
-		const withoutProblem = this.#wanted.filter(({ frontend }) => !this.#ports.problemOf(frontend));
+		const withoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.problemOf(frontend));
 		const isPending = ports.length < withoutProblem.length;
 		if (isPending) this.#wake.abort();
 
-		const access = computeAccess(scoped, callers);
+		const access = computeAccess(scopedRoutes, callers);
 		const problems = new Map(access.conflicts);
 		const skipReason = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
 
-		for (const { key, address } of tcp) {
-			const problem = wanted.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : skipReason;
+		for (const { key, address } of tcpRoutes) {
+			const problem = requiredPorts.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : skipReason;
 			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
 		}
 
 		if (local === undefined)
-			for (const { key } of scoped)
+			for (const { key } of scopedRoutes)
 				problems.set(key, "this balancer cannot identify callers; ROUTE_CALLERS requires disco-edge");
 
 		return { access, gateway, ports, problems, isPending };

@@ -14,7 +14,7 @@ const poll = { activeMs: 1_000, idleMs: 60_000 };
  * wait is this fraction of the route's hold time, for which connections wait for an instance. The rest of that time is
  * left for moving the name to another instance.
  */
-const graceShare = 2 / 3;
+const graceFraction = 2 / 3;
 
 interface Dependencies {
 	readonly client: Client;
@@ -42,14 +42,14 @@ export async function releaseRemovedPrimaries(dependencies: Dependencies): Promi
 		const previous = deadlines;
 		deadlines = new Map();
 
-		for (const [place, owner] of table()?.owners ?? []) {
+		for (const [ownedAddressKey, owner] of table()?.owners ?? []) {
 			if (!isRemoved(owner, local())) continue;
 
 			const route = table()?.routes.get(routeMapKey(ownedAddress(owner)));
-			const graceMs = Math.max(route?.options.hold ?? 0, holdSecondsDefault) * 1000 * graceShare;
-			const deadlineMs = previous.get(place) ?? nowMs + graceMs;
-			deadlines.set(place, deadlineMs);
-			if (nowMs >= deadlineMs) await release(place, route !== undefined, dependencies);
+			const graceMs = Math.max(route?.options.hold ?? 0, holdSecondsDefault) * 1000 * graceFraction;
+			const deadlineMs = previous.get(ownedAddressKey) ?? nowMs + graceMs;
+			deadlines.set(ownedAddressKey, deadlineMs);
+			if (nowMs >= deadlineMs) await releasePrimary(ownedAddressKey, route !== undefined, dependencies);
 		}
 	}
 }
@@ -64,8 +64,8 @@ function isRemoved({ Primary: primary }: Owner, local: LocalView | undefined): b
 }
 
 /** Removes the primary from an owner record, after checking the current record again. */
-async function release(place: string, hasRoute: boolean, { client, local, log, signal }: Dependencies): Promise<void> {
-	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === place);
+async function releasePrimary(ownedAddressKey: string, hasRoute: boolean, { client, local, log, signal }: Dependencies): Promise<void> {
+	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === ownedAddressKey);
 	if (record === undefined || !isRemoved(record.owner, local())) return;
 
 	// If the route no longer exists, delete the whole record, because a record without a primary would bring the route

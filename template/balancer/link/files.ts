@@ -27,8 +27,8 @@ export interface SavedLink {
  * Returns a `SavedLink.tlsOnly` list that is extended with the nodes of those `workingPeers` that have a public
  * address.
  */
-export function withPublicPeers(nodes: readonly string[], working: readonly Peer[]): readonly string[] {
-	const publicPeers = working.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
+export function withPublicPeers(nodes: readonly string[], workingPeers: readonly Peer[]): readonly string[] {
+	const publicPeers = workingPeers.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
 	return [...new Set([...nodes, ...publicPeers.map(({ node }) => node)])];
 }
 
@@ -43,29 +43,29 @@ export function linkPemPaths(runDir: string): { readonly own: string; readonly p
 
 /** Reads and writes the saved state of the mTLS link, and the PEM files that HAProxy needs for it. */
 export class LinkFiles {
-	readonly #saved: string;
+	readonly #statePath: string;
 	/**
 	 * The TLS-only nodes have a separate file, so that they are not forgotten when an operator deletes link.json to
 	 * replace the certificate.
 	 */
-	readonly #tlsOnly: string;
-	readonly #own: string;
-	readonly #peers: string;
+	readonly #tlsOnlyPath: string;
+	readonly #ownPemPath: string;
+	readonly #peersPemPath: string;
 	/** The HAProxy options that present this balancer's certificate and require one from the peer. */
 	readonly tls: string;
 
 	constructor(dataDir: string, runDir: string) {
-		this.#saved = join(dataDir, "link.json");
-		this.#tlsOnly = join(dataDir, "link-tls-only.json");
-		this.#own = linkPemPaths(runDir).own;
-		this.#peers = linkPemPaths(runDir).peers;
+		this.#statePath = join(dataDir, "link.json");
+		this.#tlsOnlyPath = join(dataDir, "link-tls-only.json");
+		this.#ownPemPath = linkPemPaths(runDir).own;
+		this.#peersPemPath = linkPemPaths(runDir).peers;
 		// X25519 is set because the default key exchange of OpenSSL 3.5 takes 40% longer per connection.
-		this.tls = `ssl crt ${this.#own} ca-file ${this.#peers} verify required ssl-min-ver TLSv1.3 curves X25519`;
+		this.tls = `ssl crt ${this.#ownPemPath} ca-file ${this.#peersPemPath} verify required ssl-min-ver TLSv1.3 curves X25519`;
 	}
 
 	/** Reads the saved state. Creates a new identity if none can be read. */
 	async read(log: Logger): Promise<SavedLink> {
-		const stored = await readJson<Omit<SavedLink, "tlsOnly">>(this.#saved, log);
+		const stored = await readJson<Omit<SavedLink, "tlsOnly">>(this.#statePath, log);
 		const { identity, peers, proven }: Omit<SavedLink, "tlsOnly"> = stored ?? {
 			identity: createIdentity(),
 			peers: [],
@@ -73,19 +73,19 @@ export class LinkFiles {
 		};
 
 		// Version 0.4.0 had no list of TLS-only nodes, so also derive them from the peers that have been reached before.
-		const working = peers.filter(({ name }) => proven.includes(name));
-		const nodes = (await readJson<readonly string[]>(this.#tlsOnly, log)) ?? [];
-		return { identity, peers, proven, tlsOnly: withPublicPeers(nodes, working) };
+		const workingPeers = peers.filter(({ name }) => proven.includes(name));
+		const nodes = (await readJson<readonly string[]>(this.#tlsOnlyPath, log)) ?? [];
+		return { identity, peers, proven, tlsOnly: withPublicPeers(nodes, workingPeers) };
 	}
 
 	async write({ tlsOnly, ...saved }: SavedLink): Promise<void> {
 		const { identity, peers } = saved;
 		const certificates = new Set([identity, ...peers].map(({ certificate }) => certificate));
 
-		await writeFileAtomic(this.#tlsOnly, JSON.stringify(tlsOnly), ownerOnly);
-		await writeFileAtomic(this.#saved, JSON.stringify(saved), ownerOnly);
-		await writeFileAtomic(this.#own, identity.certificate + identity.privateKey, ownerOnly);
-		await writeFileAtomic(this.#peers, [...certificates].join(""), ownerOnly);
+		await writeFileAtomic(this.#tlsOnlyPath, JSON.stringify(tlsOnly), ownerOnly);
+		await writeFileAtomic(this.#statePath, JSON.stringify(saved), ownerOnly);
+		await writeFileAtomic(this.#ownPemPath, identity.certificate + identity.privateKey, ownerOnly);
+		await writeFileAtomic(this.#peersPemPath, [...certificates].join(""), ownerOnly);
 	}
 }
 

@@ -11,7 +11,7 @@ import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import type { FollowContext } from "../sources/following.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import { LinkFiles, type SavedLink, withPublicPeers } from "./files.ts";
-import { endConnections } from "./lost-connections.ts";
+import { closePeerConnections } from "./lost-connections.ts";
 import { PeerWatch } from "./peer-watch.ts";
 import { type Peer, PeerDirectory } from "./peers.ts";
 
@@ -85,11 +85,11 @@ export class Link {
 		};
 		const directory = new PeerDirectory({ ...this.#deps, onError, onChange });
 
-		await Promise.all([directory.run(), this.#follow(directory)]);
+		await Promise.all([directory.run(), this.#reconcileLoop(directory)]);
 		this.#close();
 	}
 
-	async #follow(directory: PeerDirectory): Promise<void> {
+	async #reconcileLoop(directory: PeerDirectory): Promise<void> {
 		const { activity, signal } = this.#deps;
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
@@ -117,12 +117,12 @@ export class Link {
 			return proven.includes(name) || (watch?.isUp && watch.peer.name === name);
 		});
 
-		const remaining = tlsOnly.filter((node) => !directory.isRemoved(node));
+		const remainingTlsOnly = tlsOnly.filter((node) => !directory.isRemoved(node));
 		await this.#apply({
 			identity,
 			peers,
 			proven: working.map(({ name }) => name),
-			tlsOnly: withPublicPeers(remaining, working),
+			tlsOnly: withPublicPeers(remainingTlsOnly, working),
 		});
 
 		const node = this.#deps.node();
@@ -131,31 +131,31 @@ export class Link {
 
 	/** Writes the state to disk if it has changed, tests the link's port, and updates the peer monitors. */
 	async #apply(saved: SavedLink): Promise<void> {
-		const isNew = JSON.stringify(saved) !== JSON.stringify(this.#saved);
-		if (isNew) await this.#files.write(saved);
+		const hasStateChanged = JSON.stringify(saved) !== JSON.stringify(this.#saved);
+		if (hasStateChanged) await this.#files.write(saved);
 
 		const address = findOwnPeer(saved)?.address;
 		const listener = address && { frontend: "link", host: listeningAddress(address), port: this.#config.linkPort };
-		const hasOpened = await this.#ports.check(listener ? [listener] : []);
+		const hasPortChanged = await this.#ports.check(listener ? [listener] : []);
 
 		this.#saved = saved;
-		if (isNew) this.#updateWatches(saved);
-		if (isNew || hasOpened) this.#deps.onChange();
+		if (hasStateChanged) this.#updateWatches(saved);
+		if (hasStateChanged || hasPortChanged) this.#deps.onChange();
 	}
 
 	/** Starts a monitor for each other cluster member, and stops the monitors of peers that have left or changed. */
 	#updateWatches({ identity, peers, proven }: SavedLink): void {
 		const { clock, proxy, masterSocket, log, onChange } = this.#deps;
-		const wanted = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
-		const wantedJson = new Set(wanted.map((peer) => JSON.stringify(peer)));
+		const otherMembers = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
+		const otherMembersJson = new Set(otherMembers.map((peer) => JSON.stringify(peer)));
 
 		for (const [node, watch] of this.#watches) {
-			if (wantedJson.has(JSON.stringify(watch.peer))) continue;
+			if (otherMembersJson.has(JSON.stringify(watch.peer))) continue;
 			watch.peerLeft();
 			this.#watches.delete(node);
 		}
 
-		for (const peer of wanted.filter(({ node }) => !this.#watches.has(node))) {
+		for (const peer of otherMembers.filter(({ node }) => !this.#watches.has(node))) {
 			const logFailure = (error: unknown) => log.warn(`link to ${peer.node}: ${errorMessage(error)}`);
 			const watch = new PeerWatch(peer, {
 				identity,
@@ -166,7 +166,7 @@ export class Link {
 					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "is down"}`);
 					onChange();
 				},
-				onLost: () => void endConnections(proxy, masterSocket, peer, this.#deps).catch(logFailure),
+				onLost: () => void closePeerConnections(proxy, masterSocket, peer, this.#deps).catch(logFailure),
 			});
 
 			this.#watches.set(peer.node, watch);
@@ -235,7 +235,7 @@ function findOwnPeer({ identity, peers }: SavedLink): Peer | undefined {
  * then listens on all interfaces.
  */
 function listeningAddress(address: string): string {
-	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map((each) => each.address));
-	if (own.includes(address) || address.startsWith("127.")) return address;
+	const localAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map((each) => each.address));
+	if (localAddresses.includes(address) || address.startsWith("127.")) return address;
 	return address.includes(":") ? "::" : "0.0.0.0";
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { endConnections } from "./lost-connections.ts";
+import { closePeerConnections } from "./lost-connections.ts";
 import type { Peer } from "./peers.ts";
 
 it("reports a master that stays silent, instead of assuming that it has no old workers", async () => {
@@ -12,6 +12,6 @@ it("reports a master that stays silent, instead of assuming that it has no old w
 	const proxy = { ask: async () => `1\n# ${columns}\n`, knowsBackend: () => true };
 	const clock = { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() * 1_000 };
 
-	const ended = endConnections(proxy, socket, {} as Peer, { clock, signal: new AbortController().signal });
+	const ended = closePeerConnections(proxy, socket, {} as Peer, { clock, signal: new AbortController().signal });
 	await expect(ended).rejects.toMatchObject({ code: "HAPROXY_TIMEOUT" });
 });

@@ -21,7 +21,7 @@ const retryMs = 250;
  * have had an effect. `master` is the socket of HAProxy's master process, which does not reply during a reload, so that
  * part is retried for up to a minute. Error: `HAPROXY_TIMEOUT`.
  */
-export async function endConnections(
+export async function closePeerConnections(
 	proxy: RunningProxy,
 	master: string,
 	peer: Peer,
@@ -36,7 +36,7 @@ export async function endConnections(
 	const endMs = clock.monotonicMs() + giveUpAfterMs;
 	const timeout = new Backoff(workerTimeout);
 	while (!signal.aborted) {
-		const isDone = await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreNoReply);
+		const isDone = await closeInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreNoReply);
 		if (isDone) return;
 
 		if (clock.monotonicMs() > endMs)
@@ -52,17 +52,17 @@ export async function endConnections(
  * Shuts down the peer's streams in the old workers. It does so one by one, because an old worker rejects the command
  * that does it for a whole server. Returns true if no old worker had such a stream left.
  */
-async function endInOldWorkers(master: string, { address, port }: Peer, timeoutMs: number): Promise<boolean> {
+async function closeInOldWorkers(master: string, { address, port }: Peer, timeoutMs: number): Promise<boolean> {
 	const workers = await new HaproxyMaster(nodeHaproxyClient, master).oldWorkers(timeoutMs);
 
 	let isConfirmed = true;
-	for (const ask of workers) {
+	for (const sendCommand of workers) {
 		// Each stream's entry begins with its ID, such as `0x55d0c8:`.
-		const streams = (await ask("show sess all")).split(/^(?=0x)/m);
-		const lost = streams.filter((stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`);
+		const streams = (await sendCommand("show sess all")).split(/^(?=0x)/m);
+		const peerStreams = streams.filter((stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`);
 
-		for (const stream of lost) await ask(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);
-		if (lost.length > 0) isConfirmed = false;
+		for (const stream of peerStreams) await sendCommand(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);
+		if (peerStreams.length > 0) isConfirmed = false;
 	}
 	return isConfirmed;
 }

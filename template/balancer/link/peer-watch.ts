@@ -1,11 +1,11 @@
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 import { type LinkFailure, LinkProbe } from "./probe.ts";
 
-const probeMs = 1_000;
+const probeIntervalMs = 1_000;
 /** How long a link may be down before that is reported as a problem and its connections are closed. */
 const graceMs = 5_000;
 
@@ -41,14 +41,14 @@ export class PeerWatch {
 	readonly #ended = new AbortController();
 	#failure: Failure | undefined;
 	/** When the link last went up or down. */
-	#sinceMs: number;
+	#changedAtMs: number;
 
 	constructor(peer: Peer, options: Options) {
 		this.peer = peer;
 		this.#options = options;
 		this.#probe = new LinkProbe(options.identity, peer);
 		this.#failure = options.isProven ? undefined : "starting";
-		this.#sinceMs = options.clock.monotonicMs();
+		this.#changedAtMs = options.clock.monotonicMs();
 	}
 
 	get isUp(): boolean {
@@ -60,13 +60,13 @@ export class PeerWatch {
 		const { clock, onChange, onLost } = this.#options;
 		const { signal } = this.#ended;
 
-		for (let wasLost = false; !signal.aborted; await pause(untilBeatMs(probeMs, clock), clock, signal)) {
+		for (let wasLost = false; !signal.aborted; await pause(untilNextTickMs(probeIntervalMs, clock), clock, signal)) {
 			const wasUp = this.isUp;
 			this.#failure = await this.#check();
 			if (signal.aborted) return;
 
 			if (wasUp !== this.isUp) {
-				this.#sinceMs = clock.monotonicMs();
+				this.#changedAtMs = clock.monotonicMs();
 				onChange();
 			}
 
@@ -88,15 +88,15 @@ export class PeerWatch {
 	}
 
 	get #isPastGrace(): boolean {
-		return this.#options.clock.monotonicMs() - this.#sinceMs > graceMs;
+		return this.#options.clock.monotonicMs() - this.#changedAtMs > graceMs;
 	}
 
 	/** Returns the problem to report if the link has been down for longer than `graceMs`. `self` is this machine. */
-	problem(own: Pick<Peer, "node" | "address">): ToolProblem | undefined {
+	problem(self: Pick<Peer, "node" | "address">): ToolProblem | undefined {
 		if (this.#failure === undefined || !this.#isPastGrace) return undefined;
 
 		const { node, address = "", port } = this.peer;
-		const openPortAdvice = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
+		const openPortAdvice = `if disco runs on ${node}, open the port there: ufw allow from ${self.address ?? "ADDRESS"} to any port ${port} proto tcp`;
 		const [reason, Advice] = {
 			silent: ["no response", openPortAdvice] as const,
 			closed: [
@@ -114,7 +114,7 @@ export class PeerWatch {
 			] as const,
 		}[this.#failure];
 
-		const Text = `the link from ${own.node} to ${node} (${hostPort(address, port)}) does not work: ${reason}`;
+		const Text = `the link from ${self.node} to ${node} (${hostPort(address, port)}) does not work: ${reason}`;
 		return { Code: "link-down", Text, Advice };
 	}
 

@@ -30,30 +30,30 @@ export interface Peer extends LinkCertificate {
  * store with the addresses of their nodes in the catalog.
  */
 export class PeerDirectory {
-	readonly #following: FollowContext;
+	readonly #context: FollowContext;
 	/** The encrypted records, by node. */
-	#sealed: ReadonlyMap<string, string> | undefined;
+	#encryptedRecords: ReadonlyMap<string, string> | undefined;
 	#nodes: ReadonlyMap<string, NodeRecord> | undefined;
 
-	constructor(following: FollowContext) {
-		this.#following = following;
+	constructor(context: FollowContext) {
+		this.#context = context;
 	}
 
 	/** Keeps the records and the nodes up to date. Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const following = this.#following;
-		const { client, onChange } = following;
+		const context = this.#context;
+		const { client, onChange } = context;
 
 		const followRecords = async () => {
 			const { links } = routeKeys;
-			for await (const pairs of followQuery(following, links, (query) => client.kv.list(links, query))) {
-				this.#sealed = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
+			for await (const pairs of followQuery(context, links, (query) => client.kv.list(links, query))) {
+				this.#encryptedRecords = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
 				onChange();
 			}
 		};
 
 		const followNodes = async () => {
-			for await (const nodes of followQuery(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
+			for await (const nodes of followQuery(context, "the list of nodes", (query) => client.catalog.nodes(query))) {
 				this.#nodes = new Map(nodes.map((node) => [node.Node, node]));
 				onChange();
 			}
@@ -68,9 +68,9 @@ export class PeerDirectory {
 	 * times.
 	 */
 	peers(secret: Secret, known: readonly Peer[]): readonly Peer[] | undefined {
-		if (this.#sealed === undefined || this.#nodes === undefined) return undefined;
+		if (this.#encryptedRecords === undefined || this.#nodes === undefined) return undefined;
 
-		return [...this.#sealed.keys()].flatMap((node) => {
+		return [...this.#encryptedRecords.keys()].flatMap((node) => {
 			const record = this.#decrypt(node, secret) ?? known.find((peer) => peer.node === node);
 			if (record?.nodeId === undefined) return [];
 
@@ -86,18 +86,18 @@ export class PeerDirectory {
 	 * the agent has responded.
 	 */
 	isRemoved(node: string): boolean {
-		return this.#sealed?.has(node) === false;
+		return this.#encryptedRecords?.has(node) === false;
 	}
 
 	/** Writes this balancer's record to the KV store unless it is up to date. Throws the client's errors. */
 	async publish(node: string, { name, certificate }: LinkCertificate, port: number, secret: Secret): Promise<void> {
 		const nodeId = this.#nodes?.get(node)?.ID;
-		if (nodeId === undefined || this.#sealed === undefined) return;
+		if (nodeId === undefined || this.#encryptedRecords === undefined) return;
 
 		const text = JSON.stringify({ nodeId, name, certificate, port } satisfies PeerRecord);
 		if (text === JSON.stringify(this.#decrypt(node, secret))) return;
 
-		const { client, signal } = this.#following;
+		const { client, signal } = this.#context;
 		const key = routeKeys.links + node;
 		await client.kv.put(key, secret.seal(text, key), { signal });
 	}
@@ -107,7 +107,7 @@ export class PeerDirectory {
 	 * not enough to join the link.
 	 */
 	#decrypt(node: string, secret: Secret): PeerRecord | undefined {
-		const text = secret.open(this.#sealed?.get(node), routeKeys.links + node);
+		const text = secret.open(this.#encryptedRecords?.get(node), routeKeys.links + node);
 		return text === undefined ? undefined : JSON.parse(text);
 	}
 }

@@ -26,7 +26,7 @@ const probesPerConnection = 10;
 export class LinkProbe {
 	readonly #peer: Peer;
 	readonly #agent: Agent;
-	#count = 0;
+	#pingCount = 0;
 	#isClosed = false;
 
 	constructor({ certificate: cert, privateKey: key }: LinkIdentity, peer: Peer) {
@@ -46,7 +46,7 @@ export class LinkProbe {
 
 	#ping(timeoutMs: number): Promise<LinkFailure | undefined> {
 		const { address: host, port } = this.#peer;
-		const shouldReconnect = ++this.#count % probesPerConnection === 0;
+		const shouldReconnect = ++this.#pingCount % probesPerConnection === 0;
 		const headers = shouldReconnect ? { connection: "close" } : {};
 
 		return new Promise((resolve) => {

@@ -48,18 +48,18 @@ export function withLinkAddress(instance: RouteInstance): RouteInstance {
  * Returns the HAProxy options for an instance's server, and a suffix for the server's name. The suffix changes with the
  * options, because a running server cannot change its options and must be replaced under a new name.
  */
-export function linkServerOptions(instance: RouteInstance, protocol: LinkProtocol): { mark: string; options?: string } {
+export function linkServerOptions(instance: RouteInstance, protocol: LinkProtocol): { nameSuffix: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
-	if (link === undefined) return { mark: "" };
+	if (link === undefined) return { nameSuffix: "" };
 
 	// Set the cookie for sticky sessions explicitly. HAProxy would derive it from the server's address, which is the same
 	// for all instances behind one link.
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
-	if (link.way !== "linked") return { mark: "", options: `${cookie}${protocolOptions(protocol)}`.trim() };
+	if (link.way !== "linked") return { nameSuffix: "", options: `${cookie}${protocolOptions(protocol)}`.trim() };
 
 	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;
-	return { mark: `.link-${shortHash(name)}`, options };
+	return { nameSuffix: `.link-${shortHash(name)}`, options };
 }
 
 /**

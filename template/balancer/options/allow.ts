@@ -3,7 +3,7 @@ import { quoteShort } from "../../../lib/text/index.ts";
 import { sliceOf, stringType, structType } from "../../gotmpl/index.ts";
 import template from "./allow.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { invalid, parseList, union } from "./values.ts";
+import { invalidOption, parseList, union } from "./values.ts";
 
 /**
  * The one named network that is matched against the address of the TCP peer instead of the client's. It consists of
@@ -23,7 +23,7 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 		"rejects clients outside these [networks](#names-for-networks). It replaces the rule for [private names](#private-names)",
 	read: (text) => [parseList(text).map(parseAllowedNetwork)],
 	add: union,
-	refuses: "clients",
+	rejects: "clients",
 	changesAccess: true,
 	worksWithTcp: true,
 	unmetRequirement: (lists, { kind }) =>
@@ -53,7 +53,7 @@ function parseAllowedNetwork(text: string): string {
 	if (namedNetworks.has(text.toLowerCase())) return text.toLowerCase();
 	const network = parseNetwork(text);
 	if (network !== undefined) return network;
-	throw invalid(
+	throw invalidOption(
 		`${quoteShort(text)} is not an IP address or a network such as 10.0.0.0/8, lan, cloudflare or tailscale`,
 	);
 }

@@ -15,7 +15,7 @@ export const auth: RouteOption<readonly string[]> = {
 	meaning: "requires [basic auth](logins.md#basic-auth) with the users in the key `disco/routes/users/staff`",
 	read: (text) => [parseName(text, "the name of a user list")],
 	add: union,
-	refuses: "clients",
+	rejects: "clients",
 	changesAccess: true,
 	unmetRequirement(names, { users }) {
 		// All lists are checked on one line of HAProxy's configuration. A line can have 64 words, and each list takes

@@ -1,6 +1,6 @@
 import template from "./body-max.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { wrongValue } from "./values.ts";
+import { invalidValue } from "./values.ts";
 
 export const bodyMax: RouteOption<{ readonly bytes: number; readonly text: string }> = {
 	label: "BODY_MAX",
@@ -15,10 +15,10 @@ export const bodyMax: RouteOption<{ readonly bytes: number; readonly text: strin
 		const bytes = Math.floor(Number(number) * 1024 ** exponent);
 
 		const isInRange = bytes >= 1 && bytes <= 1024 ** 4;
-		if (!isInRange) throw wrongValue("a size from 1B to 1TB, such as 10MB");
+		if (!isInRange) throw invalidValue("a size from 1B to 1TB, such as 10MB");
 		return { bytes, text };
 	},
-	refuses: "requests",
+	rejects: "requests",
 	describe: ({ text }) => `bodies up to ${text}`,
 	fields: (size) => ({ BodyMax: size?.bytes ?? 0 }),
 	template,

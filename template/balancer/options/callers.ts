@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { parseList, wrongValue } from "./values.ts";
+import { parseList, invalidValue } from "./values.ts";
 
 export const callers: RouteOption<readonly string[]> = {
 	label: "CALLERS",
@@ -9,10 +9,10 @@ export const callers: RouteOption<readonly string[]> = {
 	read(text) {
 		const names = parseList(text.toLowerCase());
 		if (names.some((name) => !/^[\w.-]+(?:\/[\w.-]+)?$/.test(name)))
-			throw wrongValue("a list such as project,billing,shop/web");
+			throw invalidValue("a list such as project,billing,shop/web");
 		return names;
 	},
-	refuses: "clients",
+	rejects: "clients",
 	worksWithTcp: true,
 	describe: (names) => `callers ${names.join(", ")}`,
 	// Callers are enforced by HAProxy's route map, so no template lines are needed. The empty template has no nginx

@@ -1,6 +1,6 @@
 import template from "./cors.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseList, wrongValue } from "./values.ts";
+import { parseList, invalidValue } from "./values.ts";
 
 export const cors: RouteOption<readonly string[]> = {
 	label: "CORS",
@@ -21,5 +21,5 @@ function parseOrigin(text: string): string {
 	const url = /^[^/]+:\/\/[^/?#@]+\/?$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
 	const origin = url === undefined ? "" : `${url.protocol}//${url.host}`.toLowerCase();
 	if (/^[a-z][a-z0-9+.-]*:\/\/[\w.:[\]-]+$/.test(origin)) return origin;
-	throw wrongValue("* or a list of origins without paths or wildcards, such as https://shop.example.com");
+	throw invalidValue("* or a list of origins without paths or wildcards, such as https://shop.example.com");
 }

@@ -1,16 +1,16 @@
 import template from "./exact.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { plainPath, wrongValue } from "./values.ts";
+import { plainPathPattern, invalidValue } from "./values.ts";
 
 export const exact: RouteOption<string> = {
 	label: "EXACT",
 	example: "/health",
 	meaning: "returns 404 for every other path, including longer paths and other spellings of this one",
 	read(text) {
-		if (plainPath.test(text)) return text;
-		throw wrongValue("a path such as /health");
+		if (plainPathPattern.test(text)) return text;
+		throw invalidValue("a path such as /health");
 	},
-	refuses: "requests",
+	rejects: "requests",
 	changesAccess: true,
 	describe: (path) => `only ${path}`,
 	fields: (Exact = "") => ({ Exact }),

@@ -1,6 +1,6 @@
 import template from "./except.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseList, plainPath, union, wrongValue } from "./values.ts";
+import { parseList, plainPathPattern, union, invalidValue } from "./values.ts";
 
 export const except: RouteOption<readonly string[]> = {
 	label: "EXCEPT",
@@ -8,12 +8,12 @@ export const except: RouteOption<readonly string[]> = {
 	meaning: "returns 404 for paths that begin with one of these prefixes, including `/admin.php`",
 	read(text) {
 		const paths = parseList(text.toLowerCase());
-		if (paths.every((path) => plainPath.test(path) && !path.includes("//"))) return paths.toSorted();
-		throw wrongValue("a list of path prefixes, such as /admin");
+		if (paths.every((path) => plainPathPattern.test(path) && !path.includes("//"))) return paths.toSorted();
+		throw invalidValue("a list of path prefixes, such as /admin");
 	},
 	// The prefixes from option sets and from the route itself all apply.
 	add: union,
-	refuses: "requests",
+	rejects: "requests",
 	changesAccess: true,
 	describe: (paths) => `except ${paths.join(", ")}`,
 	fields: (Except = []) => ({ Except }),

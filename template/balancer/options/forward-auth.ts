@@ -1,6 +1,6 @@
 import template from "./forward-auth.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { namedValues, plainPath, union, wrongValue } from "./values.ts";
+import { namedValues, plainPathPattern, union, invalidValue } from "./values.ts";
 
 interface AuthEndpoint {
 	readonly service: string;
@@ -22,26 +22,26 @@ export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 	meaning: "checks each request with this [forward auth service](logins.md#forward-auth) and path first",
 	read(text) {
 		const [, service, path = "/", without] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?(?: without (\S+))?$/.exec(text) ?? [];
-		if (service === undefined) throw wrongValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");
+		if (service === undefined) throw invalidValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		if (without === undefined) return [{ service, path }];
 
-		const arePrefixesValid = without.split(",").every((prefix) => plainPath.test(prefix) && !prefix.endsWith("/"));
+		const arePrefixesValid = without.split(",").every((prefix) => plainPathPattern.test(prefix) && !prefix.endsWith("/"));
 		if (arePrefixesValid) return [{ service, path, without }];
-		throw wrongValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
+		throw invalidValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
 	},
 	add: union,
-	refuses: "clients",
+	rejects: "clients",
 	changesAccess: true,
-	describe: (logins) => `forward authentication by ${logins.map(({ service }) => service).join(" and ")}`,
-	fields(logins, { authBackends }) {
-		const [first, ...MoreLogins] = (logins ?? []).map(({ service, path }) => ({
+	describe: (endpoints) => `forward authentication by ${endpoints.map(({ service }) => service).join(" and ")}`,
+	fields(endpoints, { authBackends }) {
+		const [first, ...MoreLogins] = (endpoints ?? []).map(({ service, path }) => ({
 			Name: authBackends.get(service) ?? "unavailable",
 			Value: path,
 		}));
 
 		// Leave this list empty unless an endpoint has prefixes. An older ejected template does not know this field, and
 		// routes that give it a value are disabled under such a template.
-		const AuthPrefixes = logins?.some(({ without }) => without) ? logins.map(({ without = "" }) => without) : [];
+		const AuthPrefixes = endpoints?.some(({ without }) => without) ? endpoints.map(({ without = "" }) => without) : [];
 		return { AuthBackend: first?.Name ?? "", AuthPath: first?.Value ?? "", MoreLogins, AuthPrefixes };
 	},
 	types: { MoreLogins: namedValues },

@@ -6,11 +6,11 @@
 import type { Server } from "../../haproxy/index.ts";
 import { serverLines } from "./protocol.ts";
 
-const options = `${serverLines.https} alpn h2,http/1.1`;
+const grpcServerOptions = `${serverLines.https} alpn h2,http/1.1`;
 
 /** Returns the gRPC server for the same instance as a regular server. Weight 0 keeps it out of the round robin. */
 export function grpcServer({ address, port }: Server, id: string | number): Server {
-	return { name: `grpc.${id}`, address, port, weight: 0, state: "ready", options };
+	return { name: `grpc.${id}`, address, port, weight: 0, state: "ready", options: grpcServerOptions };
 }
 
-export const isGrpcServer = (server: Server) => server.options === options;
+export const isGrpcServer = (server: Server) => server.options === grpcServerOptions;

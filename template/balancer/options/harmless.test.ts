@@ -6,5 +6,5 @@ it("templates without routes treat exactly the options that refuse something as 
 	const labelled = allOptions.filter(({ label }) => label !== undefined);
 	const harmless = labelled.filter(({ label = "" }) => isHarmlessOption(label.replace("*", "X")));
 
-	expect(harmless).toEqual(labelled.filter(({ refuses }) => refuses === undefined));
+	expect(harmless).toEqual(labelled.filter(({ rejects }) => rejects === undefined));
 });

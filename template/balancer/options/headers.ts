@@ -1,20 +1,20 @@
 import template from "./headers.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { framingHeaders, invalid, namedValues } from "./values.ts";
+import { framingHeaders, invalidOption, namedValues } from "./values.ts";
 
 /** Headers with their values. An empty value removes its header. */
 export type HeaderList = readonly { readonly Name: string; readonly Value: string }[];
 
 /** Validates one header from a label, and appends it to the headers from the route's other labels. */
 export function readHeader(Value: string, Name: string, previous: HeaderList = []): HeaderList {
-	if (framingHeaders.has(Name)) throw invalid("this header cannot be set");
+	if (framingHeaders.has(Name)) throw invalidOption("this header cannot be set");
 	// The error does not quote the value, which may be a secret.
-	if (!/^[ -~]*$/.test(Value)) throw invalid("its value is not one line of ASCII text");
+	if (!/^[ -~]*$/.test(Value)) throw invalidOption("its value is not one line of ASCII text");
 	return [...previous, { Name, Value }];
 }
 
 /** Merges two lists. If both have a header, the later value wins. */
-export function addHeaders(previous: HeaderList, later: HeaderList): HeaderList {
+export function mergeHeaders(previous: HeaderList, later: HeaderList): HeaderList {
 	return [...new Map([...previous, ...later].map((header) => [header.Name, header])).values()];
 }
 
@@ -23,7 +23,7 @@ export const headers: RouteOption<HeaderList> = {
 	example: "DENY",
 	meaning: "sets a response header, as in `ROUTE_HEADER_X_FRAME_OPTIONS`. An empty value removes it",
 	read: readHeader,
-	add: addHeaders,
+	add: mergeHeaders,
 	describe: (all) => `headers ${all.map(({ Name }) => Name).join(", ")}`,
 	fields: (all = []) => ({
 		Headers: all.filter(({ Value }) => Value !== ""),

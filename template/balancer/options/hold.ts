@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import template from "./hold.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseSeconds, wrongValue } from "./values.ts";
+import { parseSeconds, invalidValue } from "./values.ts";
 
 export const holdSecondsDefault = 15;
 
@@ -11,7 +11,7 @@ export const hold: RouteOption<number> = {
 	meaning: "sets how long a request waits for an instance (default: 15 s; at most 5 min)",
 	read(text) {
 		const seconds = parseSeconds(text);
-		if (!(seconds >= 0 && seconds <= 300)) throw wrongValue("a duration from 0s to 5m, such as 30s");
+		if (!(seconds >= 0 && seconds <= 300)) throw invalidValue("a duration from 0s to 5m, such as 30s");
 		// The default is represented by undefined.
 		return seconds === holdSecondsDefault ? undefined : seconds;
 	},

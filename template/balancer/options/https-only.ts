@@ -7,6 +7,6 @@ export const httpsOnly: RouteOption<true> = {
 	example: "true",
 	meaning: "redirects an `http://` address to HTTPS instead of serving it. It is meant for sets",
 	read: parseOnOff,
-	refuses: "requests",
+	rejects: "requests",
 	describe: () => "HTTPS only",
 };

@@ -8,7 +8,7 @@ import type { RouteOption } from "./option.ts";
  */
 export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readonly string[]>>> = {
 	meaning: "returns 404 for the paths that Traefik would send to another router, or not route at all",
-	refuses: "requests",
+	rejects: "requests",
 	describe: (lists) =>
 		Object.entries(lists).flatMap(([word, paths]) => (paths.length > 0 ? `${word} ${paths.join(", ")}` : [])),
 	fields: (paths) => ({ OtherPaths: paths?.except ?? [], OnlyPattern: prefixPattern(paths?.only ?? []) }),
@@ -20,7 +20,7 @@ export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readon
  * slashes as one, and accepts percent-encoding only for unreserved characters.
  */
 function prefixPattern(paths: readonly string[]): string {
-	const spellings = (character: string) => {
+	const characterPattern = (character: string) => {
 		if (character === "/") return "/+";
 
 		const isUnreserved = /[\w.~-]/.test(character);
@@ -28,5 +28,5 @@ function prefixPattern(paths: readonly string[]): string {
 		return isUnreserved ? `(?:[${character}]|%(?i:${hexCode}))` : `[${character}]`;
 	};
 
-	return paths.map((path) => `^${path.replaceAll(/./g, spellings)}`).join("|");
+	return paths.map((path) => `^${path.replaceAll(/./g, characterPattern)}`).join("|");
 }

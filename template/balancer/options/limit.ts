@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import template from "./limit.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseSeconds, wrongValue } from "./values.ts";
+import { parseSeconds, invalidValue } from "./values.ts";
 
 export const limit: RouteOption<{ readonly requests: number; readonly seconds: number }> = {
 	label: "LIMIT",
@@ -15,9 +15,9 @@ export const limit: RouteOption<{ readonly requests: number; readonly seconds: n
 
 		const isValid = Number(requests) >= 1 && seconds >= 1 && seconds <= 24 * 3600;
 		if (isValid) return { requests: Number(requests), seconds };
-		throw wrongValue("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
+		throw invalidValue("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
 	},
-	refuses: "requests",
+	rejects: "requests",
 	describe: ({ requests, seconds }) => `limit ${requests}/${formatDuration(seconds * 1000)}`,
 	fields: (rate) => ({ LimitRequests: rate?.requests ?? 0, LimitSeconds: rate?.seconds ?? 0 }),
 	template,

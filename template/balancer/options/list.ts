@@ -91,7 +91,7 @@ export const optionsIn = memoizeByObject(
 );
 
 /** Returns whether a route admits only certain clients, for example by their address or a login. */
-export const isProtected = (options: RouteOptions) => optionsIn(options).some(({ refuses }) => refuses === "clients");
+export const isProtected = (options: RouteOptions) => optionsIn(options).some(({ rejects }) => rejects === "clients");
 
 /** Returns whether an option has template lines for nginx, or needs no template lines at all. */
 export const worksWithNginx = ({ template }: RouteOption<unknown>) => template?.includes('define "nginx ') ?? true;

@@ -41,7 +41,7 @@ export interface RouteOption<Value> {
 	 * - `clients`: it rejects certain clients. They do not fall through to a route with a shorter path either.
 	 * - `requests`: it rejects certain requests, whoever sends them.
 	 */
-	readonly refuses?: "clients" | "requests";
+	readonly rejects?: "clients" | "requests";
 	/**
 	 * Set if the option changes who can reach an instance, or the form in which requests reach it. An instance that uses
 	 * the option gets no requests until HAProxy has loaded the option's rules.

@@ -2,7 +2,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import { allOptions, type RouteOptions } from "./list.ts";
-import { invalid } from "./values.ts";
+import { invalidOption } from "./values.ts";
 
 /** The labels of one route, with their names in lower case. */
 export interface RouteLabels {
@@ -16,7 +16,7 @@ export interface RouteLabels {
 }
 
 /** Finds the option for a label name without its prefix. */
-export function optionNamed(name: string) {
+export function findOption(name: string) {
 	const upper = name.toUpperCase();
 	return allOptions.find(({ label }) =>
 		label?.endsWith("*") ? upper.startsWith(label.slice(0, -1)) : upper === label,
@@ -34,7 +34,7 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 	// order.
 	for (const name of [...labels.keys()].sort()) {
 		const text = labels.get(name) ?? "";
-		const { key = "", label = "", read } = optionNamed(name) ?? {};
+		const { key = "", label = "", read } = findOption(name) ?? {};
 
 		// For a label such as `HEADER_*`, the rest of the name is a header name.
 		const wildcardPart = name.slice(label.length - 1).replaceAll("_", "-");
@@ -43,7 +43,7 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 			const known = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
 			const suggestion = nearest(name, known);
 			const hint = suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`;
-			throw invalid(`${fullLabel(name)} is not an option${hint}`);
+			throw invalidOption(`${fullLabel(name)} is not an option${hint}`);
 		}
 
 		try {
@@ -54,7 +54,7 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 			// The message of a `VALUE_WRONG` error describes only what was expected.
 			const isWrongValue = error.code === "VALUE_WRONG";
 			const reason = isWrongValue ? `invalid value ${quoteShort(text)}; expected ${error.message}` : error.message;
-			throw invalid(`${fullLabel(name)}: ${reason}`);
+			throw invalidOption(`${fullLabel(name)}: ${reason}`);
 		}
 	}
 

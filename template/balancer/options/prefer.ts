@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { wrongValue } from "./values.ts";
+import { invalidValue } from "./values.ts";
 
 export const prefer: RouteOption<"local"> = {
 	label: "PREFER",
@@ -7,7 +7,7 @@ export const prefer: RouteOption<"local"> = {
 	meaning:
 		"keeps requests on the disco-edge machine that received them, as long as it has a healthy instance (default: `any`)",
 	read(text) {
-		if (!/^(?:local|any)$/i.test(text)) throw wrongValue("local or any");
+		if (!/^(?:local|any)$/i.test(text)) throw invalidValue("local or any");
 		return /^local$/i.test(text) ? "local" : undefined;
 	},
 	worksWithTcp: true,

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { wrongValue } from "./values.ts";
+import { invalidValue } from "./values.ts";
 
 const pathLengthMax = 200;
 const pathWithQuery = /^\/[\w.~@:+=/%?&,;-]*$/;
@@ -13,7 +13,7 @@ export const probe: RouteOption<string | false> = {
 		if (/^(?:true|yes|on|1)$/i.test(text)) return undefined;
 		if (/^(?:false|no|off|0)$/i.test(text)) return false;
 
-		if (text.length > pathLengthMax || !pathWithQuery.test(text)) throw wrongValue("false or a path such as /login");
+		if (text.length > pathLengthMax || !pathWithQuery.test(text)) throw invalidValue("false or a path such as /login");
 		return text;
 	},
 	worksWithTcp: true,

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./protocol.ctmpl";
-import { wrongValue } from "./values.ts";
+import { invalidValue } from "./values.ts";
 
 /**
  * The options on HAProxy's `server` lines, by the protocol that the instance speaks. Certificates are not verified,
@@ -14,7 +14,7 @@ export const protocol: RouteOption<"h2c" | "https"> = {
 	meaning: "sets the instance's protocol: `h2c` for gRPC, or `https`. The instance's certificate is not verified",
 	read(text) {
 		const name = text.toLowerCase();
-		if (name !== "http" && name !== "https" && name !== "h2c") throw wrongValue("http, https or h2c");
+		if (name !== "http" && name !== "https" && name !== "h2c") throw invalidValue("http, https or h2c");
 		return name === "http" ? undefined : name;
 	},
 	changesAccess: true,

@@ -1,6 +1,6 @@
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
 import type { RouteOption } from "./option.ts";
-import { parseList, wrongValue } from "./values.ts";
+import { parseList, invalidValue } from "./values.ts";
 
 export const redirectFrom: RouteOption<readonly string[]> = {
 	label: "REDIRECT_FROM",
@@ -13,6 +13,6 @@ export const redirectFrom: RouteOption<readonly string[]> = {
 function readHost(text: string): string {
 	const { scheme, host, path } = parseRouteAddress(text);
 	if (!scheme.startsWith("http") || path !== "")
-		throw wrongValue("a list of hosts without paths, such as www.example.com");
+		throw invalidValue("a list of hosts without paths, such as www.example.com");
 	return host;
 }

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./redirect.ctmpl";
-import { wrongValue } from "./values.ts";
+import { invalidValue } from "./values.ts";
 
 export const redirect: RouteOption<string> = {
 	label: "REDIRECT",
@@ -9,7 +9,7 @@ export const redirect: RouteOption<string> = {
 	read(text) {
 		// Accepts an HTTP or HTTPS URL, or a path that begins with a single slash.
 		if (/^(?:https?:\/\/[\w.:[\]-]+(?=\/|$)|(?=\/(?!\/)))[\w.~!$&'()*+,;=:@/?#%-]*$/i.test(text)) return text;
-		throw wrongValue("a path such as /dav/, or a URL such as https://example.org");
+		throw invalidValue("a path such as /dav/, or a URL such as https://example.org");
 	},
 	// This option counts as changing access, because the instance may not expect the requests that should have been
 	// redirected.

@@ -1,4 +1,4 @@
-import { addHeaders, type HeaderList, readHeader } from "./headers.ts";
+import { mergeHeaders, type HeaderList, readHeader } from "./headers.ts";
 import type { RouteOption } from "./option.ts";
 import template from "./request-headers.ctmpl";
 import { namedValues } from "./values.ts";
@@ -8,7 +8,7 @@ export const requestHeaders: RouteOption<HeaderList> = {
 	example: "shop",
 	meaning: "sets a request header, as in `ROUTE_REQUEST_HEADER_X_TENANT`. An empty value removes it",
 	read: readHeader,
-	add: addHeaders,
+	add: mergeHeaders,
 	changesAccess: true,
 	describe: (all) => `request headers ${all.map(({ Name }) => Name).join(", ")}`,
 	fields: (all = []) => ({ RequestHeaders: all }),

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./rewrite.ctmpl";
-import { plainPath, wrongValue } from "./values.ts";
+import { plainPathPattern, invalidValue } from "./values.ts";
 
 export const rewrite: RouteOption<string> = {
 	label: "REWRITE",
@@ -8,7 +8,7 @@ export const rewrite: RouteOption<string> = {
 	meaning: "replaces the matched path, which is passed to the instance in `X-Forwarded-Prefix`",
 	read(text) {
 		const hasDotSegment = /\/\.\.?(?:\/|$)/.test(text);
-		if (!plainPath.test(text) || hasDotSegment) throw wrongValue("a path such as / or /v2");
+		if (!plainPathPattern.test(text) || hasDotSegment) throw invalidValue("a path such as / or /v2");
 		return text.endsWith("/") ? text : `${text}/`;
 	},
 	changesAccess: true,

@@ -2,7 +2,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { showInvisible, stripByteOrderMark } from "../../../lib/text/index.ts";
 import type { RouteOptions } from "./list.ts";
 import { parseOptions } from "./parse.ts";
-import { invalid } from "./values.ts";
+import { invalidOption } from "./values.ts";
 
 /**
  * A named group of route options that is stored in the KV store and shared by routes. If the set has a problem, the
@@ -22,20 +22,20 @@ const lineLengthMax = 4_000;
 
 /** Parses `OPTION=VALUE` items. Errors never quote an item, because it may contain a secret. Error: `ROUTE_INVALID`. */
 export function readAssignments(items: readonly string[]): Map<string, string> {
-	if (items.length > linesMax) throw invalid(`it has more than ${linesMax} options`);
+	if (items.length > linesMax) throw invalidOption(`it has more than ${linesMax} options`);
 
 	const options = new Map<string, string>();
 	for (const [at, item] of items.entries()) {
-		if (item.length > lineLengthMax) throw invalid(`option ${at + 1} is longer than ${lineLengthMax} characters`);
+		if (item.length > lineLengthMax) throw invalidOption(`option ${at + 1} is longer than ${lineLengthMax} characters`);
 		const [, rawName, value = ""] = /^([\w-]+)\s*=(.*)$/.exec(item.trim()) ?? [];
-		if (rawName === undefined) throw invalid(`option ${at + 1} must be OPTION=VALUE on a single line`);
+		if (rawName === undefined) throw invalidOption(`option ${at + 1} must be OPTION=VALUE on a single line`);
 
 		// Option names may be written like labels, such as `ROUTE_BODY_MAX`, or like flags, such as `body-max`.
 		const name = rawName
 			.toLowerCase()
 			.replaceAll("-", "_")
 			.replace(/^route_/, "");
-		if (options.has(name)) throw invalid(`${name} is set twice`);
+		if (options.has(name)) throw invalidOption(`${name} is set twice`);
 		options.set(name, value.trim());
 	}
 
@@ -72,7 +72,7 @@ export function parseSet(text: string): OptionSet {
 			return showInvisible(value) || `${name} is set`;
 		});
 
-		if (labels.has("redirect_from")) throw invalid("redirect_from applies to a single route, so it cannot be in a set");
+		if (labels.has("redirect_from")) throw invalidOption("redirect_from applies to a single route, so it cannot be in a set");
 		return { options: parseOptions({ options: labels, prefix: "" }), problem, warning };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./strip.ctmpl";
-import { parseList, plainPath, wrongValue } from "./values.ts";
+import { parseList, plainPathPattern, invalidValue } from "./values.ts";
 
 export const strip: RouteOption<readonly string[]> = {
 	label: "STRIP",
@@ -8,7 +8,7 @@ export const strip: RouteOption<readonly string[]> = {
 	meaning: "removes the first of these prefixes that matches the path, and sets `X-Forwarded-Prefix`",
 	read(text) {
 		const prefixes = parseList(text).map((prefix) => prefix.replace(/\/$/, ""));
-		if (!prefixes.every((prefix) => plainPath.test(prefix))) throw wrongValue("a list of paths such as /shop");
+		if (!prefixes.every((prefix) => plainPathPattern.test(prefix))) throw invalidValue("a list of paths such as /shop");
 		return prefixes;
 	},
 	changesAccess: true,

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import type { RouteOption } from "./option.ts";
 import template from "./timeout.ctmpl";
-import { parseSeconds, wrongValue } from "./values.ts";
+import { parseSeconds, invalidValue } from "./values.ts";
 
 export const timeout: RouteOption<number> = {
 	label: "TIMEOUT",
@@ -10,7 +10,7 @@ export const timeout: RouteOption<number> = {
 		"returns 504 if the instance is silent for this long (default: 1 h; at most 24 h). With HAProxy, WebSockets stay open",
 	read(text) {
 		const seconds = parseSeconds(text);
-		if (!(seconds >= 1 && seconds <= 24 * 3600)) throw wrongValue("a duration from 1s to 24h, such as 30s");
+		if (!(seconds >= 1 && seconds <= 24 * 3600)) throw invalidValue("a duration from 1s to 24h, such as 30s");
 		return seconds;
 	},
 	describe: (seconds) => `timeout ${formatDuration(seconds * 1000)}`,

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { parseList, wrongValue } from "./values.ts";
+import { parseList, invalidValue } from "./values.ts";
 
 /** Records the settings from Traefik's static configuration that determine how its container labels are interpreted. */
 export const traefik: RouteOption<readonly string[]> = {
@@ -8,8 +8,8 @@ export const traefik: RouteOption<readonly string[]> = {
 	meaning:
 		"is written by [the import](traefik-import.md). With `tls`, routers without entry points also serve HTTPS. With `explicit`, containers need `traefik.enable`",
 	read(text) {
-		const facts = parseList(text.toLowerCase());
-		if (facts.some((fact) => fact !== "tls" && fact !== "explicit")) throw wrongValue("tls, explicit or both");
-		return facts;
+		const settings = parseList(text.toLowerCase());
+		if (settings.some((setting) => setting !== "tls" && setting !== "explicit")) throw invalidValue("tls, explicit or both");
+		return settings;
 	},
 };

@@ -13,7 +13,7 @@ export const use: RouteOption<readonly string[]> = {
 		"applies the [option set](#option-sets) `home`, or includes the [partial](balancer.md#extending-the-template) `home.tpl`",
 	read: (text) => parseList(text).map((name) => parseName(name, "a list of set or partial names")),
 	add: union,
-	refuses: "clients",
+	rejects: "clients",
 	changesAccess: true,
 	/** Option sets have been resolved by now, so each remaining name must be a partial. */
 	unmetRequirement(names, { partials }) {

@@ -6,7 +6,7 @@ import { sliceOf, stringType, structType } from "../../gotmpl/index.ts";
 export const namedValues = sliceOf(structType("routes.NamedValue", { Name: stringType, Value: stringType }));
 
 /** Matches a path whose characters are all safe in the configuration of HAProxy and nginx. */
-export const plainPath = /^\/[\w.~@:+=/-]*$/;
+export const plainPathPattern = /^\/[\w.~@:+=/-]*$/;
 
 /** These headers control how a message is transmitted, so overriding them would break it. */
 export const framingHeaders = new Set(["connection", "content-length", "transfer-encoding", "upgrade"]);
@@ -15,26 +15,26 @@ export const framingHeaders = new Set(["connection", "content-length", "transfer
  * Returns the error for an invalid value. `expected` completes the message "invalid value X; expected ...", which
  * `parseOptions` builds.
  */
-export const wrongValue = (wanted: string) => new DiscoError("VALUE_WRONG", wanted);
+export const invalidValue = (expected: string) => new DiscoError("VALUE_WRONG", expected);
 
 /** Returns the error for an invalid option, with a complete reason. */
-export const invalid = (reason: string) => new DiscoError("ROUTE_INVALID", reason);
+export const invalidOption = (reason: string) => new DiscoError("ROUTE_INVALID", reason);
 
 /** Splits at commas and spaces. An empty list is rejected, because it could mean "none" or "all". */
 export function parseList(text: string): readonly string[] {
 	const items = text.split(/[\s,]+/).filter((item) => item !== "");
-	if (items.length === 0) throw invalid("it is empty");
+	if (items.length === 0) throw invalidOption("it is empty");
 	return [...new Set(items)];
 }
 
-export function parseName(text: string, wanted: string): string {
-	if (!/^\w[\w.-]{0,63}$/.test(text)) throw wrongValue(wanted);
+export function parseName(text: string, expected: string): string {
+	if (!/^\w[\w.-]{0,63}$/.test(text)) throw invalidValue(expected);
 	return text;
 }
 
 /** Parses a boolean. Off is returned as undefined, which stands for an option's default value. */
 export function parseOnOff(text: string): true | undefined {
-	if (!/^(?:true|false|yes|no|on|off|1|0)$/i.test(text)) throw wrongValue("true or false");
+	if (!/^(?:true|false|yes|no|on|off|1|0)$/i.test(text)) throw invalidValue("true or false");
 	return /^(?:true|yes|on|1)$/i.test(text) || undefined;
 }
 

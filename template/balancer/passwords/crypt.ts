@@ -12,7 +12,7 @@ export function matchesHash(password: Buffer, hash: string): boolean {
 	if (kind === undefined) return compareSync(password.toString(), hash);
 
 	const sum = shaCrypt(kind === "5" ? "sha256" : "sha512", password, Buffer.from(salt), Number(rounds));
-	const actual = encode(sum);
+	const actual = encodeDigest(sum);
 	return actual.length === expected.length && timingSafeEqual(Buffer.from(actual), Buffer.from(expected));
 }
 
@@ -47,13 +47,13 @@ function shaCrypt(algorithm: string, password: Buffer, salt: Buffer, rounds: num
  * third of the digest. From group to group, the order of the three bytes rotates: left for SHA-512, and right for
  * SHA-256.
  */
-function encode(sum: Buffer): string {
+function encodeDigest(sum: Buffer): string {
 	const third = Math.floor(sum.length / 3);
 	const rotation = sum.length === 64 ? 1 : 2;
 
 	let text = "";
 	for (let group = 0; group < third; group++) {
-		const byte = (place: number) => sum.readUInt8(group + ((place + group * rotation) % 3) * third);
+		const byte = (position: number) => sum.readUInt8(group + ((position + group * rotation) % 3) * third);
 		text += encodeBits((byte(0) << 16) | (byte(1) << 8) | byte(2), 4);
 	}
 

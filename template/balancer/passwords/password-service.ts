@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { chmodSync, renameSync, statSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { runOneShotThread, threadProgram } from "../../../lib/node/one-shot-thread.ts";
+import { runOneShotThread, findThreadScript } from "../../../lib/node/one-shot-thread.ts";
 import { isSlowHash } from "../options/auth-users.ts";
 import { type Login, PasswordVerifier } from "./verifier.ts";
 
@@ -61,7 +61,7 @@ export class PasswordService {
 			renameSync(temporary, path);
 
 			// Poll until the path no longer refers to our socket.
-			do await pause(untilBeatMs(socketCheckMs, clock), clock, signal);
+			do await pause(untilNextTickMs(socketCheckMs, clock), clock, signal);
 			while (!signal.aborted && statSync(path, { throwIfNoEntry: false })?.ino === ino);
 		} finally {
 			server.close();
@@ -95,7 +95,7 @@ export class PasswordService {
  * Checks a password in a new worker thread. Threads are not reused, so that an idle balancer spends no memory on one.
  */
 function matchesInThread(login: Login): Promise<boolean> {
-	const program = threadProgram(threadFile);
+	const program = findThreadScript(threadFile);
 	if (program === undefined) throw new DiscoError("THREAD_MISSING", `${threadFile} is missing; reinstall disco`);
 	return runOneShotThread<boolean>(program, { workerData: login });
 }

@@ -37,8 +37,8 @@ export class PasswordVerifier {
 		const fromSameClient = ahead.filter(({ client }) => client === login.client);
 		if (ahead.length >= waitingMax || fromSameClient.length >= waitingPerClientMax) return "unknown";
 
-		const turn = Promise.allSettled(ahead.map(({ result }) => result));
-		const result = turn.then(() => this.#compute(key, login));
+		const aheadFinished = Promise.allSettled(ahead.map(({ result }) => result));
+		const result = aheadFinished.then(() => this.#compute(key, login));
 		this.#waiting.set(key, { client: login.client, result });
 		return result;
 	}

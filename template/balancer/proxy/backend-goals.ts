@@ -9,7 +9,7 @@ import type { Snapshot } from "./snapshot.ts";
  * A route's rules are merged from its replicas, so they can change when one replica leaves. The other replicas may then
  * be about to stop too, so the reload for the new rules is delayed by this long.
  */
-const departureMs = 3_000;
+const departureDelayMs = 3_000;
 const noOptions = parseServerOptions("");
 
 /** Counts the servers that receive requests. */
@@ -45,9 +45,9 @@ export class BackendGoals {
 
 		// The backends that deliver requests from other balancers to local containers.
 		for (const [name, servers] of Object.entries(link?.deliveries ?? {})) {
-			const before = this.#goals.get(name);
-			if (isDeepStrictEqual(before?.servers, servers)) continue;
-			const generation = (before?.generation ?? 0) + 1;
+			const previousGoal = this.#goals.get(name);
+			if (isDeepStrictEqual(previousGoal?.servers, servers)) continue;
+			const generation = (previousGoal?.generation ?? 0) + 1;
 			this.#goals.set(name, { source: undefined, servers, options: noOptions, mayAdd: true, generation });
 			changed.push(name);
 		}
@@ -55,19 +55,19 @@ export class BackendGoals {
 		// The backends of routes. Each route has a number, which stays the same when its backend's name changes.
 		for (const [number, name] of this.#numbered) {
 			const { route, backend } = backends.get(number) ?? {};
-			const before = this.#goals.get(name);
-			if (before !== undefined && before.source === backend) continue;
+			const previousGoal = this.#goals.get(name);
+			if (previousGoal !== undefined && previousGoal.source === backend) continue;
 
 			// A backend's name includes a checksum of its rules. If the running process has another name for this number, it
 			// still applies the previous rules, and may use only the instances that are compatible with them.
 			const served = backend?.name === name ? backend : route && previousBackend(name, route, context);
-			const isLoaded = served === backend;
+			const areRulesLoaded = served === backend;
 
 			// Delay the reload if a replica has left and the previous rules can still serve all the others.
 			const servesAllReplicas = activeCount(served) === activeCount(backend);
-			const hasLostReplica = activeCount(served) < activeCount(before);
-			if (!isLoaded && servesAllReplicas && hasLostReplica)
-				this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
+			const hasLostReplica = activeCount(served) < activeCount(previousGoal);
+			if (!areRulesLoaded && servesAllReplicas && hasLostReplica)
+				this.#noReloadUntilMs = this.#clock.monotonicMs() + departureDelayMs;
 
 			// Until the new rules are loaded, the settings for cookies and held requests stay as they were.
 			this.#goals.set(name, {
@@ -75,9 +75,9 @@ export class BackendGoals {
 				servers: served?.servers ?? [],
 				options: served?.serverLine ? parseServerOptions(served.serverLine) : noOptions,
 				mayAdd: true,
-				hasCookies: isLoaded ? Boolean(route?.options.sticky) : before?.hasCookies === true,
-				holdsRequests: isLoaded ? route !== undefined && route.options.hold !== 0 : before?.holdsRequests === true,
-				generation: (before?.generation ?? 0) + 1,
+				hasCookies: areRulesLoaded ? Boolean(route?.options.sticky) : previousGoal?.hasCookies === true,
+				holdsRequests: areRulesLoaded ? route !== undefined && route.options.hold !== 0 : previousGoal?.holdsRequests === true,
+				generation: (previousGoal?.generation ?? 0) + 1,
 			});
 			changed.push(name);
 		}

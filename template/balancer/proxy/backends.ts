@@ -6,11 +6,11 @@ import { grpcServer } from "../options/grpc-servers.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";
 import type { OptionContext } from "../options/option.ts";
 import { serverLines } from "../options/protocol.ts";
-import { inUse } from "../routes/in-use.ts";
+import { inUsePredicate } from "../routes/in-use.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
 import { canServeWith, isProtectedBy } from "../routes/protection.ts";
-import { inStandby } from "../routes/standby.ts";
+import { deployStandbyPredicate } from "../routes/standby.ts";
 import type { Route } from "../routes/types.ts";
 import { withConnectChecks } from "./connect-checks.ts";
 import { type Ejected, withEjections } from "./ejected-servers.ts";
@@ -33,7 +33,7 @@ export interface RouteBackend {
  * Returns the name of a backend without rules. Spare backends, which let new routes start without a reload, have such
  * names.
  */
-export function spareName(number: number): string {
+export function plainBackendName(number: number): string {
 	return `route_${number}`;
 }
 
@@ -53,11 +53,11 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
 	);
 
-	const accessChecksum = checksum("access", route, options, context);
-	const otherChecksum = checksum("other", route, options, context);
+	const accessChecksum = rulesChecksum("access", route, options, context);
+	const otherChecksum = rulesChecksum("other", route, options, context);
 
 	return {
-		name: `${spareName(number)}${accessChecksum}${otherChecksum}`,
+		name: `${plainBackendName(number)}${accessChecksum}${otherChecksum}`,
 		servers: claimServers(serving, route, ejected),
 		...(ejected && { ejected }),
 		serverLine: serverLines[options.protocol ?? "http"],
@@ -72,7 +72,7 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	// Find the options that the running process applies, by the access checksum in the backend's name.
 	const loadedChecksum = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
-	const matchesLoadedRules = (options: RouteOptions) => checksum("access", route, options, context) === loadedChecksum;
+	const matchesLoadedRules = (options: RouteOptions) => rulesChecksum("access", route, options, context) === loadedChecksum;
 	const loadedOptions = [...route.previousOptions, route.options].find(matchesLoadedRules);
 	const isCompatible = (claim: Claim) =>
 		matchesLoadedRules(claim.options) || (loadedOptions !== undefined && canServeWith(claim, loadedOptions));
@@ -95,7 +95,7 @@ export function previousBackend(name: string, route: Route, context: OptionConte
  * Returns a checksum suffix for a backend's name, or an empty string if the route has no rules of this kind. `access`
  * rules (suffix `_a`) control who can reach an instance and how. `other` rules (suffix `_o`) are all the rest.
  */
-function checksum(kind: "access" | "other", { address }: Route, options: RouteOptions, context: OptionContext): string {
+function rulesChecksum(kind: "access" | "other", { address }: Route, options: RouteOptions, context: OptionContext): string {
 	const rules = optionsIn(options)
 		.filter(({ changesAccess }) => kind === (changesAccess ? "access" : "other"))
 		.flatMap(({ key, fields }) => fields?.(options[key], context) ?? []);
@@ -115,8 +115,8 @@ function isServing({ problem, redirectTo }: Claim): boolean {
  * maintenance.
  */
 function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected): readonly Server[] {
-	const mayGetRequests = inUse(route);
-	const isOnStandby = inStandby(claims);
+	const mayGetRequests = inUsePredicate(route);
+	const isOnStandby = deployStandbyPredicate(claims);
 
 	const instances = claims.map(({ instance, options }) => {
 		if (isOnStandby(instance)) return asStandby(instance, route);
@@ -164,10 +164,10 @@ export function buildServers(instances: readonly RouteInstance[], protocol: Link
 	const servers = selectInstances(instances.map(withLinkAddress)).instances.map(
 		({ key, label, address, port, weight, draining }) => {
 			const instance = byKey.get(key) as RouteInstance;
-			const { mark, ...options } = linkServerOptions(instance, protocol);
-			const name = `${label}${mark}.${keyChecksum(key)}`;
-			const idleState = instance.IsReplaced ? "maint" : "drain";
-			const server: Server = { name, address, port, weight, state: draining ? idleState : "ready", ...options };
+			const { nameSuffix, ...options } = linkServerOptions(instance, protocol);
+			const name = `${label}${nameSuffix}.${keyChecksum(key)}`;
+			const drainingState = instance.IsReplaced ? "maint" : "drain";
+			const server: Server = { name, address, port, weight, state: draining ? drainingState : "ready", ...options };
 			return { server, createIndex: instance.CreateIndex };
 		},
 	);

@@ -26,7 +26,7 @@ interface ProxyPaths {
 }
 
 /** Describes a proxy that `disco-template balancer` can run with a built-in template: HAProxy or nginx. */
-export interface BuiltIn {
+export interface BuiltInProxy {
 	/** Its name in messages. */
 	readonly title: string;
 	/** Name of the rendered file. */
@@ -52,9 +52,9 @@ export interface BuiltIn {
  * all `define` blocks of that name in the fragments, so that the result is a single file.
  */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
-	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
-	parts.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
-	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
+	const fragments = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
+	fragments.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
+	const definitions = fragments.flatMap((fragment) => fragment.split(/^\{\{- define /m));
 
 	const fillPlaceholders = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, placeholder: string) => {
@@ -71,9 +71,9 @@ export function haproxyCommand({ program, file, master }: ProxyPaths): readonly 
 	return [program, "-W", "-db", "-S", `${master},mode,600`, "-f", file];
 }
 
-const checkNginx: BuiltIn["check"] = (program, file) => [program, "-e", "stderr", "-q", "-t", "-c", file];
+const checkNginx: BuiltInProxy["check"] = (program, file) => [program, "-e", "stderr", "-q", "-t", "-c", file];
 
-export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
+export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltInProxy>> = {
 	haproxy: {
 		title: "HAProxy",
 		file: "haproxy.cfg",

@@ -14,7 +14,7 @@ export interface CertificateEntries {
 	 */
 	readonly entries: ByName;
 	/** Returns the filter of the line that serves a host. */
-	filterOf(host: string): string;
+	filterForHost(host: string): string;
 }
 
 /**
@@ -37,18 +37,18 @@ export function certificateEntries(certificates: ByName): CertificateEntries {
 
 function buildEntries(certificates: ByName): CertificateEntries {
 	const hasWildcard = ({ names }: HostCertificate) => names?.some((name) => name.startsWith("*"));
-	if (![...certificates.values()].some(hasWildcard)) return { entries: certificates, filterOf: (host) => host };
+	if (![...certificates.values()].some(hasWildcard)) return { entries: certificates, filterForHost: (host) => host };
 
-	const siblings = new Map<string, string[]>();
+	const hostsByWildcard = new Map<string, string[]>();
 	for (const host of certificates.keys()) {
 		const wildcard = wildcardForHost(host) ?? host;
-		const hosts = siblings.get(wildcard) ?? [];
-		siblings.set(wildcard, hosts);
+		const hosts = hostsByWildcard.get(wildcard) ?? [];
+		hostsByWildcard.set(wildcard, hosts);
 		hosts.push(host);
 	}
 
 	const filters = new Map<string, string>();
-	for (const [wildcard, hosts] of siblings) {
+	for (const [wildcard, hosts] of hostsByWildcard) {
 		// Find the host whose wildcard certificate the entry will use. The wildcard's own route takes precedence.
 		const hasWildcardCertificate = (host: string) => certificates.get(host)?.names?.includes(wildcard) === true;
 		const owner = certificates.has(wildcard) ? wildcard : hosts.find(hasWildcardCertificate);
@@ -64,8 +64,8 @@ function buildEntries(certificates: ByName): CertificateEntries {
 		for (const host of hosts.filter(hasSameCertificate)) filters.set(host, filter);
 	}
 
-	const filterOf = (host: string) => filters.get(host) ?? host;
-	return { entries: new Map([...certificates].map(([host, each]) => [filterOf(host), each])), filterOf };
+	const filterForHost = (host: string) => filters.get(host) ?? host;
+	return { entries: new Map([...certificates].map(([host, each]) => [filterForHost(host), each])), filterForHost };
 }
 
 /** Returns the host or wildcard of a filter. */

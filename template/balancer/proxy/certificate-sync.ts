@@ -19,15 +19,15 @@ export class CertificateSync {
 	/** The certificates that the running process has loaded or rejected, and that therefore need not be sent again. */
 	#sent = new Map<string, HostCertificate>();
 	/** The certificates that were on disk when the next process was about to start, and that it will therefore load. */
-	#atStart: ReadonlyMap<string, HostCertificate> = new Map();
+	#onDiskAtStart: ReadonlyMap<string, HostCertificate> = new Map();
 	#mayHaveStarted = false;
 	/** Why HAProxy rejected a certificate, by filter. */
-	readonly #refusals = new Map<string, string>();
+	readonly #rejections = new Map<string, string>();
 
-	constructor(files: ProxyFiles, tell: (command: string) => Promise<string>, log: Logger) {
+	constructor(files: ProxyFiles, sendCommand: (command: string) => Promise<string>, log: Logger) {
 		this.#files = files;
 		this.#log = log;
-		this.#list = new RuntimeCertificates(files.paths.certificateList, tell);
+		this.#list = new RuntimeCertificates(files.paths.certificateList, sendCommand);
 	}
 
 	/**
@@ -41,7 +41,7 @@ export class CertificateSync {
 
 	/** Records which certificates are on disk, where the new process will read them. */
 	beforeReload(): void {
-		this.#atStart = new Map(this.#files.written);
+		this.#onDiskAtStart = new Map(this.#files.written);
 	}
 
 	/**
@@ -49,7 +49,7 @@ export class CertificateSync {
 	 * loaded the files on disk.
 	 */
 	reloadFailed(): void {
-		this.#atStart = new Map();
+		this.#onDiskAtStart = new Map();
 	}
 
 	/** Finds out which certificates the running process has. Throws the Runtime API's errors. */
@@ -61,12 +61,12 @@ export class CertificateSync {
 		// must be sent again.
 		const isCertain = ([filter, certificate]: [string, HostCertificate]) =>
 			this.#list.files.has(files.certificateFile(filter)) && files.written.get(filter) === certificate;
-		this.#sent = new Map([...this.#atStart].filter(isCertain));
-		this.#atStart = new Map();
+		this.#sent = new Map([...this.#onDiskAtStart].filter(isCertain));
+		this.#onDiskAtStart = new Map();
 
 		// A reload between two commands can make HAProxy reject a certificate that the new process has already read from
 		// disk. Such a rejection no longer applies.
-		for (const filter of this.#sent.keys()) this.#refusals.delete(filter);
+		for (const filter of this.#sent.keys()) this.#rejections.delete(filter);
 	}
 
 	/**
@@ -90,7 +90,7 @@ export class CertificateSync {
 			if (this.#list.files.has(file)) await this.#list.delete(file);
 			if (!this.#list.files.has(file)) {
 				this.#sent.delete(filter);
-				this.#refusals.delete(filter);
+				this.#rejections.delete(filter);
 				continue;
 			}
 
@@ -107,17 +107,17 @@ export class CertificateSync {
 	async #sendOne(filter: string, certificate: HostCertificate): Promise<void> {
 		try {
 			await this.#list.set(this.#files.certificateFile(filter), filter, certificate.pem);
-			this.#refusals.delete(filter);
+			this.#rejections.delete(filter);
 		} catch (error) {
 			if (errorCode(error) !== "HAPROXY_REFUSED") throw error;
-			this.#refusals.set(filter, `HAProxy ${errorMessage(error)}`);
+			this.#rejections.set(filter, `HAProxy ${errorMessage(error)}`);
 			this.#log.warn(`certificate of ${nameInFilter(filter)}: HAProxy ${errorMessage(error)}`);
 		}
 		this.#sent.set(filter, certificate);
 	}
 
 	/** Returns why HAProxy rejected the certificate for this filter, if it did. */
-	refusal(filter: string): string | undefined {
-		return this.#refusals.get(filter);
+	rejection(filter: string): string | undefined {
+		return this.#rejections.get(filter);
 	}
 }

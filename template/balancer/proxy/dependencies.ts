@@ -3,7 +3,7 @@ import { nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
 import { listeningFailure } from "../sources/listeners.ts";
-import { fileCheck } from "./file-check.ts";
+import { createConfigChecker } from "./file-check.ts";
 import { type ProxyFiles, RouteFiles } from "./files.ts";
 
 /** Everything that `ManagedProxy` and its driver use to access the machine, so that a simulation can replace it. */
@@ -17,8 +17,8 @@ export interface ProxyDependencies
 	readonly listeningFailure: (host: string, port: number) => Promise<string | undefined>;
 }
 
-export function nodeProxyDependencies(config: RoutesConfig, given: BalancerDependencies): ProxyDependencies {
+export function nodeProxyDependencies(config: RoutesConfig, base: BalancerDependencies): ProxyDependencies {
 	const files = new RouteFiles(config);
-	const checkFile = fileCheck({ ...given, config, path: files.paths.check });
-	return { ...given, files, haproxy: nodeHaproxyClient, checkFile, listeningFailure };
+	const checkFile = createConfigChecker({ ...base, config, path: files.paths.check });
+	return { ...base, files, haproxy: nodeHaproxyClient, checkFile, listeningFailure };
 }

@@ -3,13 +3,13 @@ import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
 import { logEvents } from "../../../lib/tools/log-events.ts";
 import type { RoutesConfig } from "../../config/index.ts";
-import { createTarget, otherServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
+import { createTarget, findUnmanagedServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
 import { backendNumber } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
-import { heldRequestsEnded } from "./held-requests.ts";
+import { waitForHeldRequests } from "./held-requests.ts";
 import { mapEntries, numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -17,7 +17,7 @@ const pollMs = 1_000;
 const idlePollMs = 6_000;
 const timeoutMs = 10_000;
 /** HAProxy counts as unresponsive once passes have been failing for this long. A reload explains shorter gaps. */
-const silenceMs = 2_000;
+const unresponsiveAfterMs = 2_000;
 /** The placeholder server in each backend that makes requests wait while no instance is available. */
 const holdServer = "hold";
 
@@ -40,7 +40,7 @@ interface Reload {
 	 * Whether addresses were closed during the reload. The commands may have reached only the old process, so the
 	 * addresses may still be open in the new one.
 	 */
-	hasClosed: boolean;
+	hasClosedAddresses: boolean;
 }
 
 /**
@@ -59,15 +59,15 @@ export class RouteDriver {
 	readonly #map: RuntimeMap;
 	readonly #goals: BackendGoals;
 	readonly #certificates: CertificateSync;
-	readonly #ended = new AbortController();
-	#wanted: Snapshot | undefined;
+	readonly #closing = new AbortController();
+	#desired: Snapshot | undefined;
 	#rollout: Rollout | undefined;
 	/** The last snapshot whose servers have reached HAProxy. */
 	#served: Snapshot | undefined;
 	/** Whether the map and the certificates of the running process have been read. If not, the next pass reads them. */
-	#isRead = false;
+	#isProcessStateKnown = false;
 	#reload: Reload | undefined;
-	#reloads = 0;
+	#reloadCount = 0;
 	#version = 0;
 	/** The error code of the last pass, if it failed, and the time since which passes have been failing. */
 	#failure: { readonly code: string | undefined; readonly sinceMs: number } | undefined;
@@ -110,7 +110,7 @@ export class RouteDriver {
 
 	/** Sets the desired state, and starts a pass to apply it. */
 	set(snapshot: Snapshot): void {
-		this.#wanted = snapshot;
+		this.#desired = snapshot;
 		this.#target.wake();
 	}
 
@@ -120,11 +120,11 @@ export class RouteDriver {
 	 */
 	async rendered(): Promise<void> {
 		const { files } = this.#dependencies;
-		if (this.#wanted === undefined) return;
+		if (this.#desired === undefined) return;
 
 		const names = [...(await files.readRendered()).matchAll(/^backend\s+(\S+)/gm)].map(([, name = ""]) => name);
 		const loaded = { backends: numberedBackends(names), entries: this.#map.entries };
-		await files.writeMap(mapEntries(this.#wanted, loaded, this.#config));
+		await files.writeMap(mapEntries(this.#desired, loaded, this.#config));
 
 		if (this.#target.status().process === undefined) this.#certificates.beforeStart();
 	}
@@ -153,18 +153,18 @@ export class RouteDriver {
 	 * Waits until a reload would not strand any held request, which is a request that is waiting for an instance. Such a
 	 * request would stay with the old process, which gets no new servers. Returns whether it had to wait.
 	 */
-	async heldRequestsEnded(): Promise<boolean> {
+	async waitForHeldRequests(): Promise<boolean> {
 		const { clock, log } = this.#dependencies;
 		if (this.#target.status().error !== undefined || this.#rollout === undefined) return false;
 
 		const delayMs = this.#goals.reloadDelayMs;
-		if (delayMs > 0) await pause(delayMs, clock, this.#ended.signal);
+		if (delayMs > 0) await pause(delayMs, clock, this.#closing.signal);
 
-		const ask = (command: string) => this.ask(command);
+		const sendCommand = (command: string) => this.ask(command);
 		// A held request needs a server that HAProxy already has and that is not about to leave, so check both the applied
 		// and the desired snapshot.
-		const snapshots = () => [...new Set([this.#served, this.#wanted])];
-		const hasWaited = await heldRequestsEnded(snapshots, ask, clock, this.#ended.signal).catch((error: unknown) => {
+		const snapshots = () => [...new Set([this.#served, this.#desired])];
+		const hasWaited = await waitForHeldRequests(snapshots, sendCommand, clock, this.#closing.signal).catch((error: unknown) => {
 			log.warn(`reloading even though requests may be waiting: ${errorMessage(error)}`);
 			return true;
 		});
@@ -177,20 +177,20 @@ export class RouteDriver {
 	 */
 	async reload(): Promise<void> {
 		const { files, haproxy, log } = this.#dependencies;
-		const reload = { isRunning: true, hasClosed: this.#reload?.hasClosed === true };
+		const reload = { isRunning: true, hasClosedAddresses: this.#reload?.hasClosedAddresses === true };
 		this.#reload = reload;
 
 		try {
 			await this.rendered();
 			this.#certificates.beforeReload();
 			await this.announceSuccessor();
-			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#ended.signal).catch((error: unknown) => {
+			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#closing.signal).catch((error: unknown) => {
 				this.#certificates.reloadFailed();
-				this.#isRead = false;
+				this.#isProcessStateKnown = false;
 				throw error;
 			});
 
-			this.#reloads++;
+			this.#reloadCount++;
 			log.info(logEvents.haproxyReloaded);
 			this.#target.reloaded();
 		} finally {
@@ -205,10 +205,10 @@ export class RouteDriver {
 	 */
 	async #processChanged(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#goals.processChanged(backends);
-		this.#isRead = false;
+		this.#isProcessStateKnown = false;
 		this.#version++;
 
-		const userServers = otherServers(await this.#dependencies.files.readRendered());
+		const userServers = findUnmanagedServers(await this.#dependencies.files.readRendered());
 		const extraServers = (name: string) => new Set(userServers.get(name)).add(holdServer);
 
 		// Most backends have only the hold server, so they share one set.
@@ -216,11 +216,11 @@ export class RouteDriver {
 		return new Map(backends.map((name) => [name, extraServers(name).size === 1 ? holdOnly : extraServers(name)]));
 	}
 
-	async #read(): Promise<void> {
+	async #readProcessState(): Promise<void> {
 		await this.#map.read();
 		await this.#certificates.read();
 		this.#rollout = undefined;
-		this.#isRead = true;
+		this.#isProcessStateKnown = true;
 	}
 
 	/**
@@ -230,9 +230,9 @@ export class RouteDriver {
 	async #closeAddresses(): Promise<void> {
 		const isReloadOver = this.#reload?.isRunning === false && !this.#target.isCheckDue;
 		if (isReloadOver) this.#reload = undefined;
-		if (!this.#isRead) await this.#read();
+		if (!this.#isProcessStateKnown) await this.#readProcessState();
 
-		const snapshot = this.#wanted;
+		const snapshot = this.#desired;
 		if (snapshot === undefined || snapshot === this.#rollout?.snapshot) return;
 
 		const entries = mapEntries(snapshot, { backends: this.#goals.numbered, entries: this.#map.entries }, this.#config);
@@ -255,7 +255,7 @@ export class RouteDriver {
 
 		// If addresses were closed during a reload, add no servers until it is over. In the new process, the servers could
 		// be reached by a path that was closed only in the old one.
-		if (this.#reload?.hasClosed) return;
+		if (this.#reload?.hasClosedAddresses) return;
 
 		this.#rollout = { snapshot, entries, isComplete: false };
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
@@ -263,7 +263,7 @@ export class RouteDriver {
 
 	/** Makes a map change that closes an address, and records that if a reload is in progress. */
 	#applyClosing(change: () => Promise<void>): Promise<void> {
-		if (this.#reload !== undefined) this.#reload.hasClosed = true;
+		if (this.#reload !== undefined) this.#reload.hasClosedAddresses = true;
 		return change();
 	}
 
@@ -301,7 +301,7 @@ export class RouteDriver {
 		try {
 			await change();
 		} catch (error) {
-			this.#isRead = false;
+			this.#isProcessStateKnown = false;
 			throw error;
 		}
 	}
@@ -328,14 +328,14 @@ export class RouteDriver {
 	}
 
 	/** Whether HAProxy is running, but rejected a command in the last pass. */
-	get refuses(): boolean {
+	get hasRejectedCommand(): boolean {
 		return this.#failure?.code === "HAPROXY_REFUSED";
 	}
 
 	/** Whether HAProxy has not replied for longer than a reload could explain. */
 	get isSilent(): boolean {
 		const { sinceMs = Number.POSITIVE_INFINITY } = this.#failure ?? {};
-		return !this.refuses && this.#dependencies.clock.monotonicMs() - sinceMs > silenceMs;
+		return !this.hasRejectedCommand && this.#dependencies.clock.monotonicMs() - sinceMs > unresponsiveAfterMs;
 	}
 
 	/**
@@ -347,17 +347,17 @@ export class RouteDriver {
 	}
 
 	/** Returns why HAProxy rejected the certificate of a host, if it did. */
-	certificateRefusal(host: string): string | undefined {
+	certificateRejection(host: string): string | undefined {
 		const certificates = this.#rollout?.snapshot.certificates.certificates;
-		return certificates && this.#certificates.refusal(certificateEntries(certificates).filterOf(host));
+		return certificates && this.#certificates.rejection(certificateEntries(certificates).filterForHost(host));
 	}
 
 	status(): TargetStatus & { readonly reloads: number } {
-		return { ...this.#target.status(), reloads: this.#reloads };
+		return { ...this.#target.status(), reloads: this.#reloadCount };
 	}
 
 	async close(): Promise<void> {
-		this.#ended.abort();
+		this.#closing.abort();
 		await this.#target.close();
 	}
 }

@@ -19,9 +19,9 @@ interface Options {
  * Returns a function that validates a configuration with HAProxy or nginx, and returns the reason if it is rejected.
  * That reason is visible to other users, so the program's own message, which may quote a password, is only logged.
  */
-export function fileCheck({ config, path, environment, log }: Options): (text: string) => Promise<string | undefined> {
+export function createConfigChecker({ config, path, environment, log }: Options): (text: string) => Promise<string | undefined> {
 	const { title, check } = builtIns[config.kind];
-	let logged = "";
+	let lastLoggedMessage = "";
 
 	return async (text) => {
 		await writeFile(path, text, { mode: 0o600 });
@@ -30,13 +30,13 @@ export function fileCheck({ config, path, environment, log }: Options): (text: s
 			return undefined;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
-			if (error.message !== logged) log.error(`routes: ${error.message}`);
-			logged = error.message;
+			if (error.message !== lastLoggedMessage) log.error(`routes: ${error.message}`);
+			lastLoggedMessage = error.message;
 
-			const word = /unknown (?:keyword|directive) ['"]([\w.-]{1,40})['"]/.exec(error.message)?.[1];
-			return word === undefined
+			const unknownKeyword = /unknown (?:keyword|directive) ['"]([\w.-]{1,40})['"]/.exec(error.message)?.[1];
+			return unknownKeyword === undefined
 				? `${title} rejects it; see the balancer's log for details`
-				: `${title} does not recognize "${word}"`;
+				: `${title} does not recognize "${unknownKeyword}"`;
 		}
 	};
 }

@@ -56,16 +56,16 @@ export type ProxyFiles = Pick<RouteFiles, keyof RouteFiles>;
 export class RouteFiles {
 	readonly paths: ReturnType<typeof routePaths>;
 	readonly #isJailed: boolean;
-	readonly #rendered: string;
+	readonly #renderedPath: string;
 	#written = new Map<string, HostCertificate>();
 	/** The last set of certificates that was written completely, including its list file. */
 	#complete: ReadonlyMap<string, HostCertificate> | undefined;
 	// The last contents of these two files, so that they are rewritten only when they change.
-	#list: string | undefined;
-	#map: string | undefined;
+	#listText: string | undefined;
+	#mapText: string | undefined;
 
 	constructor({ dataDir, user, file }: Pick<RoutesConfig, "dataDir" | "user" | "file">) {
-		this.#rendered = file;
+		this.#renderedPath = file;
 		this.#isJailed = user !== undefined;
 		this.paths = routePaths(dataDir);
 	}
@@ -85,7 +85,7 @@ export class RouteFiles {
 
 	/** Returns the configuration file that the template has written. */
 	readRendered(): Promise<string> {
-		return readFile(this.#rendered, "utf8");
+		return readFile(this.#renderedPath, "utf8");
 	}
 
 	/** The certificates that are on disk, by their filter in HAProxy's `crt-list`. */
@@ -132,22 +132,22 @@ export class RouteFiles {
 	async #writeList(certificates: ReadonlyMap<string, HostCertificate>): Promise<void> {
 		const filters = [...certificates.keys()].sort();
 		const list = filters.map((filter) => `${this.certificateFile(filter)} ${filter}\n`).join("");
-		if (list === this.#list) return;
+		if (list === this.#listText) return;
 
 		await writeFileAtomic(this.paths.certificateList, list, ownerOnly);
-		this.#list = list;
+		this.#listText = list;
 		this.#written = new Map(certificates);
 
-		const kept = new Set(filters.map((filter) => this.certificateFile(filter)));
+		const listedFiles = new Set(filters.map((filter) => this.certificateFile(filter)));
 		for (const name of readdirSync(this.paths.certificates)) {
 			const path = join(this.paths.certificates, name);
-			if (!kept.has(path)) rmSync(path, { force: true });
+			if (!listedFiles.has(path)) rmSync(path, { force: true });
 		}
 	}
 
 	async writeMap(entries: ReadonlyMap<string, string>): Promise<void> {
 		const text = mapText(entries);
-		if (text !== this.#map) await writeFileAtomic(this.paths.map, text, ownerOnly);
-		this.#map = text;
+		if (text !== this.#mapText) await writeFileAtomic(this.paths.map, text, ownerOnly);
+		this.#mapText = text;
 	}
 }

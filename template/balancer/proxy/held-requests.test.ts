@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { heldRequestsEnded } from "./held-requests.ts";
+import { waitForHeldRequests } from "./held-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /**
@@ -12,7 +12,7 @@ function waits(way: string) {
 	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]) };
 	const open = [1, 0];
 	const ask = async () => `# pxname,svname,scur,hrsp_5xx\nroute_1,BACKEND,${open.shift()},0\n`;
-	return heldRequestsEnded(() => [snapshot as unknown as Snapshot], ask, nodeClock, new AbortController().signal);
+	return waitForHeldRequests(() => [snapshot as unknown as Snapshot], ask, nodeClock, new AbortController().signal);
 }
 
 it("a reload waits for a request whose instance may return", async () => {

@@ -11,9 +11,9 @@ const waitMsMax = 15_000;
  * request would stay with the old process, which gets no new servers, so it would fail. Waits for at most 15 seconds,
  * the default hold time. Returns whether it had to wait. Throws the errors of `sendCommand`.
  */
-export async function heldRequestsEnded(
+export async function waitForHeldRequests(
 	snapshots: () => readonly (Snapshot | undefined)[],
-	ask: (command: string) => Promise<string>,
+	sendCommand: (command: string) => Promise<string>,
 	clock: Clock,
 	signal: AbortSignal,
 ): Promise<boolean> {
@@ -34,10 +34,10 @@ export async function heldRequestsEnded(
 		}
 		if (holding.size === 0) break;
 
-		const counters = parseCounters(await ask(countersCommand));
+		const counters = parseCounters(await sendCommand(countersCommand));
 		// A row without a server has the totals of a backend.
-		const busy = counters.filter(({ server, open }) => server === undefined && open > 0);
-		if (!busy.some(({ backend }) => holding.has(backendNumber(backend)))) break;
+		const busyBackends = counters.filter(({ server, open }) => server === undefined && open > 0);
+		if (!busyBackends.some(({ backend }) => holding.has(backendNumber(backend)))) break;
 
 		hasWaited = true;
 		await pause(pollMs, clock, signal);

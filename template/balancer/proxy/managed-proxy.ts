@@ -8,7 +8,7 @@ import { builtIns, builtInTemplate } from "./built-in.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
 import type { ProxyFiles } from "./files.ts";
-import { type BoundPorts, boundPorts, newPortProblem } from "./new-ports.ts";
+import { type BoundPorts, parseBoundPorts, newPortProblem } from "./new-ports.ts";
 import { PartialCheck, type PartialFailure, withRepair } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 
@@ -46,7 +46,7 @@ export class ManagedProxy {
 	readonly #config: RoutesConfig;
 	readonly #dependencies: ProxyDependencies;
 	readonly #partialCheck: PartialCheck;
-	readonly #builtIn: string;
+	readonly #builtInTemplate: string;
 	#template: Template | undefined;
 	#loadedPorts: BoundPorts = new Map();
 	#desired: DesiredState | undefined;
@@ -59,7 +59,7 @@ export class ManagedProxy {
 	 * - `due`: the proxy must be reloaded after the next rendering, even if that does not change the file.
 	 * - `failed`: the last attempt has failed, and the proxy still runs with the previous file.
 	 */
-	#file: "unstarted" | "loaded" | "loading" | "due" | "failed" = "unstarted";
+	#configState: "unstarted" | "loaded" | "loading" | "due" | "failed" = "unstarted";
 	/** After a reload has waited and requested a new rendering, this returns false until that rendering has happened. */
 	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
@@ -67,7 +67,7 @@ export class ManagedProxy {
 	constructor(config: RoutesConfig, dependencies: ProxyDependencies) {
 		this.#config = config;
 		this.#dependencies = dependencies;
-		this.#builtIn = builtInTemplate(config);
+		this.#builtInTemplate = builtInTemplate(config);
 
 		this.files = dependencies.files;
 		this.publisher = new RoutePublisher({ ...dependencies, config });
@@ -87,7 +87,7 @@ export class ManagedProxy {
 
 	/** The template that is in use, which may be the user's own, and the built-in one for comparison. */
 	get template(): { readonly text: string; readonly builtIn: string } {
-		return { text: this.#template?.text ?? this.#builtIn, builtIn: this.#builtIn };
+		return { text: this.#template?.text ?? this.#builtInTemplate, builtIn: this.#builtInTemplate };
 	}
 
 	/**
@@ -100,8 +100,8 @@ export class ManagedProxy {
 		this.driver?.set(desired.snapshot);
 		if (!desired.hasPorts) return;
 
-		if (isRetry && this.#file === "failed") this.#file = "due";
-		if (isRetry && this.#file !== "loading") this.publisher.repeat();
+		if (isRetry && this.#configState === "failed") this.#configState = "due";
+		if (isRetry && this.#configState !== "loading") this.publisher.forceRender();
 
 		// Render immediately if the change cannot take effect through the Runtime API.
 		const hasRuntimeApi = this.driver?.status().process !== undefined;
@@ -124,7 +124,7 @@ export class ManagedProxy {
 			return `HAProxy has not loaded the rules of ${name}`;
 		}
 
-		return this.#file === "due" ? "HAProxy has not loaded its new file" : undefined;
+		return this.#configState === "due" ? "HAProxy has not loaded its new file" : undefined;
 	}
 
 	/** Called after each rendering. Starts the proxy, or reloads it if it needs the new file. */
@@ -134,14 +134,14 @@ export class ManagedProxy {
 		// HAProxy is already running, so the driver reloads it if necessary.
 		if (driver !== undefined && process.started()) {
 			if (!this.#isRenderingFresh()) return undefined;
-			if (changed || this.#file === "due") await this.#reload(driver);
+			if (changed || this.#configState === "due") await this.#reload(driver);
 			else await this.#attempt(() => driver.rendered());
 			return undefined;
 		}
 
 		// This is the first start, or there is no driver, in which case `process` reloads the proxy with a signal.
 		await this.publisher.fileWork.run(async () => driver?.rendered());
-		if (driver !== undefined) this.#loadedPorts = boundPorts(await this.files.readRendered());
+		if (driver !== undefined) this.#loadedPorts = parseBoundPorts(await this.files.readRendered());
 		await driver?.announceSuccessor();
 		const error = await process.rendered(changed);
 		if (!this.#config.namesOnly) driver?.started();
@@ -154,24 +154,24 @@ export class ManagedProxy {
 	 * become outdated by then, it requests a new rendering instead, which leads to a second call that does not wait.
 	 */
 	async #reload(driver: RouteDriver): Promise<void> {
-		const mayWait = this.#file !== "due";
+		const mayWait = this.#configState !== "due";
 		const snapshot = this.#desired?.snapshot;
-		this.#file = "loading";
+		this.#configState = "loading";
 
 		// On the second call, the first one has just validated the file, unless the reload is being retried after an error.
 		const needsValidation = mayWait || this.#reloadError !== undefined;
 		if (needsValidation) {
-			const isValid = await this.#attempt(() => this.#check());
+			const isValid = await this.#attempt(() => this.#validateFile());
 			if (!isValid) return;
 		}
 
-		const hasWaited = mayWait && (await driver.heldRequestsEnded());
+		const hasWaited = mayWait && (await driver.waitForHeldRequests());
 		const hasNewSnapshot = mayWait && this.#desired?.snapshot !== snapshot;
 		if ((hasWaited || hasNewSnapshot) && this.#desired !== undefined) {
 			// Render again, because the file lists the servers from before the wait, and other containers may have their IP
 			// addresses by now.
-			this.#file = "due";
-			this.#isRenderingFresh = this.publisher.repeat();
+			this.#configState = "due";
+			this.#isRenderingFresh = this.publisher.forceRender();
 			const isRetry = false;
 			this.apply(this.#desired, isRetry);
 			return;
@@ -186,7 +186,7 @@ export class ManagedProxy {
 	 * `mworker-max-reloads`, and HAProxy 3.2 then replaces its listeners on the next reload, which resets waiting
 	 * connections. Error: `HAPROXY_REFUSED`.
 	 */
-	async #check(): Promise<void> {
+	async #validateFile(): Promise<void> {
 		const text = await this.files.readRendered();
 		if ((await this.#dependencies.checkFile(text)) !== undefined) throw configRejectedError();
 	}
@@ -195,7 +195,7 @@ export class ManagedProxy {
 	 * Reloads HAProxy, unless the file adds a port that is in use. Errors: `HAPROXY_REFUSED`, and those of the driver.
 	 */
 	async #load(driver: RouteDriver): Promise<void> {
-		const ports = boundPorts(await this.files.readRendered());
+		const ports = parseBoundPorts(await this.files.readRendered());
 		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver, this.#dependencies);
 		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
 
@@ -215,13 +215,13 @@ export class ManagedProxy {
 			const message = errorMessage(error);
 			if (message !== this.#reloadError) this.#dependencies.log.error(message);
 			this.#reloadError = message;
-			this.#file = "failed";
+			this.#configState = "failed";
 			return false;
 		}
 	}
 
 	#markLoaded(): void {
-		this.#file = "loaded";
+		this.#configState = "loaded";
 		this.#reloadError = undefined;
 		this.#dependencies.onLoaded(this.#config.file);
 	}
@@ -238,7 +238,7 @@ export class ManagedProxy {
 	get outage(): ToolProblem | undefined {
 		const haproxy = this.driver?.status();
 		const hasNeverReplied = haproxy !== undefined && haproxy.process === undefined;
-		if (this.#file === "unstarted" || hasNeverReplied)
+		if (this.#configState === "unstarted" || hasNeverReplied)
 			return { Code: "balancer-down", Text: `${builtIns[this.#config.kind].title} has not started yet` };
 
 		if (!this.driver?.isSilent) return undefined;

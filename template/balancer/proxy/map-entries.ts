@@ -21,7 +21,7 @@ export interface PublicPorts {
 	readonly httpsPort: number;
 }
 
-const plainKey = memoizeByObject(({ key }: Route) => key.replace("https:", "http:"));
+const httpKey = memoizeByObject(({ key }: Route) => key.replace("https:", "http:"));
 const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}/.well-known/acme-challenge/`);
 
 /**
@@ -49,7 +49,7 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 		// Add an entry for the other scheme, unless that has its own route.
 		if (address.scheme === "https") {
 			// Plain HTTP is redirected to HTTPS, or straight to the target if the route itself redirects.
-			const httpAddressKey = plainKey(route);
+			const httpAddressKey = httpKey(route);
 			const httpValue = route.redirectTo === undefined ? "https" : (value ?? "https");
 			if (!table.routes.has(httpAddressKey)) entries.set(httpAddressKey, httpValue);
 		} else if (address.scheme === "http" && (isProtected(route.options) || !route.isAvailable)) {
@@ -96,10 +96,10 @@ function guardsPaths({ options, isAvailable }: Route): boolean {
 function coverTrailingSlash({ address, options, isAvailable }: Route, entries: Map<string, string>): void {
 	if (isAvailable && !isProtected(options)) return;
 
-	const wholePath = address.wholePath === address.path ? `${address.path}/` : address.path;
+	const otherPath = address.wholePath === address.path ? `${address.path}/` : address.path;
 	for (const scheme of ["http", "https"] as const) {
 		const value = entries.get(routeMapKey({ ...address, scheme }));
-		if (value !== undefined) entries.set(routeMapKey({ ...address, scheme, wholePath }), value);
+		if (value !== undefined) entries.set(routeMapKey({ ...address, scheme, wholePath: otherPath }), value);
 	}
 }
 
@@ -109,14 +109,14 @@ function coverTrailingSlash({ address, options, isAvailable }: Route, entries: M
  */
 function entryValue(
 	route: Route,
-	wanted: string | undefined,
+	desiredBackend: string | undefined,
 	loaded: LoadedState,
 	ports: PublicPorts,
 ): string | undefined {
 	const { key, address, number, redirectTo } = route;
 	const isHttp = address.scheme === "http" || address.scheme === "https";
-	const refusal = isHttp ? "unavailable" : "closed";
-	if (!route.isAvailable) return refusal;
+	const rejectingBackend = isHttp ? "unavailable" : "closed";
+	if (!route.isAvailable) return rejectingBackend;
 	if (redirectTo !== undefined) return `redirect:${publicUrl(redirectTo, ports)}`;
 
 	// Use the loaded backend if it has the current rules. If it has older rules, keep it only if the address already
@@ -124,14 +124,14 @@ function entryValue(
 	const loadedBackend = loaded.backends.get(number);
 	const currentValue = loaded.entries.get(key);
 	if (loadedBackend !== undefined) {
-		const hasCurrentRules = loadedBackend === wanted;
+		const hasCurrentRules = loadedBackend === desiredBackend;
 		if (hasCurrentRules || backendNumber(currentValue ?? "") === number) return loadedBackend;
 	}
 
 	// The route has to wait for a reload. If it is protected or the address already has an entry, reject its requests in
 	// the meantime, so that they do not fall through to a route with a shorter path.
 	const mustReject = currentValue !== undefined || isProtected(route.options);
-	return mustReject ? refusal : undefined;
+	return mustReject ? rejectingBackend : undefined;
 }
 
 export function publicUrl({ scheme, host, path }: RouteAddress, { httpPort, httpsPort }: PublicPorts): string {

@@ -9,7 +9,7 @@ interface Binding {
 /** The TCP ports in the `bind` lines of HAProxy's configuration, each with its frontend and one of its addresses. */
 export type BoundPorts = ReadonlyMap<number, Binding>;
 
-export function boundPorts(text: string): BoundPorts {
+export function parseBoundPorts(text: string): BoundPorts {
 	const ports = new Map<number, Binding>();
 	let frontend = "";
 
@@ -33,12 +33,12 @@ export function boundPorts(text: string): BoundPorts {
  * the port.
  */
 export async function newPortProblem(
-	wanted: BoundPorts,
+	configured: BoundPorts,
 	loaded: BoundPorts,
 	proxy: RunningProxy,
 	{ listeningFailure }: Pick<ProxyDependencies, "listeningFailure">,
 ): Promise<string | undefined> {
-	for (const [port, { host, frontend }] of wanted) {
+	for (const [port, { host, frontend }] of configured) {
 		const failure = loaded.has(port) ? undefined : await listeningFailure(host, port);
 		// Only a port that is in use counts. Other errors may not apply to HAProxy, which can have permissions that this
 		// process lacks.
@@ -47,9 +47,9 @@ export async function newPortProblem(
 		// HAProxy itself may be using the port: while it was starting, it may have read a newer file than the one that we
 		// know as loaded. `hasFrontend` returns undefined if HAProxy does not reply.
 		const isNewFrontend = ![...loaded.values()].some((binding) => binding.frontend === frontend);
-		const isOurs = isNewFrontend && (await hasFrontend(proxy, frontend));
-		if (isOurs) continue;
-		if (isOurs === undefined)
+		const isUsedByHaproxy = isNewFrontend && (await hasFrontend(proxy, frontend));
+		if (isUsedByHaproxy) continue;
+		if (isUsedByHaproxy === undefined)
 			return `HAProxy keeps its old configuration, because the new port ${port} is in use and HAProxy has not confirmed that it owns it`;
 
 		return `HAProxy keeps its old configuration, because another program is using the new port ${port}`;

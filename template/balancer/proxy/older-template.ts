@@ -46,13 +46,13 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 		const needsAllowList = allow !== undefined && isPrivate({ address, options });
 		let result = needsAllowList ? { ...claim, options: { ...options, allow } } : claim;
 
-		for (const { key, fields, field, defaultJson, refuses, changesAccess, label } of missingFields) {
+		for (const { key, fields, field, defaultJson, rejects, changesAccess, label } of missingFields) {
 			if (options[key] === undefined) continue;
 			const hasDefaultValue = JSON.stringify(fields?.(options[key], emptyContext)[field]) === defaultJson;
 			if (hasDefaultValue) continue;
 
 			const reason = `needs .${field}, which the balancer's template lacks; eject the template again`;
-			if (refuses || changesAccess) return { ...claim, problem: `its protection ${reason}` };
+			if (rejects || changesAccess) return { ...claim, problem: `its protection ${reason}` };
 			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${reason}`);
 		}
 

@@ -19,7 +19,7 @@ export interface PartialFailure {
 	readonly name: string;
 	readonly reason: string;
 	/** The backends that reject all requests as a result; `all` means every HTTP backend. */
-	readonly closes: ReadonlySet<string> | "all";
+	readonly disabledBackends: ReadonlySet<string> | "all";
 	/** Whether the balancer keeps using the partial's previous text. */
 	readonly keepsPrevious: boolean;
 }
@@ -65,7 +65,7 @@ export class PartialCheck {
 	#checkedStructure: string | undefined;
 	#replacements: Replacements = new Map();
 	/** The bodies of the shared partials in the last file, by `head`. Undefined before the first file. */
-	#previous: ReadonlyMap<string, string> | undefined;
+	#previousBodies: ReadonlyMap<string, string> | undefined;
 	#failures: readonly PartialFailure[] = [];
 
 	constructor(check: (text: string) => Promise<string | undefined>) {
@@ -86,9 +86,9 @@ export class PartialCheck {
 		}
 
 		const replacements = this.#replacements;
-		const repaired = this.#compose(text, replacements);
+		const repaired = this.#applyReplacements(text, replacements);
 		const shared = blocks.filter(({ backend }) => backend === undefined);
-		this.#previous = new Map(shared.map((block) => [block.head, this.#effectiveBody(block, replacements)]));
+		this.#previousBodies = new Map(shared.map((block) => [block.head, this.#effectiveBody(block, replacements)]));
 
 		const failures = collectFailures(blocks, replacements);
 		// Keep the same empty array while nothing fails, so that callers can detect changes by identity.
@@ -97,41 +97,41 @@ export class PartialCheck {
 	}
 
 	async #findReplacements(text: string, blocks: readonly Block[]): Promise<Replacements> {
-		const check = (replacements: Replacements) => this.#checkFile(this.#compose(text, replacements));
+		const check = (replacements: Replacements) => this.#checkFile(this.#applyReplacements(text, replacements));
 		if ((await check(new Map())) === undefined) return new Map();
 
 		// Start with every partial replaced by its fallback.
 		const present = new Set(blocks.map(({ name }) => name));
 		const names = new Set([...sharedOrder.filter((name) => present.has(name)), ...present]);
-		const found = new Map<string, Replacement>([...names].map((name) => [name, { by: "fallback", reason: "" }]));
+		const chosen = new Map<string, Replacement>([...names].map((name) => [name, { by: "fallback", reason: "" }]));
 		// If the file is invalid even without partials, the error is elsewhere. Leave the file as it is, so that the
 		// proxy's own error is reported.
-		if ((await check(found)) !== undefined) return new Map();
+		if ((await check(chosen)) !== undefined) return new Map();
 
 		// Restore one partial at a time, and replace it again if that makes the file invalid.
 		for (const name of names) {
 			const shared = blocks.filter((block) => block.name === name && block.backend === undefined);
-			found.delete(name);
+			chosen.delete(name);
 			const renderFailure = shared.find(({ failure }) => failure !== undefined)?.failure;
-			const reason = renderFailure ?? (await check(found));
+			const reason = renderFailure ?? (await check(chosen));
 			if (reason === undefined) continue;
 
 			// For a shared partial, prefer its last working text, because a typo must not disable all sites of a running
 			// balancer.
-			const hasPrevious = shared.length > 0 && this.#previous && this.#replacements.get(name)?.by !== "fallback";
+			const hasPrevious = shared.length > 0 && this.#previousBodies && this.#replacements.get(name)?.by !== "fallback";
 			if (hasPrevious) {
-				found.set(name, { by: "previous", reason });
-				const previousWorks = (await check(found)) === undefined;
+				chosen.set(name, { by: "previous", reason });
+				const previousWorks = (await check(chosen)) === undefined;
 				if (previousWorks) continue;
 			}
 
-			found.set(name, { by: "fallback", reason });
+			chosen.set(name, { by: "fallback", reason });
 		}
 
-		return found;
+		return chosen;
 	}
 
-	#compose(text: string, replacements: Replacements): string {
+	#applyReplacements(text: string, replacements: Replacements): string {
 		return text.replace(blockPattern, (...match) => {
 			const block = parseBlock(match);
 			return `${block.head}\n${this.#effectiveBody(block, replacements)}`;
@@ -140,7 +140,7 @@ export class PartialCheck {
 
 	#effectiveBody({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
 		const by = replacements.get(name)?.by;
-		if (by === "previous") return this.#previous?.get(head) ?? "";
+		if (by === "previous") return this.#previousBodies?.get(head) ?? "";
 
 		// A route's partial that failed to render is replaced in that route only.
 		const hasFailedInRoute = backend !== undefined && failure !== undefined;
@@ -172,7 +172,7 @@ function parseBlock([, head = "", name = "", backend, fallback = "", body = ""]:
 }
 
 function collectFailures(blocks: readonly Block[], replacements: Replacements): readonly PartialFailure[] {
-	const failures = new Map<string, PartialFailure & { closes: Set<string> | "all" }>();
+	const failures = new Map<string, PartialFailure & { disabledBackends: Set<string> | "all" }>();
 	for (const { name, backend, fallback, failure } of blocks) {
 		const replacement = replacements.get(name);
 		const reason = replacement?.reason ?? failure;
@@ -180,12 +180,12 @@ function collectFailures(blocks: readonly Block[], replacements: Replacements): 
 
 		const keepsPrevious = replacement?.by === "previous";
 		const key = `${name} ${reason}`;
-		const entry = failures.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
+		const entry = failures.get(key) ?? { name, reason, disabledBackends: new Set<string>(), keepsPrevious };
 		failures.set(key, entry);
 
 		// Routes keep working if the previous text is used, or if the partial is simply omitted.
-		if (keepsPrevious || fallback === "" || entry.closes === "all") continue;
-		entry.closes = backend === undefined ? "all" : entry.closes.add(backend);
+		if (keepsPrevious || fallback === "" || entry.disabledBackends === "all") continue;
+		entry.disabledBackends = backend === undefined ? "all" : entry.disabledBackends.add(backend);
 	}
 
 	return [...failures.values()];

@@ -103,7 +103,7 @@ export class RoutePublisher {
 	 * Makes the templates render the next publication even if it changes nothing. Returns a function that reports whether
 	 * they have done so.
 	 */
-	repeat(): () => boolean {
+	forceRender(): () => boolean {
 		const repetition = ++this.#repetition;
 		return () => this.#renderedRepetition >= repetition;
 	}

@@ -5,7 +5,7 @@ import { buildDeliveries, type Deliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
-import { buildBackend, buildServers, type RouteBackend, spareName } from "./backends.ts";
+import { buildBackend, buildServers, type RouteBackend, plainBackendName } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
 /** The complete desired state of the balancer at one moment. */
@@ -36,7 +36,7 @@ export function buildSnapshot(
 	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
-	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, spareName(number)]));
+	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, plainBackendName(number)]));
 	const context = { users, authBackends };
 
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
@@ -51,7 +51,7 @@ export function buildSnapshot(
 	}
 
 	for (const [service, number] of table.authServices) {
-		const backend = { name: spareName(number), servers: buildServers(instancesOf(service), "http"), serverLine: "" };
+		const backend = { name: plainBackendName(number), servers: buildServers(instancesOf(service), "http"), serverLine: "" };
 		backends.set(number, { route: undefined, backend });
 	}
 

@@ -9,7 +9,7 @@ import { isHtpasswdHash, slowHashesIn } from "../options/auth-users.ts";
 import { privateDomains } from "../routes/private-names.ts";
 import type { MachineState } from "../sources/machine.ts";
 import { readPartialDir } from "../sources/partials.ts";
-import { type RouteBackend, spareName } from "./backends.ts";
+import { type RouteBackend, plainBackendName } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { errorPages } from "./error-pages.ts";
 import { type ProxyFiles, routePaths } from "./files.ts";
@@ -46,9 +46,9 @@ export class TemplateData {
 	build(snapshot: Snapshot, machine: MachineState) {
 		// Backends are numbered from 1. A balancer that serves only services by name has none.
 		const length = this.#config.namesOnly ? 0 : snapshot.table.backendCount;
-		const backends = Array.from({ length }, (_, at) => this.#backend(at + 1, snapshot));
+		const backends = Array.from({ length }, (_, at) => this.#backendRecord(at + 1, snapshot));
 		const routes = backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1));
-		const certificates = this.#certificates(snapshot);
+		const certificates = this.#certificateRecords(snapshot);
 
 		let hosts: ReturnType<typeof hostRecords> | undefined;
 		return {
@@ -66,10 +66,10 @@ export class TemplateData {
 		};
 	}
 
-	#backend(number: number, snapshot: Snapshot): RouteRecord {
+	#backendRecord(number: number, snapshot: Snapshot): RouteRecord {
 		const used = snapshot.backends.get(number);
 		if (used === undefined) {
-			this.#spares[number] ??= routeRecord({ name: spareName(number), servers: [], serverLine: "" });
+			this.#spares[number] ??= routeRecord({ name: plainBackendName(number), servers: [], serverLine: "" });
 			return this.#spares[number];
 		}
 
@@ -80,12 +80,12 @@ export class TemplateData {
 		return record;
 	}
 
-	#certificates({ certificates }: Snapshot) {
+	#certificateRecords({ certificates }: Snapshot) {
 		return [...certificates.certificates]
 			.sort(([a], [b]) => (a < b ? -1 : 1))
 			.map(([Host, certificate]) => ({
 				Host,
-				File: this.#files.certificateFile(certificateEntries(certificates.certificates).filterOf(Host)),
+				File: this.#files.certificateFile(certificateEntries(certificates.certificates).filterForHost(Host)),
 				...certificateFields(certificate),
 			}));
 	}
@@ -94,7 +94,7 @@ export class TemplateData {
 /** Returns the balancer's settings and paths as templates see them. */
 export function balancerRecord(config: RoutesConfig, machine?: MachineState, snapshot?: Snapshot) {
 	const { files: partials, checksum } = machine?.partials ?? readPartialDir(undefined);
-	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = config;
+	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsDir } = config;
 	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataDir);
 	const { link, inside } = snapshot ?? {};
 	const routes = [...(snapshot?.table.routes.values() ?? [])];
@@ -120,7 +120,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		PartialsChecksum: checksum,
 		PrivateDomains: privateDomains,
 		PrivateNetworks: machine?.privateNetworks ?? [],
-		ErrorPage: partials.includes("503.html") ? join(partialsFolder ?? "", "503.html") : "",
+		ErrorPage: partials.includes("503.html") ? join(partialsDir ?? "", "503.html") : "",
 		ErrorPages: errorPages,
 		Bans: bans,
 		Folder: run,

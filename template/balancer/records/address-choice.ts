@@ -1,14 +1,14 @@
 import type { RecordLedger } from "../../../lib/routes/dns-records.ts";
 
 /** How long an address stays in DNS after its balancer has stopped serving. */
-const leaveMs = 15_000;
+const removalDelayMs = 15_000;
 /** How long a previously removed address must serve before it returns to DNS. */
-const returnMs = 30_000;
+const returnDelayMs = 30_000;
 /** Limits the addresses per IP family, so that a DNS answer fits in one datagram. */
 const addressesMax = 16;
 
 /** The addresses that balancers offer for the DNS records. Several balancers may share an address. */
-export interface Offers {
+export interface OfferedAddresses {
 	/** The addresses of the balancers that are serving requests. */
 	readonly serving: readonly string[];
 	/** The addresses of the balancers that are about to stop, which leave DNS without the usual delay. */
@@ -29,7 +29,7 @@ export class AddressChoice {
 	// Returns the addresses that the records should have now. `Addresses` is the previous choice, and `Known` lists all
 	// addresses that were ever chosen.
 	next(
-		{ serving, leaving }: Offers,
+		{ serving, leaving }: OfferedAddresses,
 		{ Addresses, Known }: Pick<RecordLedger, "Addresses" | "Known">,
 		nowMs: number,
 	): readonly string[] {
@@ -47,10 +47,10 @@ export class AddressChoice {
 		const isUrgent = !Addresses.some((address) => serving.includes(address));
 		const chosen = [...this.#states]
 			.filter(([address, { serves, sinceMs }]) => {
-				if (!serves) return nowMs - sinceMs < leaveMs && !leaving.includes(address);
+				if (!serves) return nowMs - sinceMs < removalDelayMs && !leaving.includes(address);
 
 				const isReturning = Known.includes(address) && !Addresses.includes(address);
-				return isUrgent || !isReturning || nowMs - sinceMs >= returnMs;
+				return isUrgent || !isReturning || nowMs - sinceMs >= returnDelayMs;
 			})
 			.map(([address]) => address);
 

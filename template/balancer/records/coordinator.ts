@@ -4,7 +4,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { asList, parseObject } from "../../../lib/json/json-object.ts";
 import { parseLedger, type RecordLedger, recordKeys } from "../../../lib/routes/dns-records.ts";
-import type { Offers } from "./address-choice.ts";
+import type { OfferedAddresses } from "./address-choice.ts";
 
 const sessionRequest = {
 	Name: "DNS records of disco's balancers",
@@ -12,16 +12,16 @@ const sessionRequest = {
 	LockDelay: "5s",
 	Behavior: "delete",
 } as const;
-const renewMs = 3_000;
+const renewIntervalMs = 3_000;
 /** How long a blocking query waits for a change. */
 const waitMs = 1_000;
 const timeoutMs = 5_000;
-const closeMs = 1_000;
+const closeTimeoutMs = 1_000;
 
 /** The content of the shared KV keys at one moment. */
 export interface CoordinatorView {
 	/** The addresses of all balancers. */
-	readonly offers: Offers;
+	readonly offers: OfferedAddresses;
 	/** The state that each lock holder passes on to the next one, such as the hosts for which records were created. */
 	readonly ledger: RecordLedger;
 	/** The hosts whose existing records may be replaced, because the user has run `disco routes adopt`. */
@@ -38,37 +38,37 @@ export interface CoordinatorView {
 export class RecordCoordinator {
 	readonly #client: Client;
 	readonly #clock: Clock;
-	readonly #ended: AbortSignal;
+	readonly #signal: AbortSignal;
 	#session = "";
-	#renewedMs = 0;
+	#renewedAtMs = 0;
 	#index = 0;
 	/** The current value of this balancer's address key, so that an unchanged value is not written again. */
-	#offered: string | undefined;
+	#publishedText: string | undefined;
 
-	constructor(client: Client, clock: Clock, ended: AbortSignal) {
+	constructor(client: Client, clock: Clock, signal: AbortSignal) {
 		this.#client = client;
 		this.#clock = clock;
-		this.#ended = ended;
+		this.#signal = signal;
 	}
 
 	/** Keeps the session alive, and publishes these addresses to the other balancers. */
-	async offer(offers: Offers): Promise<void> {
+	async offer(offers: OfferedAddresses): Promise<void> {
 		const { session, kv } = this.#client;
 		const nowMs = this.#clock.monotonicMs();
 
-		const isRenewalDue = this.#session === "" || nowMs - this.#renewedMs >= renewMs;
+		const isRenewalDue = this.#session === "" || nowMs - this.#renewedAtMs >= renewIntervalMs;
 		if (isRenewalDue) {
 			const needsNewSession =
 				this.#session === "" || (await session.renew(this.#session, this.#callOptions)) === undefined;
 			if (needsNewSession) {
 				this.#session = await session.create(sessionRequest, this.#callOptions);
-				this.#offered = undefined;
+				this.#publishedText = undefined;
 			}
-			this.#renewedMs = nowMs;
+			this.#renewedAtMs = nowMs;
 		}
 
 		const text = JSON.stringify(offers);
-		if (text !== this.#offered)
+		if (text !== this.#publishedText)
 			await kv.put(recordKeys.balancers + this.#session, text, { ...this.#callOptions, acquire: this.#session });
 	}
 
@@ -83,16 +83,16 @@ export class RecordCoordinator {
 
 		const findPair = (key: string) => pairs.find(({ Key }) => Key === key);
 		const pairsBelow = (prefix: string) => pairs.filter(({ Key }) => Key.startsWith(prefix));
-		const [own, ledger] = [findPair(recordKeys.balancers + this.#session), findPair(recordKeys.ledger)];
-		this.#offered = own && kvText(own);
+		const [ownPair, ledger] = [findPair(recordKeys.balancers + this.#session), findPair(recordKeys.ledger)];
+		this.#publishedText = ownPair && kvText(ownPair);
 
-		const offered = (field: keyof Offers) =>
+		const offeredAddresses = (field: keyof OfferedAddresses) =>
 			pairsBelow(recordKeys.balancers)
 				.flatMap((pair) => (pair.Session ? asList(parseObject(kvText(pair))[field]).map(String) : []))
 				.filter((address) => isIP(address) !== 0);
 		const holder = findPair(recordKeys.lock)?.Session;
 		return {
-			offers: { serving: offered("serving"), leaving: offered("leaving") },
+			offers: { serving: offeredAddresses("serving"), leaving: offeredAddresses("leaving") },
 			ledger: parseLedger(ledger ? kvText(ledger) : ""),
 			adoptions: pairsBelow(recordKeys.adopt).map(({ Key }) => Key.slice(recordKeys.adopt.length)),
 			lock: holder === this.#session ? "ours" : holder ? "taken" : "free",
@@ -111,7 +111,7 @@ export class RecordCoordinator {
 	/** Throws unless a quorum of servers confirms that this balancer holds the lock. */
 	async confirm(): Promise<void> {
 		const { value } = await this.#client.kv.get(recordKeys.lock, { ...this.#callOptions, consistency: "consistent" });
-		if (value?.Session !== this.#session) throw lockLost();
+		if (value?.Session !== this.#session) throw lockLostError();
 	}
 
 	/**
@@ -132,7 +132,7 @@ export class RecordCoordinator {
 
 		// Only the lock holder writes the ledger, so a failed check-and-set means that another balancer has taken over.
 		const isWritten = await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 });
-		if (!isWritten) throw lockLost();
+		if (!isWritten) throw lockLostError();
 		return ledger;
 	}
 
@@ -143,15 +143,15 @@ export class RecordCoordinator {
 
 	async close(): Promise<void> {
 		if (this.#session !== "")
-			await this.#client.session.destroy(this.#session, { signal: AbortSignal.timeout(closeMs) });
+			await this.#client.session.destroy(this.#session, { signal: AbortSignal.timeout(closeTimeoutMs) });
 	}
 
 	/** The timeout is needed because an agent without a leader holds requests for longer than the session's TTL. */
 	get #callOptions() {
-		return { signal: this.#ended, timeoutMs };
+		return { signal: this.#signal, timeoutMs };
 	}
 }
 
-function lockLost(): DiscoError {
+function lockLostError(): DiscoError {
 	return new DiscoError("LOCK_CONFLICT", "this balancer has lost the lock");
 }

@@ -11,9 +11,9 @@ import { AddressChoice } from "./address-choice.ts";
 import { type CoordinatorView, RecordCoordinator } from "./coordinator.ts";
 import { requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
-import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
+import { type RecordGoal, RecordWriter, type WriterDependencies } from "./writer.ts";
 
-const stepMs = 100;
+const pollMs = 100;
 const retryMs = 1_000;
 /**
  * How long a planned stop waits for this machine to be removed from DNS. Docker allows 10 s for a stop, and HAProxy and
@@ -26,11 +26,11 @@ const pauseMsPerHost = 5;
  * If requests to the DNS provider keep failing for this long, the holder releases the lock. The cause may be local to
  * its machine, in which case another balancer will succeed.
  */
-const yieldMs = 20_000;
+const releaseLockAfterMs = 20_000;
 /**
  * After releasing the lock, a balancer waits this long before it tries to acquire it again, so that another one can.
  */
-const abstainMs = 2_000;
+const relockDelayMs = 2_000;
 /** How long requests to the agent may fail, as they do during an election, before that is reported as a problem. */
 const graceMs = 10_000;
 const problemsMax = 10;
@@ -60,14 +60,14 @@ export class RecordKeeper {
 	readonly #newWriter: () => RecordWriter;
 	readonly #choice = new AddressChoice();
 	#writer: RecordWriter | undefined;
-	#names: { readonly table: RouteTable; readonly names: Goal["names"] } | undefined;
+	#namesCache: { readonly table: RouteTable; readonly names: RecordGoal["names"] } | undefined;
 	#ownAddresses: readonly string[] = [];
 	#view: CoordinatorView | undefined;
 	#isLeaving = false;
 	#isWriting = false;
 	/** The time since which this balancer has held the lock and failed to update records. */
 	#failingSinceMs: number | undefined;
-	#abstainsUntilMs = 0;
+	#mayLockAtMs = 0;
 	/** The current error of the coordination step (`read`), and of the update of the records (`write`). */
 	readonly #errors = new Map<"read" | "write", { readonly text: string; readonly sinceMs: number }>();
 	#problems: readonly ToolProblem[] = [];
@@ -100,9 +100,9 @@ export class RecordKeeper {
 	async run(): Promise<void> {
 		const { clock, log, signal } = this.#deps;
 		while (!signal.aborted) {
-			await this.#attempt("read", () => this.#step());
-			if (!signal.aborted) this.#report();
-			await pause(stepMs, clock, signal);
+			await this.#attempt("read", () => this.#coordinate());
+			if (!signal.aborted) this.#updateProblems();
+			await pause(pollMs, clock, signal);
 		}
 
 		await this.#coordinator
@@ -121,10 +121,10 @@ export class RecordKeeper {
 		const untilMs = clock.monotonicMs() + leaveMsMax;
 		this.#isLeaving = true;
 
-		while (!signal.aborted && this.#canLeave()) {
+		while (!signal.aborted && this.#isRemovalPending()) {
 			if (clock.monotonicMs() >= untilMs)
 				return log.warn("this machine is still in DNS; the other balancers will remove it");
-			await pause(stepMs, clock, signal);
+			await pause(pollMs, clock, signal);
 		}
 	}
 
@@ -132,7 +132,7 @@ export class RecordKeeper {
 	 * Returns whether DNS still lists this machine, and another machine is serving. Without another machine, the
 	 * addresses are never removed, so there is nothing to wait for.
 	 */
-	#canLeave(): boolean {
+	#isRemovalPending(): boolean {
 		if (this.#view === undefined) return false;
 
 		const { offers, ledger } = this.#view;
@@ -144,12 +144,12 @@ export class RecordKeeper {
 	 * Publishes this balancer's addresses and reads the shared keys. Then acquires or releases the lock, or starts to
 	 * update the records.
 	 */
-	async #step(): Promise<void> {
+	async #coordinate(): Promise<void> {
 		const { clock, bind, isServing } = this.#deps;
-		const own = this.#settings.addresses ?? ownAddresses(bind);
-		this.#ownAddresses = own;
+		const addressesToOffer = this.#settings.addresses ?? ownAddresses(bind);
+		this.#ownAddresses = addressesToOffer;
 		await this.#coordinator.offer(
-			this.#isLeaving ? { serving: [], leaving: own } : { serving: isServing() ? own : [], leaving: [] },
+			this.#isLeaving ? { serving: [], leaving: addressesToOffer } : { serving: isServing() ? addressesToOffer : [], leaving: [] },
 		);
 
 		// If a write is in progress when the read begins, the view may contain the ledger from before that write. Such a
@@ -165,23 +165,23 @@ export class RecordKeeper {
 		const table = this.#deps.table();
 		const isFailing = view.lock === "ours" && this.#writer?.hasFailures;
 		this.#failingSinceMs = isFailing ? (this.#failingSinceMs ?? nowMs) : undefined;
-		const hasFailedTooLong = nowMs - (this.#failingSinceMs ?? nowMs) > yieldMs;
+		const hasFailedTooLong = nowMs - (this.#failingSinceMs ?? nowMs) > releaseLockAfterMs;
 
 		if (view.lock === "taken") {
 			this.#writer = undefined;
 			this.#errors.delete("write");
 		} else if (view.lock === "free") {
-			if (table !== undefined && nowMs >= this.#abstainsUntilMs) await this.#coordinator.lock();
+			if (table !== undefined && nowMs >= this.#mayLockAtMs) await this.#coordinator.lock();
 		} else if (table === undefined || hasFailedTooLong) {
-			this.#abstainsUntilMs = nowMs + abstainMs;
+			this.#mayLockAtMs = nowMs + relockDelayMs;
 			await this.#coordinator.unlock();
 		} else {
 			// Do not await the write, because the session must still be renewed while the provider is slow.
-			void this.#write({ names: this.#wantedNames(table), addresses, adoptions: view.adoptions }, view);
+			void this.#write({ names: this.#requiredNames(table), addresses, adoptions: view.adoptions }, view);
 		}
 	}
 
-	async #write(goal: Goal, { ledger }: CoordinatorView): Promise<void> {
+	async #write(goal: RecordGoal, { ledger }: CoordinatorView): Promise<void> {
 		const { clock, signal } = this.#deps;
 		this.#isWriting = true;
 		await this.#attempt("write", async () => {
@@ -192,12 +192,12 @@ export class RecordKeeper {
 		this.#isWriting = false;
 	}
 
-	#wantedNames(table: RouteTable): Goal["names"] {
-		if (this.#names?.table !== table) {
+	#requiredNames(table: RouteTable): RecordGoal["names"] {
+		if (this.#namesCache?.table !== table) {
 			const routes = Array.from(table.routes.values(), ({ address }) => address);
-			this.#names = { table, names: requiredNames(routes, this.#settings) };
+			this.#namesCache = { table, names: requiredNames(routes, this.#settings) };
 		}
-		return this.#names.names;
+		return this.#namesCache.names;
 	}
 
 	/** Runs `work`. If it fails, remembers the error and pauses before the caller retries. */
@@ -219,7 +219,7 @@ export class RecordKeeper {
 		}
 	}
 
-	#report(): void {
+	#updateProblems(): void {
 		const { clock, log } = this.#deps;
 
 		const found: ToolProblem[] = [];

@@ -2,7 +2,7 @@ import type { RecordLedger } from "../../../lib/routes/dns-records.ts";
 import { type HostChange, type HostRecords, markName, markPrefix } from "../dns/host-records.ts";
 import type { DnsRecord } from "../dns/message.ts";
 import { isIpv4 } from "./address-choice.ts";
-import type { Need } from "./names.ts";
+import type { RecordNeed } from "./names.ts";
 
 /** The records to add and remove for one host. */
 export interface HostPlan extends HostChange {
@@ -22,7 +22,7 @@ export interface HostPlan extends HostChange {
  */
 export function planHost(
 	host: HostRecords,
-	{ need, adopts }: { readonly need: Need; readonly adopts: boolean },
+	{ need, adopts }: { readonly need: RecordNeed; readonly adopts: boolean },
 	{ Owner, Addresses, Known }: Pick<RecordLedger, "Owner" | "Addresses" | "Known">,
 ): HostPlan {
 	const { name } = host;

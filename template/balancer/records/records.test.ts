@@ -5,7 +5,7 @@ import { routesConfig } from "../../config/index.ts";
 import { markPrefix, type StoredRecord } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 import { AddressChoice } from "./address-choice.ts";
-import { type Need, requiredNames } from "./names.ts";
+import { type RecordNeed, requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
 import { planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";
@@ -41,7 +41,7 @@ test("a wildcard covers the hosts that do not hide it", () => {
 		words(routes).map((each) => parseRouteAddress(each)),
 		{ domains: ["a.org", "b.org"], wildcards: ["a.org"] },
 	);
-	const having = (need: Need) => [...names.keys()].filter((name) => names.get(name) === need).join(" ");
+	const having = (need: RecordNeed) => [...names.keys()].filter((name) => names.get(name) === need).join(" ");
 	expect([having("own-records"), having("covered-by-wildcard")]).toEqual([
 		"a.org *.a.org y.a.org z.y.a.org *.b.org y.b.org",
 		"x.a.org x.b.org",
@@ -49,7 +49,7 @@ test("a wildcard covers the hosts that do not hide it", () => {
 });
 
 /** `#NAME` is a cluster's ownership marker. Our cluster has used the addresses `old` and `new`. */
-function plan(present: string, need: Need, adopts = false, name = "a.org") {
+function plan(present: string, need: RecordNeed, adopts = false, name = "a.org") {
 	const records = words(present).map(
 		(word): StoredRecord => ({ name, type: word.startsWith("#") ? "TXT" : "A", value: word.replace("#", markPrefix) }),
 	);
@@ -57,7 +57,7 @@ function plan(present: string, need: Need, adopts = false, name = "a.org") {
 	return planHost(host, { need, adopts }, { Owner: "we", Addresses: ["new"], Known: ["old", "new"] });
 }
 
-test.each<[string, Need, boolean, string]>([
+test.each<[string, RecordNeed, boolean, string]>([
 	["", "own-records", false, "+#we +new"],
 	["", "covered-by-wildcard", false, ""],
 	["#we old", "own-records", false, "-old +new"],

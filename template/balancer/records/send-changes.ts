@@ -16,7 +16,7 @@ export async function sendChanges(
 	send: (batch: readonly HostChange[]) => Promise<void>,
 	{ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<ReadonlyMap<string, string>> {
-	const refused = new Map<string, string>();
+	const rejected = new Map<string, string>();
 	const batches = splitIntoBatches(changes.filter(({ add, remove }) => add.length + remove.length > 0));
 	let splits = 0;
 
@@ -31,9 +31,9 @@ export async function sendChanges(
 
 			const half = batch.length >> 1;
 			if (half > 0 && splits++ < splitsMax) batches.push(batch.slice(0, half), batch.slice(half));
-			else for (const { host } of batch) refused.set(host.name, error.message);
+			else for (const { host } of batch) rejected.set(host.name, error.message);
 		}
 	}
 
-	return refused;
+	return rejected;
 }

@@ -6,7 +6,7 @@ import { type HostChange, type HostProvider, markName, withParents } from "../dn
 import type { DnsRecord } from "../dns/message.ts";
 import { DnsError, type DnsProvider } from "../dns/provider.ts";
 import type { RecordCoordinator } from "./coordinator.ts";
-import type { Need } from "./names.ts";
+import type { RecordNeed } from "./names.ts";
 import { type HostPlan, planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";
 
@@ -16,14 +16,14 @@ import { sendChanges } from "./send-changes.ts";
  */
 const namesMax = 5_000;
 /** Limits the ledger's list of the addresses that the cluster has used. */
-const knownMax = 500;
+const knownAddressesMax = 500;
 const nameLengthMax = 253;
 /**
  * How long to wait before a host is read again, for each kind of result:
  * - `correct`: its records are as they should be.
  * - `foreign`: it has records that this cluster did not create.
  * - `blocked`: its records cannot be managed, for example because it belongs to another zone.
- * - `failed`: a request to the provider has failed.
+ * - `hostsByReason`: a request to the provider has failed.
  */
 const recheckMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
@@ -38,16 +38,16 @@ export interface WriterDependencies {
 }
 
 /** The desired state of the DNS records. */
-export interface Goal {
+export interface RecordGoal {
 	/** The hosts and wildcards that must resolve to the balancers. */
-	readonly names: ReadonlyMap<string, Need>;
+	readonly names: ReadonlyMap<string, RecordNeed>;
 	/** The addresses that they should resolve to. */
 	readonly addresses: readonly string[];
 	/** The hosts whose foreign records may be replaced, because the user has run `disco routes adopt`. */
 	readonly adoptions: readonly string[];
 }
 
-interface Result {
+interface HostResult {
 	readonly kind: keyof typeof recheckMs;
 	readonly reason?: string;
 }
@@ -62,7 +62,7 @@ export class RecordWriter {
 	 * The last result for each host. `key` identifies the goal that produced it, and `dueMs` is the time of the next
 	 * check.
 	 */
-	readonly #results = new Map<string, Result & { readonly key: string; readonly dueMs: number }>();
+	readonly #results = new Map<string, HostResult & { readonly key: string; readonly dueMs: number }>();
 
 	constructor(deps: WriterDependencies) {
 		this.#deps = deps;
@@ -76,7 +76,7 @@ export class RecordWriter {
 	 * Returns one problem for each host with foreign records, and one for each distinct reason why an update has failed.
 	 */
 	problems(): readonly ToolProblem[] {
-		const failed = new Map<string, string[]>();
+		const hostsByReason = new Map<string, string[]>();
 		const foreign: ToolProblem[] = [];
 
 		for (const [name, { kind, reason }] of this.#results) {
@@ -87,11 +87,11 @@ export class RecordWriter {
 					Text: `${name} has DNS records that this cluster did not create and will not change: ${reason}`,
 					Advice: `to replace them, run: disco routes adopt ${name.startsWith("*") ? `'${name}'` : name}`,
 				});
-			} else if (failed.has(reason)) failed.get(reason)?.push(name);
-			else failed.set(reason, [name]);
+			} else if (hostsByReason.has(reason)) hostsByReason.get(reason)?.push(name);
+			else hostsByReason.set(reason, [name]);
 		}
 
-		const failures = [...failed].map(
+		const failures = [...hostsByReason].map(
 			([reason, [first, ...more]]): ToolProblem => ({
 				Code: "dns-records-failed",
 				Text: `failed to update the DNS records of ${first}${more.length > 0 ? ` and ${more.length} more` : ""}: ${reason}`,
@@ -104,7 +104,7 @@ export class RecordWriter {
 	 * Updates the hosts that are due for a check, and returns false if there was nothing to do. `lastLedger` is the
 	 * ledger as the caller last read it. Throws if the lock cannot be confirmed.
 	 */
-	async update(goal: Goal, seen: RecordLedger): Promise<boolean> {
+	async update(goal: RecordGoal, lastLedger: RecordLedger): Promise<boolean> {
 		const { coordinator, clock, random, domains } = this.#deps;
 		const { addresses, adoptions } = goal;
 		if (addresses.length === 0) return false;
@@ -113,7 +113,7 @@ export class RecordWriter {
 		const goalKey = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
 
 		// Hosts that are only in the ledger have lost their route, so their records must be deleted.
-		const allNames = new Set([...seen.Names, ...goal.names.keys()]);
+		const allNames = new Set([...lastLedger.Names, ...goal.names.keys()]);
 		for (const name of this.#results.keys()) if (!allNames.has(name)) this.#results.delete(name);
 
 		const due = [...allNames].filter((name) => {
@@ -121,34 +121,34 @@ export class RecordWriter {
 			const isOutdated = last?.key !== goalKey(name) || last.dueMs <= clock.monotonicMs();
 			return isOutdated && findDomain(name) !== undefined;
 		});
-		if (due.length === 0 && addresses.join() === seen.Addresses.join()) return false;
+		if (due.length === 0 && addresses.join() === lastLedger.Addresses.join()) return false;
 
 		// Store the addresses before any record uses them, because only records with a `Known` address count as ours.
 		const ledger = await coordinator.updateLedger(({ Owner, Known }) => ({
 			Owner: Owner || Buffer.from(random.bytes(8)).toString("hex"),
 			Addresses: addresses,
-			Known: [...Known.filter((each) => !addresses.includes(each)), ...addresses].slice(-knownMax),
+			Known: [...Known.filter((each) => !addresses.includes(each)), ...addresses].slice(-knownAddressesMax),
 		}));
 
-		const settle = (name: string, result: Result) => {
+		const saveResult = (name: string, result: HostResult) => {
 			// Round the due time up to a multiple of the interval. Each round lists the whole zone, so it is cheaper if many
 			// hosts become due together.
-			const stepMs = recheckMs[result.kind];
-			const dueMs = (Math.floor(clock.monotonicMs() / stepMs) + 1) * stepMs;
+			const intervalMs = recheckMs[result.kind];
+			const dueMs = (Math.floor(clock.monotonicMs() / intervalMs) + 1) * intervalMs;
 			this.#results.set(name, { ...result, key: goalKey(name), dueMs });
 		};
 
-		const fits = (name: string) => markName(name).length <= nameLengthMax;
+		const isShortEnough = (name: string) => markName(name).length <= nameLengthMax;
 		for (const name of due)
-			if (!fits(name)) settle(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
+			if (!isShortEnough(name)) saveResult(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
 
 		for (const domain of new Set(due.flatMap((name) => findDomain(name) ?? []))) {
-			const names = due.filter((name) => findDomain(name) === domain && fits(name));
+			const names = due.filter((name) => findDomain(name) === domain && isShortEnough(name));
 			try {
-				for (const [name, result] of await this.#updateDomain(domain, names, goal, ledger)) settle(name, result);
+				for (const [name, result] of await this.#updateDomain(domain, names, goal, ledger)) saveResult(name, result);
 			} catch (error) {
 				if (!(error instanceof DnsError)) throw error;
-				for (const name of names) settle(name, { kind: "failed", reason: error.message });
+				for (const name of names) saveResult(name, { kind: "failed", reason: error.message });
 			}
 		}
 
@@ -163,9 +163,9 @@ export class RecordWriter {
 	async #updateDomain(
 		domain: string,
 		names: readonly string[],
-		goal: Goal,
+		goal: RecordGoal,
 		ledger: RecordLedger,
-	): Promise<ReadonlyMap<string, Result>> {
+	): Promise<ReadonlyMap<string, HostResult>> {
 		const { provider, coordinator, log } = this.#deps;
 		const zone = await provider.findZone(domain);
 		if (zone === undefined) throw new DnsError(`the DNS provider has no zone for ${domain}`);
@@ -187,7 +187,7 @@ export class RecordWriter {
 		}));
 		const listed = new Set(updatedLedger.Names);
 		// A host that did not fit in the ledger gets no records, because they would never be cleaned up.
-		const hasRoom = ({ isOurs, host }: HostPlan) => !isOurs || listed.has(host.name);
+		const fitsInLedger = ({ isOurs, host }: HostPlan) => !isOurs || listed.has(host.name);
 
 		const send = async (batch: readonly HostChange[]) => {
 			await coordinator.confirm();
@@ -197,25 +197,25 @@ export class RecordWriter {
 					`changed the DNS records of ${host.name}: added ${formatRecords(add)}; removed ${formatRecords(remove)}`,
 				);
 		};
-		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
+		const rejected = await sendChanges(plans.filter(fitsInLedger), send, this.#deps);
 
 		// A host whose change was rejected may still have our records, so it stays in the ledger.
-		const released = new Set(unmanagedNames.filter((name) => !refused.has(name)));
+		const released = new Set(unmanagedNames.filter((name) => !rejected.has(name)));
 		await coordinator.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !released.has(name)) }));
 
-		const full: Result = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
+		const ledgerFull: HostResult = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
 		return new Map(
-			plans.map((plan) => [plan.host.name, hasRoom(plan) ? planResult(plan, refused.get(plan.host.name)) : full]),
+			plans.map((plan) => [plan.host.name, fitsInLedger(plan) ? toHostResult(plan, rejected.get(plan.host.name)) : ledgerFull]),
 		);
 	}
 
-	#hostsWithResult(wanted: Result["kind"]): readonly string[] {
-		return [...this.#results].filter(([, { kind }]) => kind === wanted).map(([name]) => name);
+	#hostsWithResult(resultKind: HostResult["kind"]): readonly string[] {
+		return [...this.#results].filter(([, { kind }]) => kind === resultKind).map(([name]) => name);
 	}
 }
 
-function planResult({ host, foreign }: HostPlan, refusal: string | undefined): Result {
-	if (refusal !== undefined) return { kind: "failed", reason: refusal };
+function toHostResult({ host, foreign }: HostPlan, rejection: string | undefined): HostResult {
+	if (rejection !== undefined) return { kind: "failed", reason: rejection };
 	if (host.obstacle !== undefined) return { kind: "blocked", reason: host.obstacle };
 	return foreign.length > 0 ? { kind: "foreign", reason: formatRecords(foreign) } : { kind: "correct" };
 }

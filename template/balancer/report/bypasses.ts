@@ -11,18 +11,18 @@ import type { Route, RouteTable } from "../routes/types.ts";
  */
 export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
-	const guarded = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
-	if (guarded.length === 0) return warnings;
+	const protectedPaths = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
+	if (protectedPaths.length === 0) return warnings;
 
 	const byService = groupBy(routes.values(), ({ service }) => service);
 	const byHost = groupBy(routes.values(), ({ address }) => address.host);
 
 	// Routes with a rewrite are skipped, because their instance sees a different path than the one in the address.
-	for (const route of guarded.filter(({ options }) => options.rewrite === undefined)) {
+	for (const route of protectedPaths.filter(({ options }) => options.rewrite === undefined)) {
 		const { path } = route.address;
 		const bypass = byService.get(route.service)?.find((other) => {
 			// A route with a longer matching path on the other host would receive the request instead of `other`.
-			const isLonger = (each: Route) => each.address.path.length > other.address.path.length && matches(each, path);
+			const isLonger = (each: Route) => each.address.path.length > other.address.path.length && matchesPath(each, path);
 			return isOpenAt(other, path) && sharesInstance(route, other) && !byHost.get(other.address.host)?.some(isLonger);
 		});
 		if (bypass === undefined) continue;
@@ -33,7 +33,7 @@ export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): Readonly
 	return warnings;
 });
 
-function matches({ address }: Route, path: string): boolean {
+function matchesPath({ address }: Route, path: string): boolean {
 	return address.scheme.startsWith("http") && `${path}/`.startsWith(`${address.path}/`);
 }
 
@@ -41,8 +41,8 @@ function matches({ address }: Route, path: string): boolean {
 function isOpenAt(route: Route, path: string): boolean {
 	const { redirect, rewrite, exact, except = [] } = route.options;
 	const leadsElsewhere = (route.redirectTo ?? redirect ?? rewrite ?? exact) !== undefined;
-	const isRefused = isProtected(route.options) || isPrivate(route) || except.some((start) => path.startsWith(start));
-	return route.isAvailable && matches(route, path) && !leadsElsewhere && !isRefused;
+	const isRestricted = isProtected(route.options) || isPrivate(route) || except.some((start) => path.startsWith(start));
+	return route.isAvailable && matchesPath(route, path) && !leadsElsewhere && !isRestricted;
 }
 
 function sharesInstance(one: Route, other: Route): boolean {

@@ -14,20 +14,20 @@ const poll = { activeMs: 2_000, idleMs: 60_000 };
  * otherwise. The file lets the routes be inspected while the cluster has no leader to report them to. Runs until the
  * signal is aborted.
  */
-export async function keepLocalView(
+export async function maintainLocalRoutesFile(
 	dataDir: string,
 	read: () => Omit<LocalRoutes, "Host"> | undefined,
 	{ activity, log, signal }: { readonly activity: Activity; readonly log: Logger; readonly signal: AbortSignal },
 ): Promise<void> {
 	const path = join(dataDir, localRoutesFile);
 	// The file may be left over from a previous process. For as long as it may exist, the loop polls at its faster rate.
-	for (let mayExist = true; !signal.aborted; await activity.pause(poll, signal, mayExist)) {
+	for (let fileMayExist = true; !signal.aborted; await activity.pause(poll, signal, fileMayExist)) {
 		const report = read();
 		try {
 			if (report !== undefined)
 				await writeFileAtomic(path, JSON.stringify({ ...report, Host: hostname() }), { mode: 0o600 });
-			else if (mayExist) await rm(path, { force: true });
-			mayExist = report !== undefined;
+			else if (fileMayExist) await rm(path, { force: true });
+			fileMayExist = report !== undefined;
 		} catch (error) {
 			log.warn(`routes: cannot update ${path}: ${errorMessage(error)}`);
 		}

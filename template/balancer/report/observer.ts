@@ -34,45 +34,45 @@ export class RouteObserver {
 	/** The last reports, and the values from which they were computed. */
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
 	/** For each problem's log line, the number of consecutive calls of `#logProblems` that have seen it. */
-	#rounds = new Map<string, number>();
+	#timesSeen = new Map<string, number>();
 
 	constructor(options: Options) {
 		this.#options = options;
 	}
 
 	async run(signal: AbortSignal): Promise<void> {
-		let probed: Snapshot | undefined;
+		let probedSnapshot: Snapshot | undefined;
 		let hasFailures = false;
 		const { clock, activity, traffic } = this.#options;
 
-		for (let roundAtMs = clock.monotonicMs(); ; ) {
+		for (let loggedAtMs = clock.monotonicMs(); ; ) {
 			await activity.pause(poll, signal, hasFailures);
 			if (signal.aborted) return;
 
 			const snapshot = this.#options.snapshot();
 			// Problems are examined once per regular reading of HAProxy's counters.
-			const isRound = clock.monotonicMs() - roundAtMs >= regularReadingMs(snapshot);
-			if (isRound) roundAtMs = clock.monotonicMs();
+			const isLoggingDue = clock.monotonicMs() - loggedAtMs >= regularReadingMs(snapshot);
+			if (isLoggingDue) loggedAtMs = clock.monotonicMs();
 
-			const failing = traffic.takeUnconnectable();
+			const unconnectable = traffic.takeUnconnectable();
 			if (snapshot === undefined) continue;
 			// Postpone the first probes until the balancer is serving, because thousands of them would delay the rendering of
 			// its first configuration file.
-			if (probed === undefined && this.#options.outage() !== undefined) continue;
+			if (probedSnapshot === undefined && this.#options.outage() !== undefined) continue;
 
-			if (snapshot !== probed || failing.size > 0 || hasFailures) {
+			if (snapshot !== probedSnapshot || unconnectable.size > 0 || hasFailures) {
 				const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
 				// Servers behind the mTLS link are skipped, because their address is that of the other machine's balancer.
 				await this.reachability.probe(
 					servers.filter((server) => !isLinked(server)),
-					failing,
+					unconnectable,
 				);
-				probed = snapshot;
+				probedSnapshot = snapshot;
 				hasFailures = this.reachability.hasFailures;
 				this.#cache = undefined;
 				activity.notify();
 			}
-			if (isRound) this.#logProblems();
+			if (isLoggingDue) this.#logProblems();
 		}
 	}
 
@@ -106,7 +106,7 @@ export class RouteObserver {
 		const lines = this.reports().flatMap(({ Address, Service, Problems, Warnings = [] }) =>
 			[...Problems, ...Warnings].map((problem) => `route ${Address || "without an address"} of ${Service}: ${problem}`),
 		);
-		this.#rounds = new Map(lines.map((line) => [line, (this.#rounds.get(line) ?? 0) + 1]));
-		for (const [line, rounds] of this.#rounds) if (rounds === 2) this.#options.log.warn(line);
+		this.#timesSeen = new Map(lines.map((line) => [line, (this.#timesSeen.get(line) ?? 0) + 1]));
+		for (const [line, timesSeen] of this.#timesSeen) if (timesSeen === 2) this.#options.log.warn(line);
 	}
 }

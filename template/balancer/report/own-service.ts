@@ -16,22 +16,22 @@ type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal
  * succeeds, or until the function is called again.
  */
 export function createSelfRegistration(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
-	const work = new InOrder();
-	let newest = 0;
+	const queue = new InOrder();
+	let latestGeneration = 0;
 
-	async function attempt(turn: number, backoff: Backoff): Promise<void> {
+	async function attempt(generation: number, backoff: Backoff): Promise<void> {
 		try {
-			await work.run(async () => {
-				const isCurrent = turn === newest && !signal.aborted;
+			await queue.run(async () => {
+				const isCurrent = generation === latestGeneration && !signal.aborted;
 				if (isCurrent) await register(config, client);
 			});
 		} catch (error) {
 			log.warn(`failed to register the service haproxy: ${errorMessage(error)}`);
-			void backoff.wait(clock, signal).then(() => attempt(turn, backoff));
+			void backoff.wait(clock, signal).then(() => attempt(generation, backoff));
 		}
 	}
 
-	return () => void attempt(++newest, new Backoff({ firstMs: 1_000, maxMs: 60_000 }));
+	return () => void attempt(++latestGeneration, new Backoff({ firstMs: 1_000, maxMs: 60_000 }));
 }
 
 /**
@@ -41,12 +41,12 @@ export function createSelfRegistration(config: RoutesConfig, { client, clock, lo
 async function register({ file, bind, httpPort: Port }: RoutesConfig, client: Client): Promise<void> {
 	const Tags = readFileSync(file, "utf8").match(/(?<=^backend )\S+(?=_backend\s*$)/gm) ?? [];
 
-	const own = Object.values(networkInterfaces()).flat();
-	const reachable = own.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "127.0.0.1";
-	const Address = bind.find((address) => address !== "0.0.0.0" && address !== "::") ?? reachable;
+	const interfaces = Object.values(networkInterfaces()).flat();
+	const machineAddress = interfaces.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "127.0.0.1";
+	const Address = bind.find((address) => address !== "0.0.0.0" && address !== "::") ?? machineAddress;
 
 	// One failure is tolerated, because the first check may run before HAProxy is listening.
-	const times = { Interval: "2s", Timeout: "1s", FailuresBeforeCritical: 2, DeregisterCriticalServiceAfter: "1m" };
-	const Check = { Name: "HAProxy listens", TCP: hostPort(Address, Port), Status: "passing", ...times } as const;
+	const timing = { Interval: "2s", Timeout: "1s", FailuresBeforeCritical: 2, DeregisterCriticalServiceAfter: "1m" };
+	const Check = { Name: "HAProxy listens", TCP: hostPort(Address, Port), Status: "passing", ...timing } as const;
 	await client.agent.registerService({ ID: `haproxy-${hostname()}`, Name: "haproxy", Tags, Address, Port, Check });
 }

@@ -6,7 +6,7 @@ import { endpointText, type Server } from "../../haproxy/index.ts";
 const timeoutMs = 2_000;
 const connectionsMax = 32;
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonsByErrorCode: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "nothing listens there; the program must listen on this port, and not just on 127.0.0.1",
 	EHOSTUNREACH:
 		"the host does not respond; a container in a macvlan or ipvlan network also needs a bridge network, which you can select with SERVICE_NETWORK",
@@ -51,10 +51,10 @@ export class Reachability {
 
 		// The workers share one iterator, so each server is tried once and at most `connectionsMax` at a time.
 		const waiting = due.entries();
-		const work = async () => {
-			for (const [key, server] of waiting) results.set(key, await connectionProblem(server));
+		const worker = async () => {
+			for (const [key, server] of waiting) results.set(key, await tryConnect(server));
 		};
-		await Promise.all(Array.from({ length: Math.min(connectionsMax, due.size) }, work));
+		await Promise.all(Array.from({ length: Math.min(connectionsMax, due.size) }, worker));
 		this.#results = results;
 	}
 }
@@ -62,7 +62,7 @@ export class Reachability {
 const serverKey = memoizeByObject((server: Server) => `${server.name} ${endpointText(server)}`);
 
 /** Resolves with the reason why the connection failed, or with an empty string if it succeeded. */
-function connectionProblem({ address, port }: Server): Promise<string> {
+function tryConnect({ address, port }: Server): Promise<string> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: address, port, timeout: timeoutMs }).unref();
 
@@ -74,6 +74,6 @@ function connectionProblem({ address, port }: Server): Promise<string> {
 		socket.on("timeout", () =>
 			end("no response; a firewall may be blocking the connection, or the balancer is not in the instance's network"),
 		);
-		socket.on("error", (error) => end(reasons[errorCode(error) ?? ""] ?? error.message));
+		socket.on("error", (error) => end(reasonsByErrorCode[errorCode(error) ?? ""] ?? error.message));
 	});
 }

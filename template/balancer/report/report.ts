@@ -10,7 +10,7 @@ import type { RouteDriver } from "../proxy/driver.ts";
 import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { PartialFailure } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import { inUse } from "../routes/in-use.ts";
+import { inUsePredicate } from "../routes/in-use.ts";
 import type { Claim } from "../routes/labels.ts";
 import { describePin, failsOver, findPrimary } from "../routes/primary.ts";
 import { isPrivate } from "../routes/private-names.ts";
@@ -26,7 +26,7 @@ export interface Observations {
 	readonly traffic: Pick<TrafficWatch, "stats" | "failure">;
 	readonly reachability: Pick<Reachability, "connectError">;
 	/** Undefined with nginx. */
-	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
+	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRejection"> | undefined;
 	/** The reason why no route is served at all. */
 	readonly outage: string | undefined;
 	/** The user's template partials that are invalid. */
@@ -59,14 +59,14 @@ const instanceCauses = {
  * address that a service has requested (a claim) but was refused.
  */
 export function routeReports(snapshot: Snapshot, observed: Observations): readonly RouteReport[] {
-	const reports = [...snapshot.table.routes.values()].map((route) => currentReport(route, snapshot, observed));
+	const reports = [...snapshot.table.routes.values()].map((route) => cachedRouteReport(route, snapshot, observed));
 	return [...reports, ...refusedReports(snapshot.table.refused)].sort(compareRoutes);
 }
 
 const lastReports = new WeakMap<Route, { readonly facts: readonly unknown[]; readonly report: RouteReport }>();
 
 /** Returns a route's report. It reuses the last one if none of the values that `buildRouteReport` reads has changed. */
-function currentReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
+function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, number } = route;
 	const { backends, certificates, inside } = snapshot;
 	const { driver, traffic, reachability, outage, partialFailures } = observed;
@@ -74,33 +74,33 @@ function currentReport(route: Route, snapshot: Snapshot, observed: Observations)
 
 	// In these cases the report depends on more than the `facts` below, so it is not cached.
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
-		return routeReport(route, snapshot, observed);
+		return buildRouteReport(route, snapshot, observed);
 
 	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.stats(key)];
 	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
-		facts.push(certificates.certificates.get(host), certificates.problems.get(host), driver?.certificateRefusal(host));
+		facts.push(certificates.certificates.get(host), certificates.problems.get(host), driver?.certificateRejection(host));
 
 	const last = lastReports.get(route);
 	if (last?.facts.every((fact, at) => fact === facts[at])) return last.report;
 
-	const report = routeReport(route, snapshot, observed);
+	const report = buildRouteReport(route, snapshot, observed);
 	lastReports.set(route, { facts, report });
 	return report;
 }
 
-function routeReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
+function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, redirectTo } = route;
-	const isUsed = inUse(route);
+	const isUsed = inUsePredicate(route);
 	const primaryInstance = findPrimary(route.claims, route.primary)?.instance;
 	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
-	const bySuffix = new Map(servers.map((server) => [serverNameSuffix(server.name), server]));
+	const serversBySuffix = new Map(servers.map((server) => [serverNameSuffix(server.name), server]));
 
 	const instances = route.claims.map((claim): RouteInstanceReport => {
 		const suffix = serverSuffix(claim.instance);
-		const server = bySuffix.get(suffix);
+		const server = serversBySuffix.get(suffix);
 		const report = instanceReport(claim, route, server, observed);
 
 		if (server !== undefined && isEjected(server, ejected)) {
@@ -111,22 +111,22 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 				: { ...report, State: "ready" };
 		}
 
-		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
+		const isOnStandby = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
 		// Without a primary, an instance is on standby because of `ROUTE_PREFER`. It counts as ready, because it is used as
 		// soon as it is needed.
-		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
+		return isOnStandby && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
 
-	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
+	const readyCount = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateStatus(route, snapshot, observed);
 	// Without a ready instance, failing requests are only a consequence of the instances' problems.
-	const failure = ready === 0 ? undefined : observed.traffic.failure(key);
+	const failure = readyCount === 0 ? undefined : observed.traffic.failure(key);
 	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
 
 	// A missing primary is left to `primaryFindings`, which explains it better.
 	const isPrimaryMissing = route.primary !== undefined && primaryInstance === undefined;
 	const isAllDraining =
-		ready === 0 && instances.length > 0 && !isPrimaryMissing && instances.every(({ Problem }) => Problem === "");
+		readyCount === 0 && instances.length > 0 && !isPrimaryMissing && instances.every(({ Problem }) => Problem === "");
 	const isVacant = route.vacantSinceMs !== undefined;
 
 	const found = [
@@ -139,7 +139,7 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 			finding(
 				Ejected ? "ejected" : instanceCauses[State],
 				Problem === "" ? undefined : `${shortInstanceName({ ID, Node })}: ${Problem}`,
-				ready === 0,
+				readyCount === 0,
 			),
 		),
 		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", fatal) : [],
@@ -152,7 +152,7 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 
 	// The first finding determines the route's state and cause, so the fatal ones come first.
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
-	const [first] = findings;
+	const [mainFinding] = findings;
 
 	const warnings = collectWarnings(route, snapshot, primaryInstance);
 	const optionTexts = describeOptions(route);
@@ -162,12 +162,12 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 		...(address.scope !== undefined && { Project: address.scope }),
 		...(address.wholePath !== undefined && { WholePath: address.wholePath }),
 		Service: route.service,
-		State: first === undefined ? "ok" : first.isFatal ? "down" : "degraded",
-		Ready: ready,
+		State: mainFinding === undefined ? "ok" : mainFinding.isFatal ? "down" : "degraded",
+		Ready: readyCount,
 		Total: instances.length,
 		Problems: findings.map(({ text }) => text),
-		...(first && { Cause: first.cause }),
-		...(failure && first?.cause === failureCause && { Since: failure.since }),
+		...(mainFinding && { Cause: mainFinding.cause }),
+		...(failure && mainFinding?.cause === failureCause && { Since: failure.since }),
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),
@@ -213,13 +213,13 @@ function finding(cause: RouteCause, text: string | undefined, isFatal: boolean):
 function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 	if (primary === undefined || claims.length === 0 || failsOver(claims)) return [];
 
-	const used = findPrimary(claims, primary);
-	if (used === undefined)
+	const primaryClaim = findPrimary(claims, primary);
+	if (primaryClaim === undefined)
 		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, fatal);
 
-	const strays = claims.filter((claim) => claim !== used && claim.options.weight !== 0);
+	const extraClaims = claims.filter((claim) => claim !== primaryClaim && claim.options.weight !== 0);
 	const advice = 'remove it, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
-	return strays.flatMap(({ instance }) =>
+	return extraClaims.flatMap(({ instance }) =>
 		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, notFatal),
 	);
 }
@@ -228,23 +228,23 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 function partialFindings(route: Route, backend: string, failures: readonly PartialFailure[]): readonly Finding[] {
 	const isHttp = route.address.scheme === "http" || route.address.scheme === "https";
 
-	return failures.flatMap(({ name, reason, closes }) => {
-		// `closes` lists the disabled backends, and "all" means every HTTP backend. backend.tpl does not affect redirects.
+	return failures.flatMap(({ name, reason, disabledBackends }) => {
+		// `disabledBackends` lists the disabled backends, and "all" means every HTTP backend. backend.tpl does not affect redirects.
 		const isExempt = name === "backend.tpl" && route.redirectTo !== undefined;
-		const isDisabled = closes === "all" ? isHttp && !isExempt : closes.has(backend);
+		const isDisabled = disabledBackends === "all" ? isHttp && !isExempt : disabledBackends.has(backend);
 		return finding("invalid", isDisabled ? `the partial ${name} is invalid: ${reason}` : undefined, fatal);
 	});
 }
 
 /** Returns the problems with shared partials, which do not belong to a particular route. */
 export function sharedPartialProblems(failures: readonly PartialFailure[]): readonly ToolProblem[] {
-	return failures.flatMap(({ name, reason, closes, keepsPrevious }) => {
+	return failures.flatMap(({ name, reason, disabledBackends, keepsPrevious }) => {
 		// A partial that disables particular backends is reported with their routes instead.
-		if (closes !== "all" && closes.size > 0) return [];
+		if (disabledBackends !== "all" && disabledBackends.size > 0) return [];
 
 		let effect = "the balancer runs without it";
 		if (keepsPrevious) effect = "its previous version stays active until the balancer is restarted";
-		else if (closes === "all") effect = "all HTTP and HTTPS routes are disabled, because it may protect them";
+		else if (disabledBackends === "all") effect = "all HTTP and HTTPS routes are disabled, because it may protect them";
 		return { Code: "partial-invalid", Text: `the partial ${name} is invalid: ${reason}; ${effect}` };
 	});
 }
@@ -287,8 +287,8 @@ function certificateStatus({ address }: Route, { certificates }: Snapshot, { dri
 	if (address.scheme !== "https") return {};
 
 	// A certificate that HAProxy has rejected counts as missing.
-	const refusal = driver?.certificateRefusal(address.host);
-	const found = refusal === undefined ? certificates.certificates.get(address.host) : undefined;
+	const rejection = driver?.certificateRejection(address.host);
+	const found = rejection === undefined ? certificates.certificates.get(address.host) : undefined;
 
 	return {
 		Certificate: {
@@ -298,7 +298,7 @@ function certificateStatus({ address }: Route, { certificates }: Snapshot, { dri
 		// Browsers reject a certificate outside its validity period, so the site is down just as if it had none.
 		isUnusable: found === undefined || nowMs >= found.notAfterMs || nowMs < (found.notBeforeMs ?? 0),
 		problem:
-			refusal ??
+			rejection ??
 			certificates.problems.get(address.host) ??
 			(found === undefined ? "waiting for its certificate" : undefined),
 	};
@@ -376,18 +376,18 @@ function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 		group.claims.push(claim);
 	}
 
-	return [...groups.values()].map(({ address, claims: own }) => ({
+	return [...groups.values()].map(({ address, claims: groupClaims }) => ({
 		Address: address,
-		...(own[0]?.address?.scope !== undefined && { Project: own[0].address.scope }),
-		Service: own[0]?.instance.Name ?? "",
+		...(groupClaims[0]?.address?.scope !== undefined && { Project: groupClaims[0].address.scope }),
+		Service: groupClaims[0]?.instance.Name ?? "",
 		State: "refused",
 		Ready: 0,
-		Total: own.length,
-		Problems: [...new Set(own.map(({ problem = "" }) => problem))],
-		Cause: address === "" ? "invalid" : own[0]?.isReserved ? "reserved" : "taken",
+		Total: groupClaims.length,
+		Problems: [...new Set(groupClaims.map(({ problem = "" }) => problem))],
+		Cause: address === "" ? "invalid" : groupClaims[0]?.isReserved ? "reserved" : "taken",
 		Options: [],
 		Traffic: noTraffic,
-		Instances: own.map((claim) => ({
+		Instances: groupClaims.map((claim) => ({
 			...instanceLocation(claim),
 			State: "invalid",
 			Problem: claim.problem ?? "",

@@ -46,10 +46,10 @@ function withDates(report: RouteReport, known: DatedReport | undefined, now: str
 	// An outage keeps its start time when its cause changes. But a new outage must not inherit the time of an old
 	// warning, or of the wait for a certificate.
 	const isOutage = report.State === "down" && before?.Cause !== "certificate";
-	const continues = before?.State === report.State && (isOutage || before.Cause === report.Cause);
-	const lasting = continues ? before.Since : undefined;
+	const isSameProblem = before?.State === report.State && (isOutage || before.Cause === report.Cause);
+	const previousSince = isSameProblem ? before.Since : undefined;
 	// Use the earlier of the two times. ISO timestamps sort chronologically.
-	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, lasting ?? now].sort();
+	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, previousSince ?? now].sort();
 
 	// A 2xx or 3xx response shows that the site works. A broken site may still return 404, so 4xx responses only count
 	// once there are many of them.

@@ -1,7 +1,7 @@
 import type { RouteReport } from "../../../lib/api/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
-const sources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
+const certificateSources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
 
 /** Describes the balancer's ports, for the log. */
 export function describePorts({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
@@ -19,5 +19,5 @@ export function routeLines(reports: readonly RouteReport[]): readonly string[] {
 function describeCertificate(certificate: RouteReport["Certificate"]): string {
 	if (certificate === undefined) return "";
 	const { Source, NotAfter } = certificate;
-	return Source === "" ? ", no certificate yet" : `, certificate ${sources[Source]} until ${NotAfter.slice(0, 10)}`;
+	return Source === "" ? ", no certificate yet" : `, certificate ${certificateSources[Source]} until ${NotAfter.slice(0, 10)}`;
 }

@@ -7,7 +7,7 @@ import type { LogLine } from "./log-line.ts";
  * abort by the server or the client, and a lowercase one is a timeout), and the second in which phase. A one-letter key
  * applies to all phases.
  */
-const states: Readonly<Record<string, string>> = {
+const causesByState: Readonly<Record<string, string>> = {
 	SC: "the instance refused the connection, or its TLS handshake failed",
 	sC: "the connection to the instance timed out",
 	SH: "the application closed the connection without a response",
@@ -35,7 +35,7 @@ const states: Readonly<Record<string, string>> = {
  * Combinations of termination state and status that have a different meaning if the instance runs on another machine,
  * and is reached over the mTLS link through that machine's balancer.
  */
-const linkStates: Readonly<Record<string, string>> = {
+const linkCausesByState: Readonly<Record<string, string>> = {
 	"SC 503": "the balancer on the instance's machine refused the mTLS link",
 	"sC 503": "the mTLS link to the instance's machine timed out; check that port 8303 is open",
 	"PH 503": "the balancer on the instance's machine could not connect to the instance",
@@ -43,7 +43,7 @@ const linkStates: Readonly<Record<string, string>> = {
 };
 
 /** Explains the values that the template's rules put in `LogLine.rule`. `login` stands for forward auth. */
-const rules: Readonly<Record<string, string>> = {
+const causesByRule: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
 	link: "the application closed the connection without a valid response",
 	unanswered: "the application closed the connection without a response",
@@ -63,7 +63,7 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 	if (rule === "login" && status >= 500)
 		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
 	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
-	if (rule !== "") return rules[rule] ?? `refused by the rule ${rule}`;
+	if (rule !== "") return causesByRule[rule] ?? `refused by the rule ${rule}`;
 
 	const endedBeforeRequest = line.scheme === "https" && line.method === "" && status === 0;
 	if (endedBeforeRequest)
@@ -78,14 +78,14 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 		return route === undefined ? noRoute : "the route is not available; run disco routes to see why";
 
 	// `PR` means that HAProxy has denied the request, and `L` that it has sent a response of its own.
-	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return describeRefusal(line, route);
+	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return describeRejection(line, route);
 
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
 
 	const isBehindLink = /\.link-[0-9a-f]{16}\./.test(server);
-	const linkCause = isBehindLink ? linkStates[`${termination} ${status || 503}`] : undefined;
+	const linkCause = isBehindLink ? linkCausesByState[`${termination} ${status || 503}`] : undefined;
 	if (linkCause !== undefined) return linkCause;
 
 	// Besides `--` and HAProxy's own responses, two more endings are normal: clients may close streams and downloads at
@@ -94,8 +94,8 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 	if (hasEndedNormally) return status >= 500 ? "the application itself returned this status" : "";
 
 	return (
-		states[termination] ??
-		states[termination.charAt(0)] ??
+		causesByState[termination] ??
+		causesByState[termination.charAt(0)] ??
 		`HAProxy ended the request with termination state ${termination}`
 	);
 }
@@ -104,7 +104,7 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
  * Explains why the balancer itself rejected a request. Each route option rejects with a different status, so the status
  * and the route's options identify the cause.
  */
-function describeRefusal({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
+function describeRejection({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
 	if (method === "" && scheme !== "tcp") return "the request is not valid HTTP, or its headers are too large";
 	if (backend === "server_names") return "the client did not begin with a TLS handshake";
 	if (backend === "acme") return "the path is not an ACME challenge path";

@@ -9,10 +9,10 @@ import { describeCause } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
 
 /** One request in this balancer's part of `disco routes log`. */
-export type OwnRequest = BalancerLog["Requests"][number];
+export type RequestRecord = BalancerLog["Requests"][number];
 
 /** Turns a log line into a request record, adding the route, the instance and the cause. */
-export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): OwnRequest {
+export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): RequestRecord {
 	const route = snapshot && findRoute(line, snapshot);
 	return {
 		Time: line.time,

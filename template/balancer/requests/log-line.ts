@@ -43,34 +43,34 @@ export function parseLogLine(line: string): LogLine | undefined {
 	const fields = record.split(" ").map((text) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
-	const at = (position: number) => fields[position] ?? "";
-	const count = (position: number) => Math.max(Number(at(position)) || 0, 0);
-	const isConnection = at(10) === "tcp";
+	const field = (position: number) => fields[position] ?? "";
+	const numberField = (position: number) => Math.max(Number(field(position)) || 0, 0);
+	const isConnection = field(10) === "tcp";
 
 	// Drop the query string, undo HAProxy's backslash escapes, and turn its `#XX` escapes into `%XX`.
 	const path = isConnection
 		? ""
-		: at(12)
+		: field(12)
 				.replace(/\?.*/, "")
 				.replaceAll(/\\(.)/g, "$1")
 				.replaceAll(/#(?=[0-9A-F]{2})/g, "%");
 
 	return {
 		time: new Date(time).toISOString(),
-		client: at(0),
-		termination: at(1),
-		backend: at(2),
-		server: at(3),
-		rule: at(4) === "" ? at(5) : "banned",
-		isOutsider: at(6) !== "",
-		status: count(7),
-		durationMs: count(8),
-		host: printable(Buffer.from(at(9), "hex").toString("latin1")).slice(0, pathLengthMax),
-		scheme: at(10),
-		isInside: isConnection && at(11).startsWith("inside_"),
-		method: isConnection ? "" : printable(at(11)).slice(0, methodLengthMax),
+		client: field(0),
+		termination: field(1),
+		backend: field(2),
+		server: field(3),
+		rule: field(4) === "" ? field(5) : "banned",
+		isOutsider: field(6) !== "",
+		status: numberField(7),
+		durationMs: numberField(8),
+		host: printable(Buffer.from(field(9), "hex").toString("latin1")).slice(0, pathLengthMax),
+		scheme: field(10),
+		isInside: isConnection && field(11).startsWith("inside_"),
+		method: isConnection ? "" : printable(field(11)).slice(0, methodLengthMax),
 		path: printable(path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}...` : path),
-		port: isConnection ? count(12) : 0,
+		port: isConnection ? numberField(12) : 0,
 		backendOpen: Number(open),
 	};
 }

@@ -23,13 +23,13 @@ it.each(["old", "new"] as const)("the %s balancer gets the lines after the other
 			onMissed: () => events.emit("error"),
 		});
 		onTestFinished(() => socket.close());
-		await socket.ensure();
+		await socket.ensureListening();
 		return socket;
 	};
 
 	const sockets = { old: await open("old"), new: await open("new") };
 	sockets[survivor === "old" ? "new" : "old"].close();
-	if (survivor === "old") await sockets.old.ensure();
+	if (survivor === "old") await sockets.old.ensureListening();
 	connect(path).end("line\n");
 	expect(await once(events, survivor)).toEqual(["line"]);
 });

@@ -50,7 +50,7 @@ export class LogSocket {
 	/**
 	 * Opens the socket. Later calls reopen it if another balancer has replaced it and no HAProxy is connected anymore.
 	 */
-	async ensure(): Promise<void> {
+	async ensureListening(): Promise<void> {
 		const { path, id } = this.#options;
 		if (this.#connections.size > 0) return;
 		if (this.#inode !== undefined && statSync(path, { throwIfNoEntry: false })?.ino === this.#inode) return;
@@ -72,7 +72,7 @@ export class LogSocket {
 
 	#read(socket: Socket): void {
 		const { clock, log, onMissed, onConnections } = this.#options;
-		let rest = "";
+		let partialLine = "";
 
 		this.#connections.add(socket);
 		onConnections?.();
@@ -83,8 +83,8 @@ export class LogSocket {
 		socket.on("error", (error) => log.debug(`routes: request log: ${error.message}`));
 
 		socket.setEncoding("latin1").on("data", (text: string) => {
-			const lines = (rest + text).split("\n");
-			rest = (lines.pop() ?? "").slice(0, lineLengthMax);
+			const lines = (partialLine + text).split("\n");
+			partialLine = (lines.pop() ?? "").slice(0, lineLengthMax);
 
 			if (this.#waiting.length + lines.length > loggedRequestsMax) onMissed();
 			this.#waiting = this.#waiting.concat(lines).slice(-loggedRequestsMax);

@@ -1,6 +1,6 @@
 import { type BalancerLog, type BalancerQuestion, loggedRequestsMax } from "../../../lib/api/index.ts";
 import { parseRouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
-import type { OwnRequest } from "./describe.ts";
+import type { RequestRecord } from "./describe.ts";
 
 /** The agent rejects responses larger than 1 MiB. */
 const responseBytesMax = 900_000;
@@ -22,23 +22,23 @@ interface Entry {
 export class RecentRequests {
 	readonly #failed: Entry[] = [];
 	readonly #successful: Entry[] = [];
-	#last = 0;
+	#lastNumber = 0;
 	/** The number of the newest request that has been dropped. */
-	#lost = 0;
+	#lastDroppedNumber = 0;
 
-	add(request: OwnRequest): void {
+	add(request: RequestRecord): void {
 		const list = request.Cause === "" ? this.#successful : this.#failed;
-		list.push({ number: ++this.#last, json: JSON.stringify(request) });
-		if (list.length > loggedRequestsMax) this.#lost = Math.max(this.#lost, list.shift()?.number ?? 0);
+		list.push({ number: ++this.#lastNumber, json: JSON.stringify(request) });
+		if (list.length > loggedRequestsMax) this.#lastDroppedNumber = Math.max(this.#lastDroppedNumber, list.shift()?.number ?? 0);
 	}
 
 	/** Records that log lines were dropped, so that the next response reports a gap. */
-	missed(): void {
-		this.#lost = ++this.#last;
+	recordGap(): void {
+		this.#lastDroppedNumber = ++this.#lastNumber;
 	}
 
 	forgetSuccessful(): void {
-		this.#lost = Math.max(this.#lost, this.#successful.splice(0).at(-1)?.number ?? 0);
+		this.#lastDroppedNumber = Math.max(this.#lastDroppedNumber, this.#successful.splice(0).at(-1)?.number ?? 0);
 	}
 
 	/**
@@ -52,16 +52,16 @@ export class RecentRequests {
 		Follow,
 		Limit,
 	}: BalancerQuestion): Pick<BalancerLog, "Requests" | "Last" | "HasGap"> {
-		const continues = After >= 0;
+		const isContinuation = After >= 0;
 		const isAtAddress = addressMatcher(Address);
-		const includesSuccessful = Follow && continues;
+		const includesSuccessful = Follow && isContinuation;
 		const candidates = [...this.#failed, ...(includesSuccessful ? this.#successful : [])];
 		const entries = candidates.filter(({ number }) => number > After);
 
-		const found: OwnRequest[] = [];
+		const found: RequestRecord[] = [];
 		let [bytes, isTruncated] = [0, false];
 		for (const { json } of entries.sort((a, b) => b.number - a.number)) {
-			const request = JSON.parse(json) as OwnRequest;
+			const request = JSON.parse(json) as RequestRecord;
 			if (!isAtAddress(request) || (Route !== "" && request.Route !== Route)) continue;
 
 			bytes += Buffer.byteLength(json);
@@ -70,11 +70,11 @@ export class RecentRequests {
 			found.push(request);
 		}
 
-		return { Requests: found.reverse(), Last: this.#last, HasGap: continues && (isTruncated || this.#lost > After) };
+		return { Requests: found.reverse(), Last: this.#lastNumber, HasGap: isContinuation && (isTruncated || this.#lastDroppedNumber > After) };
 	}
 }
 
-function addressMatcher(address: string): (request: OwnRequest) => boolean {
+function addressMatcher(address: string): (request: RequestRecord) => boolean {
 	if (address === "") return () => true;
 	const { host, path, port } = parseRouteAddress(address);
 	if (port !== 0) return ({ Host }) => Host === `:${port}`;

@@ -21,13 +21,13 @@ import { detectSymptom } from "./symptoms.ts";
 
 /** Successful requests are logged for this long after the last query from a client that follows the log. */
 const followMs = 6_000;
-const tickMs = 500;
-const socketPoll = { activeMs: tickMs, idleMs: 6_000 };
+const pollMs = 500;
+const socketPoll = { activeMs: pollMs, idleMs: 6_000 };
 /** The pause after a long poll that returned early without a query, which prevents a busy loop. */
 const emptyPollPauseMs = 100;
 /** The pause after a rejected call doubles up to this limit, because the agent logs each rejection. */
-const refusedMsMax = 30_000;
-const turnTimeoutMs = 15_000;
+const rejectionPauseMsMax = 30_000;
+const longPollTimeoutMs = 15_000;
 
 interface Dependencies {
 	readonly client: Client;
@@ -42,7 +42,7 @@ interface Dependencies {
 	readonly traffic: TrafficWatch;
 	readonly reachability: Reachability;
 	/** Returns whether the template in use supports the request log, and whether it supports bans. */
-	readonly abilities: () => Pick<BalancerLog, "Logs" | "Bans">;
+	readonly templateFeatures: () => Pick<BalancerLog, "Logs" | "Bans">;
 }
 
 /**
@@ -74,13 +74,13 @@ export class RequestLog {
 			// A change in the socket's connections is the first sign that HAProxy has exited, or that another program has
 			// reloaded it, so wake the balancer up.
 			onConnections: () => deps.activity.notify(),
-			onMissed: () => this.#recent.missed(),
+			onMissed: () => this.#recent.recordGap(),
 		});
 	}
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		await Promise.all([this.#listen(), this.#serveQuestions()]);
+		await Promise.all([this.#listen(), this.#serveQueries()]);
 	}
 
 	get #isFollowed(): boolean {
@@ -91,7 +91,7 @@ export class RequestLog {
 		const line = parseLogLine(text);
 		if (line === undefined) {
 			// HAProxy sends this notice when its log buffer has overflowed.
-			if (/ \d+ events? dropped$/.test(text)) this.#recent.missed();
+			if (/ \d+ events? dropped$/.test(text)) this.#recent.recordGap();
 			return;
 		}
 
@@ -106,12 +106,12 @@ export class RequestLog {
 		if (driver === undefined) return;
 
 		while (!signal.aborted) {
-			await this.#socket.ensure().catch((error: unknown) => {
+			await this.#socket.ensureListening().catch((error: unknown) => {
 				const text = `routes: failed to open the socket of the request log: ${errorMessage(error)}`;
 				if (text !== this.#socketError) log.warn(text);
 				this.#socketError = text;
 			});
-			await this.#setFollowing();
+			await this.#syncFollowMode();
 			await activity.pause(socketPoll, signal, this.#followedPid !== undefined);
 		}
 		this.#socket.close();
@@ -121,17 +121,17 @@ export class RequestLog {
 	 * Makes HAProxy log all requests while a client follows the log, and only the failed ones otherwise. The setting
 	 * belongs to one HAProxy process, so it is sent again after a reload.
 	 */
-	async #setFollowing(): Promise<void> {
+	async #syncFollowMode(): Promise<void> {
 		const { driver, log } = this.#deps;
-		const wanted = this.#isFollowed ? driver?.status().process?.pid : undefined;
+		const pidToFollow = this.#isFollowed ? driver?.status().process?.pid : undefined;
 		if (!this.#isFollowed) this.#recent.forgetSuccessful();
-		if (driver === undefined || wanted === this.#followedPid) return;
+		if (driver === undefined || pidToFollow === this.#followedPid) return;
 
-		const command = `experimental-mode on; set var proc.follow int(${wanted === undefined ? 0 : 1})`;
+		const command = `experimental-mode on; set var proc.follow int(${pidToFollow === undefined ? 0 : 1})`;
 		try {
-			const response = (await driver.ask(command)).trim();
-			if (response !== "") throw commandRefusedError(command, response);
-			this.#followedPid = wanted;
+			const reply = (await driver.ask(command)).trim();
+			if (reply !== "") throw commandRefusedError(command, reply);
+			this.#followedPid = pidToFollow;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			// The driver already warns if HAProxy does not reply, and the next poll retries.
@@ -140,53 +140,53 @@ export class RequestLog {
 	}
 
 	/** Long-polls the leader. Each call delivers the response to the previous query, and waits for the next query. */
-	async #serveQuestions(): Promise<void> {
+	async #serveQueries(): Promise<void> {
 		const { client, clock, log, signal } = this.#deps;
-		const idle: BalancerTurn = { Balancer: this.#id };
-		const refusals = new Backoff({ firstMs: 2 * tickMs, maxMs: refusedMsMax });
+		const emptyBody: BalancerTurn = { Balancer: this.#id };
+		const rejectionBackoff = new Backoff({ firstMs: 2 * pollMs, maxMs: rejectionPauseMsMax });
 
-		for (let turn = idle; !signal.aborted; ) {
+		for (let body = emptyBody; !signal.aborted; ) {
 			try {
-				const askedMs = clock.monotonicMs();
-				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
-				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#respond(question) };
-				refusals.reset();
+				const sentAtMs = clock.monotonicMs();
+				const query = await client.consumers.balancerTurn(body, { signal, timeoutMs: longPollTimeoutMs });
+				body = query === null ? emptyBody : { ...emptyBody, Question: query.ID, Log: await this.#respond(query) };
+				rejectionBackoff.reset();
 
 				// An agent that is stopping returns immediately instead of waiting for a query.
-				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(emptyPollPauseMs, clock, signal);
+				if (query === null && clock.monotonicMs() - sentAtMs < pollMs) await pause(emptyPollPauseMs, clock, signal);
 			} catch (error) {
 				// Consul and older agents lack this endpoint. Debug level is enough, because `disco routes log` shows which
 				// balancers do not respond.
 				log.debug(`routes: failed to serve the request log: ${errorMessage(error)}`);
 
 				// An error about the leader is temporary, so it is retried without backoff.
-				const isRefused = error instanceof HttpStatusError && !/leader/i.test(error.message);
-				turn = idle;
-				if (!isRefused) refusals.reset();
-				await pause(isRefused ? refusals.nextMs() : tickMs, clock, signal);
+				const isRejected = error instanceof HttpStatusError && !/leader/i.test(error.message);
+				body = emptyBody;
+				if (!isRejected) rejectionBackoff.reset();
+				await pause(isRejected ? rejectionBackoff.nextMs() : pollMs, clock, signal);
 			}
 		}
 	}
 
-	async #respond(question: BalancerQuestion): Promise<BalancerLog> {
-		const { clock, activity, abilities } = this.#deps;
-		if (question.Follow) {
+	async #respond(query: BalancerQuestion): Promise<BalancerLog> {
+		const { clock, activity, templateFeatures } = this.#deps;
+		if (query.Follow) {
 			activity.notify();
 			this.#followsUntilMs = clock.monotonicMs() + followMs;
-			await this.#setFollowing();
+			await this.#syncFollowMode();
 		}
 
-		const log = { ...this.#recent.select(question), ...abilities(), TrustedProxies: this.#config.trustedProxies };
-		const Traffic = await this.#readTraffic(question);
+		const log = { ...this.#recent.select(query), ...templateFeatures(), TrustedProxies: this.#config.trustedProxies };
+		const Traffic = await this.#readTraffic(query);
 		return Traffic === undefined ? log : { ...log, Traffic };
 	}
 
-	async #readTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
+	async #readTraffic({ Traffic: query }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
 		const { driver, traffic, reachability, snapshot, clock, log } = this.#deps;
-		if (question === undefined || driver === undefined) return undefined;
+		if (query === undefined || driver === undefined) return undefined;
 
 		const masterSocket = routePaths(this.#config.dataDir).master;
-		return handleTrafficQuestion(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
+		return handleTrafficQuestion(query, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
 				// Without `Traffic` in the response, the client reports this balancer's traffic as unknown.
 				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);

@@ -18,13 +18,13 @@ export function detectSymptom({ termination, status, server, rule, method, durat
 	// The request has ended during forward auth.
 	if (rule === "login") return status >= 500 || (termination === "CR" && hasWaited) ? "login-failed" : undefined;
 
-	const hasLeft = /^C[CHQ]$/.test(termination);
+	const hasClientLeft = /^C[CHQ]$/.test(termination);
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	const foundNoInstance = server === "hold" || (server === "" && termination === "SC");
-	if (foundNoInstance) return hasLeft && !hasWaited ? undefined : "hold-expired";
+	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
-	if (hasLeft) return hasWaited ? "abandoned" : undefined;
+	if (hasClientLeft) return hasWaited ? "abandoned" : undefined;
 	if (/^[Cc]/.test(termination) && status < 500) return undefined;
 	if (status >= 500 || /^(?:[Ss][CH]|PH)$/.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;

@@ -16,30 +16,30 @@ function findUnmetRequirement(
 	users: RouteRecords["users"],
 	{ kind, tcpPorts, partials }: RouteSettings,
 ) {
-	const used = optionsIn(options);
-	if (used.length === 0 && address?.scheme.startsWith("http")) return undefined;
+	const usedOptions = optionsIn(options);
+	if (usedOptions.length === 0 && address?.scheme.startsWith("http")) return undefined;
 
 	// Some options only work together with another one, which `needs` names.
-	const orphan = used.find(({ needs }) => needs !== undefined && !used.some(({ label }) => label === needs));
-	if (orphan !== undefined) return `ROUTE_${orphan.label} is set, but ROUTE_${orphan.needs} is missing`;
+	const incomplete = usedOptions.find(({ needs }) => needs !== undefined && !usedOptions.some(({ label }) => label === needs));
+	if (incomplete !== undefined) return `ROUTE_${incomplete.label} is set, but ROUTE_${incomplete.needs} is missing`;
 
-	const misplaced = address?.scheme.startsWith("http") ? undefined : used.find(({ worksWithTcp }) => !worksWithTcp);
+	const httpOnlyOption = address?.scheme.startsWith("http") ? undefined : usedOptions.find(({ worksWithTcp }) => !worksWithTcp);
 	// Option sets have been resolved by now, so a name that is still in `ROUTE_USE` is either a partial or unknown.
-	if (misplaced?.key === "use")
+	if (httpOnlyOption?.key === "use")
 		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
-	if (misplaced !== undefined) return `ROUTE_${misplaced.label} does not work with ${address?.scheme}://`;
+	if (httpOnlyOption !== undefined) return `ROUTE_${httpOnlyOption.label} does not work with ${address?.scheme}://`;
 
 	if (kind === "nginx") {
 		// The value 0 turns an option off.
-		const label = used.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;
-		const what = address?.scheme.startsWith("http") ? label && `ROUTE_${label}` : `${address?.scheme}://`;
-		if (what !== undefined) return `${what} needs HAProxy, but the balancer is nginx`;
+		const label = usedOptions.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;
+		const unsupported = address?.scheme.startsWith("http") ? label && `ROUTE_${label}` : `${address?.scheme}://`;
+		if (unsupported !== undefined) return `${unsupported} needs HAProxy, but the balancer is nginx`;
 	}
 
 	if (address?.scheme === "tcp" && address.host === "" && !tcpPorts.includes(address.port))
 		return `port ${address.port} is not among the balancer's -tcp-ports`;
 
-	return used.flatMap(
+	return usedOptions.flatMap(
 		({ key, unmetRequirement }) => unmetRequirement?.(options[key], { users, partials, kind }) ?? [],
 	)[0];
 }

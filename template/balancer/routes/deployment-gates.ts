@@ -39,12 +39,12 @@ export class GateIndex {
 
 	/** Returns undefined for a container that is not part of a deployment. */
 	gate(container: string, node: string): Gate | undefined {
-		const own = normalize(`${container}@${node}`);
+		const key = normalize(`${container}@${node}`);
 		// A name in a record also matches the numbered containers `NAME-1`, `NAME-2` and so on.
-		const unnumbered = own.replace(/-\d+@/, "@");
-		const Group = this.#groups.get(own) ?? this.#groups.get(unnumbered);
+		const unnumbered = key.replace(/-\d+@/, "@");
+		const Group = this.#groups.get(key) ?? this.#groups.get(unnumbered);
 
-		if (this.#held.has(own) || this.#held.has(unnumbered)) return { Group: Group ?? own, Role: "held" };
+		if (this.#held.has(key) || this.#held.has(unnumbered)) return { Group: Group ?? key, Role: "held" };
 		if (Group === undefined) return undefined;
 		return { Group, Role: this.#serving.has(`${container}@${node}`) ? "serves" : "waits" };
 	}
@@ -63,9 +63,9 @@ export class GateIndex {
  * record left behind by a killed `disco deploy` cannot keep a site down.
  */
 export function standbyPredicate(usable: readonly (Gate | undefined)[]): (gate: Gate | undefined) => boolean {
-	const served = new Set(usable.flatMap((gate) => (gate?.Role === "serves" ? gate.Group : [])));
+	const servingGroups = new Set(usable.flatMap((gate) => (gate?.Role === "serves" ? gate.Group : [])));
 
-	return (gate) => gate?.Role === "held" || (gate?.Role === "waits" && served.has(gate.Group));
+	return (gate) => gate?.Role === "held" || (gate?.Role === "waits" && servingGroups.has(gate.Group));
 }
 
 /**

@@ -4,7 +4,7 @@ import type { RouteLabels } from "../options/parse.ts";
 const fabioPrefix = "urlprefix-";
 
 /** fabio's weights are fractions of 1, and are multiplied by this factor to get a `ROUTE_WEIGHT`. */
-const shareFactor = 100;
+const weightFactor = 100;
 
 /**
  * Translates the routing tags of the fabio load balancer, such as `urlprefix-example.com/api strip=/api`, into route
@@ -17,8 +17,8 @@ export function fabioLabels(tags: readonly string[]): readonly RouteLabels[] {
 function translateTag(tag: string): RouteLabels {
 	const [target = "", ...words] = tag.trim().slice(fabioPrefix.length).split(/\s+/);
 	// Each word is an option of the form `NAME=VALUE` or `NAME`.
-	const given = new Map(words.map((word) => [word.replace(/=.*/, ""), word.replace(/^[^=]*=?/, "")]));
-	const protocol = given.get("proto") ?? "http";
+	const fabioOptions = new Map(words.map((word) => [word.replace(/=.*/, ""), word.replace(/^[^=]*=?/, "")]));
+	const protocol = fabioOptions.get("proto") ?? "http";
 
 	const [, host = "", port, path = ""] = /^([^/:]*)(?::(\d+))?(\/.*)?$/.exec(target) ?? [];
 	const scheme = port === "443" ? "https" : "http";
@@ -26,7 +26,7 @@ function translateTag(tag: string): RouteLabels {
 	const addresses = protocol === "tcp" ? tcpAddress : `${scheme}://${host}${path}`;
 
 	const labels: RouteLabels = { prefix: "route", addresses, options: new Map() };
-	for (const [name, value] of given) {
+	for (const [name, value] of fabioOptions) {
 		const option = translateOption(name, value, path);
 		if (option === undefined) labels.problem ??= `fabio's option ${quoteShort(`${name}=${value}`)} is not supported`;
 		else if (option.length === 2) labels.options.set(...option);
@@ -44,7 +44,7 @@ function translateOption(name: string, value: string, path: string): [string, st
 			return withoutSlash(value) === withoutSlash(path) ? ["rewrite", "/"] : undefined;
 		case "weight":
 			return /^(?:0?\.\d+|1(?:\.0*)?)$/.test(value)
-				? ["weight", String(Math.ceil(Number(value) * shareFactor))]
+				? ["weight", String(Math.ceil(Number(value) * weightFactor))]
 				: undefined;
 		case "proto":
 			return value === "tcp" ? [] : ["protocol", value === "grpc" ? "h2c" : value];

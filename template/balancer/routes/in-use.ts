@@ -8,7 +8,7 @@ import type { Route } from "./types.ts";
  * primary uses only that instance. With `ROUTE_PREFER=local`, a route uses only this machine's instances, as long as
  * one of them can serve.
  */
-export function inUse(route: Route): (instance: RouteInstance) => boolean {
+export function inUsePredicate(route: Route): (instance: RouteInstance) => boolean {
 	const primaryInstance = findPrimary(route.claims, route.primary)?.instance;
 	if (route.primary !== undefined) return (instance) => instance === primaryInstance;
 

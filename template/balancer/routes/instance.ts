@@ -58,7 +58,7 @@ function summarizeChecks(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "S
 }
 
 /** Converts an entry from the health API into a `RouteInstance`. */
-export function routeInstance({ Node: node, Service: service, Checks: allChecks }: ServiceEntry): RouteInstance {
+export function toRouteInstance({ Node: node, Service: service, Checks: allChecks }: ServiceEntry): RouteInstance {
 	const checks = allChecks.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
 	const withoutAgentFailure = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
 

@@ -1,9 +1,9 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { orderMeta } from "../../../lib/routes/translated-routers.ts";
+import { orderMetaKey } from "../../../lib/routes/translated-routers.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import type { RouteOptions } from "../options/list.ts";
-import { optionNamed, parseOptions, type RouteLabels } from "../options/parse.ts";
+import { findOption, parseOptions, type RouteLabels } from "../options/parse.ts";
 import { parseList } from "../options/values.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
@@ -17,7 +17,7 @@ export interface Claim {
 	readonly options: RouteOptions;
 	/** For each option, the option sets or label that it came from. Absent if no set applies. */
 	readonly origins?: ReadonlyMap<string, readonly string[]>;
-	/** For a claim that was translated from Traefik, the order of its middlewares; see `orderMeta`. */
+	/** For a claim that was translated from Traefik, the order of its middlewares; see `orderMetaKey`. */
 	readonly order?: readonly string[];
 	/** The target of the redirect, if this is the claim for one of the hosts in `ROUTE_REDIRECT_FROM`. */
 	readonly redirectTo?: RouteAddress;
@@ -43,8 +43,8 @@ export function parseClaims(instance: RouteInstance, readsFabioTags: boolean): r
 	const routes = [...groupLabels(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
 	const claimsByRoute = routes.map((labels) => {
 		const warning = instance.Meta[`warning_${labels.prefix}`];
-		const order = instance.Meta[orderMeta(labels.prefix)]?.split(",");
-		const claims = routeClaims(instance, labels)
+		const order = instance.Meta[orderMetaKey(labels.prefix)]?.split(",");
+		const claims = parseRouteClaims(instance, labels)
 			.map((claim) => withWholePath(claim, labels.options.get("exact")))
 			.map((claim) => (order ? { ...claim, order } : claim));
 		return warning ? claims.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : claims;
@@ -65,13 +65,13 @@ export function parseClaims(instance: RouteInstance, readsFabioTags: boolean): r
 function groupLabels(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 	const routes = new Map<string, RouteLabels>();
 	for (const [key, value] of Object.entries(meta)) {
-		const { prefix, name, meant } = parseLabelKey(key) ?? {};
+		const { prefix, name, suggestion } = parseLabelKey(key) ?? {};
 		if (prefix === undefined) continue;
 
 		const labels: RouteLabels = routes.get(prefix) ?? { prefix, addresses: undefined, options: new Map() };
 		routes.set(prefix, labels);
-		if (meant !== undefined)
-			labels.problem ??= `${showInvisible(key.toUpperCase())} is not a valid label; use ${meant}`;
+		if (suggestion !== undefined)
+			labels.problem ??= `${showInvisible(key.toUpperCase())} is not a valid label; use ${suggestion}`;
 
 		// Keys ignore case and hyphens, so two different keys can set the same label.
 		const previous = name === undefined ? labels.addresses : labels.options.get(name);
@@ -91,7 +91,7 @@ function groupLabels(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
  * `route.allow`, it also returns the label that was probably meant. Unrelated keys, such as `router` and
  * `route53_zone`, return undefined.
  */
-function parseLabelKey(key: string): { prefix: string; name: string | undefined; meant?: string } | undefined {
+function parseLabelKey(key: string): { prefix: string; name: string | undefined; suggestion?: string } | undefined {
 	const text = key.toLowerCase().replaceAll("-", "_");
 	const [, prefix, name] = /^(route(?:_\d+)?)(?:_(.*))?$/.exec(text) ?? [];
 	if (prefix !== undefined) return { prefix, name };
@@ -100,33 +100,33 @@ function parseLabelKey(key: string): { prefix: string; name: string | undefined;
 	const [found, number, rest] = /^routes?[\W_]*(\d+)?[\W_]*(.+)?$/.exec(text) ?? [];
 	const option = rest?.replaceAll(/\W/g, "_");
 	if (found === undefined || number === "53") return undefined;
-	const isAlmostLabel = option === undefined ? number !== undefined : optionNamed(option) !== undefined;
+	const isAlmostLabel = option === undefined ? number !== undefined : findOption(option) !== undefined;
 	if (!isAlmostLabel) return undefined;
 
 	const meant = ["route", number, option].filter((part) => part !== undefined).join("_");
 	// The prefix differs from that of the correctly spelled route, so that the typo is reported separately and cannot
 	// silently change that route.
-	return { prefix: `routes${number ?? ""}`, name: option, meant: meant.toUpperCase() };
+	return { prefix: `routes${number ?? ""}`, name: option, suggestion: meant.toUpperCase() };
 }
 
 /** Returns a claim for each address of one route, followed by the claims for its redirects. */
-function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
+function parseRouteClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
 	const name = labels.prefix.toUpperCase();
-	const refused = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
+	const invalidClaim = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
 	if (labels.addresses === undefined)
-		return [refused(labels.problem ?? `${name} is missing, but options are set for it`)];
+		return [invalidClaim(labels.problem ?? `${name} is missing, but options are set for it`)];
 
 	// Here and below, a string is an error message instead of the parsed value.
-	const texts = attempt(() => parseList(labels.addresses ?? ""));
-	if (typeof texts === "string") return [refused(`${name}: ${texts}`)];
-	const options = labels.problem ?? attempt(() => parseOptions(labels));
+	const addressTexts = parseOrError(() => parseList(labels.addresses ?? ""));
+	if (typeof addressTexts === "string") return [invalidClaim(`${name}: ${addressTexts}`)];
+	const options = labels.problem ?? parseOrError(() => parseOptions(labels));
 
-	const claims = texts.map((text): Claim => {
-		const address = attempt(() => parseRouteAddress(text));
-		if (typeof address === "string") return refused(`${name}: ${address}`);
-		if (typeof options === "string") return refused(options, address);
-		const problem = connectionProblem(address, labels);
-		return problem === undefined ? { instance, address, options } : refused(problem, address);
+	const claims = addressTexts.map((text): Claim => {
+		const address = parseOrError(() => parseRouteAddress(text));
+		if (typeof address === "string") return invalidClaim(`${name}: ${address}`);
+		if (typeof options === "string") return invalidClaim(options, address);
+		const problem = findHttpOnlyProblem(address, labels);
+		return problem === undefined ? { instance, address, options } : invalidClaim(problem, address);
 	});
 	return [...claims, ...redirectClaims(claims)];
 }
@@ -136,24 +136,24 @@ function redirectClaims(claims: readonly Claim[]): readonly Claim[] {
 	const [{ instance, address, options }] = claims as [Claim];
 	if (address === undefined || options.redirectFrom === undefined) return [];
 
-	const findObstacle = (host: string) => {
+	const findRedirectProblem = (host: string) => {
 		if (address.host.startsWith("*")) return `${routeAddressText(address)} is a wildcard`;
 		return claims.some((other) => other.address?.host === host) ? "the route itself uses this host" : undefined;
 	};
 
 	return options.redirectFrom.map((host) => {
 		const claim = { instance, address: { ...address, host, path: "" }, options: {}, redirectTo: address };
-		const obstacle = findObstacle(host);
-		return obstacle === undefined
+		const reason = findRedirectProblem(host);
+		return reason === undefined
 			? claim
-			: { instance, address: undefined, options: {}, problem: `${host} is not redirected: ${obstacle}` };
+			: { instance, address: undefined, options: {}, problem: `${host} is not redirected: ${reason}` };
 	});
 }
 
 /** Returns a problem if a `tcp://` or `tls://` route has an option that works only with HTTP. */
-function connectionProblem({ scheme }: RouteAddress, { prefix, options }: RouteLabels): string | undefined {
+function findHttpOnlyProblem({ scheme }: RouteAddress, { prefix, options }: RouteLabels): string | undefined {
 	if (scheme === "http" || scheme === "https") return undefined;
-	const name = [...options.keys()].find((option) => option !== "use" && !optionNamed(option)?.worksWithTcp);
+	const name = [...options.keys()].find((option) => option !== "use" && !findOption(option)?.worksWithTcp);
 	return name && `${`${prefix}_${name}`.toUpperCase()} does not work with ${scheme}://`;
 }
 
@@ -162,11 +162,11 @@ function connectionProblem({ scheme }: RouteAddress, { prefix, options }: RouteL
  * their purpose is unknown.
  */
 function mayProtect({ options, problem }: RouteLabels): boolean {
-	return problem !== undefined || [...options.keys()].map(optionNamed).some((option) => !option || option.refuses);
+	return problem !== undefined || [...options.keys()].map(findOption).some((option) => !option || option.rejects);
 }
 
 /** Returns the result of `read`, or the error message if the label is invalid. */
-function attempt<Value extends object>(read: () => Value): Value | string {
+function parseOrError<Value extends object>(read: () => Value): Value | string {
 	try {
 		return read();
 	} catch (error) {

@@ -18,7 +18,7 @@ const changesPath = ({ strip, rewrite }: RouteOptions) => (strip ?? rewrite) !==
  * if that is impossible. `own` contains the options from the claim's labels, and `defaults` those from the sets for all
  * routes. `optionsOf` returns the options of a set and of the sets that it uses.
  */
-export function withLoginOrder(
+export function withForwardAuthOrder(
 	claim: Claim,
 	address: RouteAddress,
 	{ own, defaults, optionsOf }: { own: RouteOptions; defaults: Steps; optionsOf: (set: string) => Steps },
@@ -29,16 +29,16 @@ export function withLoginOrder(
 
 	// Collect the middlewares by name: one for each option set, plus those from the claim's own labels.
 	const { use = [], forwardAuth, ...rest } = own;
-	const parts = new Map<string, Steps>(use.map((name) => [name, optionsOf(name)]));
-	const sets = [...parts.values()].flat();
-	if (forwardAuth) parts.set(orderMarks.login, [{ forwardAuth }]);
-	if (changesPath(own)) parts.set(orderMarks.path, [rest]);
+	const stepsByName = new Map<string, Steps>(use.map((name) => [name, optionsOf(name)]));
+	const setSteps = [...stepsByName.values()].flat();
+	if (forwardAuth) stepsByName.set(orderMarks.login, [{ forwardAuth }]);
+	if (changesPath(own)) stepsByName.set(orderMarks.path, [rest]);
 
-	const isKnown = [...parts.keys()].every((name) => order.includes(name));
+	const isOrderKnown = [...stepsByName.keys()].every((name) => order.includes(name));
 	// If forward auth comes from a label and the path change from a set, or the other way around, only `order` can say
 	// which of them runs first.
-	const isMixed = sets.some((set) => (forwardAuth && changesPath(set)) || (set.forwardAuth && changesPath(own)));
-	if (isMixed && !isKnown)
+	const isMixed = setSteps.some((set) => (forwardAuth && changesPath(set)) || (set.forwardAuth && changesPath(own)));
+	if (isMixed && !isOrderKnown)
 		return {
 			...claim,
 			problem:
@@ -46,8 +46,8 @@ export function withLoginOrder(
 		};
 
 	// Only the forward auth services that come after the path change need an adjustment.
-	const names = isKnown ? order : [...parts.keys()];
-	const steps = [...defaults, ...names.flatMap((name) => parts.get(name) ?? [])];
+	const names = isOrderKnown ? order : [...stepsByName.keys()];
+	const steps = [...defaults, ...names.flatMap((name) => stepsByName.get(name) ?? [])];
 	const pathChangeAt = steps.findIndex(changesPath);
 	const forwardAuthIn = (some: Steps) => some.flatMap((step) => step.forwardAuth ?? []);
 	const later = forwardAuthIn(steps.slice(pathChangeAt + 1));

@@ -22,8 +22,8 @@ export class BackendNumbers {
 	 * not remembered under its key.
 	 */
 	assign(key: string): number {
-		const kept = this.#previous.get(key);
-		if (kept !== undefined) return kept;
+		const previousNumber = this.#previous.get(key);
+		if (previousNumber !== undefined) return previousNumber;
 
 		while (this.#taken.has(this.#next)) this.#next++;
 		this.#taken.add(this.#next);

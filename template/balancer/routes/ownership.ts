@@ -16,7 +16,7 @@ import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts"
  * The fraction of the hold time after which a newly started service takes over an address. It is below 1, so that the
  * new service can still serve the oldest held requests.
  */
-const newcomerShare = 0.8;
+const takeoverFraction = 0.8;
 
 /**
  * Returns an address's place, such as `example.com/api` or `db.internal@shop:5432`. All schemes of a host and path
@@ -60,19 +60,19 @@ export function holdsUntilMs(
  */
 export function chooseOwner(
 	claims: readonly Claim[],
-	keeper: string | undefined,
+	currentOwner: string | undefined,
 	previous: Route | undefined,
 	nowMs: number,
 ): string | undefined {
-	if (claims.some(({ instance }) => instance.Name === keeper)) return keeper;
+	if (claims.some(({ instance }) => instance.Name === currentOwner)) return currentOwner;
 	// This balancer has already given the place to another service, but has not recorded that yet.
 	if (claims.some(({ instance }) => instance.Name === previous?.service)) return previous?.service;
 
 	// The owner has no instances. While its route holds requests, only a successor may take over. After that, the service
 	// that registered first wins.
 	const vacantRoute = previous ?? { vacantSinceMs: nowMs, options: {} };
-	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(vacantRoute, nowMs);
-	const candidates = isHeld ? successors(claims, previous, nowMs) : claims;
+	const isHeld = currentOwner !== undefined && nowMs < holdsUntilMs(vacantRoute, nowMs);
+	const candidates = isHeld ? findSuccessors(claims, previous, nowMs) : claims;
 	const [oldest] = candidates.toSorted((a, b) => a.instance.CreateIndex - b.instance.CreateIndex);
 	return oldest?.instance.Name;
 }
@@ -83,20 +83,20 @@ export function chooseOwner(
  * the same options.
  */
 export function claimsOfOwner(claims: readonly Claim[], owner: string | undefined): readonly Claim[] {
-	const own = claims.filter(({ instance }) => instance.Name === owner);
+	const ownerClaims = claims.filter(({ instance }) => instance.Name === owner);
 
-	const joined = claims.filter((claim) => {
+	const equivalentClaims = claims.filter((claim) => {
 		const { Name, Gate } = claim.instance;
 		if (Name === owner) return false;
-		if (Gate !== undefined && own.some(({ instance }) => instance.Gate?.Group === Gate.Group)) return true;
+		if (Gate !== undefined && ownerClaims.some(({ instance }) => instance.Gate?.Group === Gate.Group)) return true;
 
 		const router = routerIdentity(claim);
-		const isTwin = (other: Claim) =>
+		const isEquivalent = (other: Claim) =>
 			routerIdentity(other) === router &&
 			isDeepStrictEqual({ ...other.options, weight: 0 }, { ...claim.options, weight: 0 });
-		return router !== undefined && own.some(isTwin);
+		return router !== undefined && ownerClaims.some(isEquivalent);
 	});
-	return [...own, ...joined];
+	return [...ownerClaims, ...equivalentClaims];
 }
 
 /**
@@ -104,7 +104,7 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
  * under a new name (same container, Traefik router or deployment group) may do so immediately. Any other service has to
  * wait for most of the hold time, and is excluded if it was already competing for the address.
  */
-function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
+function findSuccessors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
 	const { instances, routers, groups, rivals } = captureDeparture(route, claims);
 
@@ -121,7 +121,7 @@ function successors(claims: readonly Claim[], route: Route | undefined, nowMs: n
 /** Returns the time at which a newly started service may take over a route that has no instances. */
 export function newcomerTakesOverAtMs(route: Route, nowMs: number): number {
 	const sinceMs = route.vacantSinceMs ?? nowMs;
-	return sinceMs + (holdsUntilMs(route, nowMs) - sinceMs) * newcomerShare;
+	return sinceMs + (holdsUntilMs(route, nowMs) - sinceMs) * takeoverFraction;
 }
 
 /**
@@ -144,7 +144,7 @@ export function ownedAddress({ Address, Project }: Owner): RouteAddress {
 }
 
 /** Explains why another service does not get the owner's address, and when it would. */
-export function describeRival(owner: string, route: Route | undefined, pinned: Primary | undefined): string {
+export function describeAddressConflict(owner: string, route: Route | undefined, pinned: Primary | undefined): string {
 	const reason = `the service ${owner} had this address first`;
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 

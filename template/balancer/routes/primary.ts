@@ -8,13 +8,13 @@ import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import type { Owner, Primary, Route } from "./types.ts";
 
-export function asPrimary({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): Primary {
+export function toPrimary({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): Primary {
 	const container = Meta[containerKey]?.split(":").at(-1);
 	return { Node, Name: container ?? ID, IsContainer: container !== undefined };
 }
 
 export function findPrimary(claims: readonly Claim[], primary: Primary | undefined): Claim | undefined {
-	return primary && claims.find(({ instance }) => isDeepStrictEqual(asPrimary(instance), primary));
+	return primary && claims.find(({ instance }) => isDeepStrictEqual(toPrimary(instance), primary));
 }
 
 /** Returns whether `ROUTE_FAILOVER` lets another instance take over, in which case no primary is pinned. */
@@ -39,7 +39,7 @@ export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefi
 export function firstPrimary(claims: readonly Claim[]): Primary | undefined {
 	const instances = claims.flatMap(({ instance, options }) => (options.weight === 0 ? [] : instance));
 	const [oldest] = instances.sort((a, b) => a.CreateIndex - b.CreateIndex || (a.ID < b.ID ? -1 : 1));
-	return oldest && asPrimary(oldest);
+	return oldest && toPrimary(oldest);
 }
 
 /**

@@ -19,7 +19,7 @@ export const isPrivateAddress = (address: string) =>
 	privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
 
 /** Matches the names of the bridge interfaces that Docker and Podman create. */
-const containerBridge = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;
+const containerBridgePattern = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;
 
 type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "cidr" | "family">[] | undefined>
@@ -40,10 +40,10 @@ export function isPrivate({ address: { host }, options }: Pick<Route, "address" 
  * containers.
  */
 export function privateNetworks(interfaces: Interfaces): readonly string[] {
-	const own = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
+	const machineNetworks = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
 		addresses
 			.filter(({ address }) => !isPrivateAddress(address))
-			.map(({ address, cidr }) => (containerBridge.test(name) ? (cidr ?? address) : address)),
+			.map(({ address, cidr }) => (containerBridgePattern.test(name) ? (cidr ?? address) : address)),
 	);
-	return [...privateRanges, ...new Set(own.sort())];
+	return [...privateRanges, ...new Set(machineNetworks.sort())];
 }

@@ -17,7 +17,7 @@ type Option = (typeof allOptions)[number];
  * Returns whether an option restricts access. `ROUTE_HTTPS_ONLY` is left out, because it takes effect earlier, by
  * changing the addresses that its instance claims.
  */
-const isProtection = ({ refuses, key }: Option) => refuses !== undefined && key !== "httpsOnly";
+const isProtection = ({ rejects, key }: Option) => rejects !== undefined && key !== "httpsOnly";
 
 /** Returns whether, for this option, `applied` rejects everything that `required` rejects. */
 function enforces(applied: RouteOptions, required: RouteOptions, { key, add }: Option): boolean {
@@ -58,8 +58,8 @@ export function mergeProtection(deciding: Claim, others: readonly Claim[]): Rout
 export function isProtectedBy(claim: Claim, applied: RouteOptions): boolean {
 	if (claim.options === applied) return true;
 
-	const wanted = optionsIn(claim.options).filter(isProtection);
-	return wanted.every((option) => enforces(applied, claim.options, option)) && !opensPrivateName(claim, applied);
+	const protections = optionsIn(claim.options).filter(isProtection);
+	return protections.every((option) => enforces(applied, claim.options, option)) && !opensPrivateName(claim, applied);
 }
 
 /**
@@ -75,7 +75,7 @@ function opensPrivateName({ address, options }: Claim, applied: RouteOptions): b
  * claim expects.
  */
 export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
-	const forwardingOptions = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
+	const forwardingOptions = allOptions.filter(({ changesAccess, rejects }) => changesAccess && rejects === undefined);
 	return (
 		isProtectedBy(claim, applied) &&
 		forwardingOptions.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]))

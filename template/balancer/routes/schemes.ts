@@ -81,7 +81,7 @@ function withHttps(claims: readonly Claim[]): readonly Claim[] {
  */
 function schemeVariants(claim: Claim, address: RouteAddress) {
 	const routers = claim.options.traefik?.includes("tls") ? routersBehind(claim.instance, address) : [];
-	const hasTls = routers.length > 0 && routers.every(({ router }) => router.isOnBoth);
+	const hasTls = routers.length > 0 && routers.every(({ router }) => router.mayUseBothSchemes);
 	const plain = withoutWarnings(
 		claim,
 		routers.map(({ router }) => plainHttpWarning(router.name)),

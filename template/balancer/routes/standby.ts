@@ -7,12 +7,12 @@ import type { Claim } from "./labels.ts";
  * needs all claims of the backend, because a standby instance is used after all if the serving version has no usable
  * one.
  */
-export function inStandby(claims: readonly Claim[]): (instance: RouteInstance) => boolean {
+export function deployStandbyPredicate(claims: readonly Claim[]): (instance: RouteInstance) => boolean {
 	const usable = claims.filter(
 		({ instance: { Status, Link }, problem }) =>
 			problem === undefined && (Status === "passing" || Status === "warning") && Link?.way !== "down",
 	);
-	const standsBy = standbyPredicate(usable.map(({ instance }) => instance.Gate));
+	const isOnStandby = standbyPredicate(usable.map(({ instance }) => instance.Gate));
 
-	return ({ Gate }) => standsBy(Gate);
+	return ({ Gate }) => isOnStandby(Gate);
 }

@@ -34,8 +34,8 @@ function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): bo
 }
 
 function rebuildAll(input: UpdateInput, last: TableState | undefined): TableState {
-	const kept = last && { previous: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
-	const table = buildTable({ ...input, previous: new Map(), ...kept });
+	const fromLastTable = last && { previous: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
+	const table = buildTable({ ...input, previous: new Map(), ...fromLastTable });
 	return { input, table, numbers: backendNumbersByKey(table), unsettled: unsettledPlaces(table) };
 }
 
@@ -98,13 +98,13 @@ function placeNames(items: readonly Pick<Claim, "address">[]): readonly string[]
  * common start and end are skipped first.
  */
 function changedClaims(before: readonly Claim[], now: readonly Claim[]): readonly Claim[] {
-	const shared = Math.min(before.length, now.length);
+	const shorterLength = Math.min(before.length, now.length);
 	let [head, tail] = [0, 0];
-	while (head < shared && before[head] === now[head]) head++;
-	while (head + tail < shared && before.at(-1 - tail) === now.at(-1 - tail)) tail++;
+	while (head < shorterLength && before[head] === now[head]) head++;
+	while (head + tail < shorterLength && before.at(-1 - tail) === now.at(-1 - tail)) tail++;
 
-	const gone = new Set(before.slice(head, before.length - tail));
+	const removed = new Set(before.slice(head, before.length - tail));
 	// A claim that has only moved is deleted from `removed`, and does not count as added either.
-	const added = now.slice(head, now.length - tail).filter((claim) => !gone.delete(claim));
-	return [...gone, ...added];
+	const added = now.slice(head, now.length - tail).filter((claim) => !removed.delete(claim));
+	return [...removed, ...added];
 }

@@ -9,7 +9,7 @@ import {
 	captureDeparture,
 	chooseOwner,
 	claimsOfOwner,
-	describeRival,
+	describeAddressConflict,
 	holdsUntilMs,
 	hostOfPlace,
 	newcomerTakesOverAtMs,
@@ -25,9 +25,9 @@ import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } f
 // instances.
 
 /** How long a vacant route is kept. */
-const vacantMs = 600_000;
+const keepVacantMs = 600_000;
 /** How long a route is kept after its instance, a host outside Docker, was removed from the catalog. */
-const removedMs = 2_000;
+const keepRemovedMs = 2_000;
 const previousOptionsMax = 4;
 
 export interface TableInput {
@@ -67,9 +67,9 @@ export function buildTable(input: TableInput): RouteTable {
 		if (decision.owner !== undefined) owners.set(name, decision.owner);
 
 		// If another service is waiting for a vacant route, the table must be rebuilt when that service may take over.
-		const [first] = decision.routes;
-		if (first?.vacantSinceMs === undefined || decision.refused.length === 0) continue;
-		const takeoverMs = newcomerTakesOverAtMs(first, nowMs);
+		const [firstRoute] = decision.routes;
+		if (firstRoute?.vacantSinceMs === undefined || decision.refused.length === 0) continue;
+		const takeoverMs = newcomerTakesOverAtMs(firstRoute, nowMs);
 		if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
 	}
 
@@ -82,7 +82,7 @@ export function buildTable(input: TableInput): RouteTable {
 
 		// A vacant route first stops holding requests, and is removed later.
 		if (route.vacantSinceMs === undefined) continue;
-		const changesAtMs = route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + vacantMs;
+		const changesAtMs = route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + keepVacantMs;
 		expiresAtMs = Math.min(expiresAtMs, changesAtMs);
 	}
 
@@ -109,17 +109,17 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 			? chooseOwner(claims, mayKeep ? lastOwner : undefined, previous[0], nowMs)
 			: (findPrimary(claims, pinned)?.instance.Name ?? lastOwner);
 
-	const own = claimsOfOwner(claims, service);
+	const ownerClaims = claimsOfOwner(claims, service);
 	const routes =
-		own.length > 0 ? servedRoutes(own, pinned, input, numbers) : vacantRoutes(place, recorded, numbers, nowMs);
-	const [first] = routes;
+		ownerClaims.length > 0 ? servedRoutes(ownerClaims, pinned, input, numbers) : vacantRoutes(place, recorded, numbers, nowMs);
+	const [firstRoute] = routes;
 
-	const rivals = own.length === claims.length ? [] : claims.filter((claim) => !own.includes(claim));
-	const refused = rivals.map((claim) => ({
+	const losingClaims = ownerClaims.length === claims.length ? [] : claims.filter((claim) => !ownerClaims.includes(claim));
+	const refused = losingClaims.map((claim) => ({
 		...claim,
-		problem: describeRival(service ?? lastOwner ?? "", first, pinned),
+		problem: describeAddressConflict(service ?? lastOwner ?? "", firstRoute, pinned),
 	}));
-	return { routes, refused, owner: ownerRecord(first, recorded, pinned) };
+	return { routes, refused, owner: ownerRecord(firstRoute, recorded, pinned) };
 }
 
 /**
@@ -209,30 +209,30 @@ function groupByPlace({ claims, records, previous }: TableInput, refused: Claim[
  * routes.
  */
 function servedRoutes(
-	own: readonly Claim[],
+	ownerClaims: readonly Claim[],
 	pinned: Primary | undefined,
 	input: TableInput,
 	numbers: BackendNumbers,
 ): readonly Route[] {
 	const byKey = new Map<string, Claim[]>();
-	for (const claim of own) {
+	for (const claim of ownerClaims) {
 		const key = routeMapKey(claim.address as RouteAddress);
 		const claims = byKey.get(key) ?? [];
 		byKey.set(key, claims);
 		claims.push(checkClaim(claim, input.records.users, input.settings));
 	}
 
-	return [...byKey].map(([key, all]) => {
+	return [...byKey].map(([key, keyClaims]) => {
 		const previous = input.previous.get(key);
 		// Reuse an unchanged route, because data derived from a route is cached by object identity.
 		const hasSameClaims =
-			previous?.claims.length === all.length && all.every((claim, at) => claim === previous.claims[at]);
+			previous?.claims.length === keyClaims.length && keyClaims.every((claim, at) => claim === previous.claims[at]);
 		if (hasSameClaims && (previous.primary === undefined || previous.primary === pinned)) return previous;
 
-		const [{ address, instance }] = all as [Claim];
-		const claims = withoutDuplicates(all);
+		const [{ address, instance }] = keyClaims as [Claim];
+		const claims = withoutDuplicates(keyClaims);
 
-		const ranked = decidingClaims(claims);
+		const ranked = rankClaims(claims);
 		// An internal TCP name is often a database, so it uses a single instance unless `ROUTE_BALANCE` is set.
 		const needsPrimary = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
 		const primary = needsPrimary ? (pinned ?? firstPrimary(claims)) : undefined;
@@ -240,7 +240,7 @@ function servedRoutes(
 		// The route takes its options from one deciding claim, and adds the protection of the others. If there is a
 		// primary, it decides alone, because the labels of a standby instance must not change who can reach the primary.
 		const primaryClaim = findPrimary(claims, primary);
-		const [deciding, ...others] = primaryClaim === undefined ? ranked : decidingClaims([primaryClaim]);
+		const [deciding, ...others] = primaryClaim === undefined ? ranked : rankClaims([primaryClaim]);
 		const options = deciding === undefined ? (previous?.options ?? {}) : mergeProtection(deciding, others);
 
 		return {
@@ -281,14 +281,14 @@ function withoutDuplicates(claims: readonly Claim[]): readonly Claim[] {
  * Returns the claims whose options count: the healthy ones, or all valid ones if none is healthy. Claims that get
  * requests come before idle ones, and newer claims before older ones.
  */
-function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
+function rankClaims(claims: readonly Claim[]): readonly Claim[] {
 	const valid = claims.filter(({ problem }) => problem === undefined);
 	const healthy = valid.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
-	const isIdle = ({ instance, options }: Claim) =>
+	const idleRank = ({ instance, options }: Claim) =>
 		Number(options.weight === 0 || instance.Link?.way === "down" || instance.Gate?.Role === "waits");
 
 	const candidates = healthy.length > 0 ? healthy : valid;
-	return candidates.sort((a, b) => isIdle(a) - isIdle(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);
+	return candidates.sort((a, b) => idleRank(a) - idleRank(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);
 }
 
 /**
@@ -310,7 +310,7 @@ function vacantRoutes(
 ): readonly Route[] {
 	// Without a previous route, as after a restart of the balancer, the route is restored from its owner record.
 	const isRestored = previous.length === 0 && recorded !== undefined && recorded.Primary === undefined;
-	const before = isRestored ? [recordedRoute(recorded, numbers)] : previous;
+	const before = isRestored ? [routeFromOwnerRecord(recorded, numbers)] : previous;
 	const wasRecorded = recorded !== undefined;
 
 	return before.flatMap((route) => {
@@ -320,20 +320,20 @@ function vacantRoutes(
 		// A host outside Docker leaves the catalog only when it is removed, so no successor is expected. Its vacancy is
 		// backdated, so that the route expires after `keepRemovedMs`.
 		const wasRemoved = route.claims[0]?.instance.Node === externalNode;
-		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - vacantMs + removedMs : nowMs);
-		if (nowMs >= vacantSinceMs + vacantMs) return [];
+		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - keepVacantMs + keepRemovedMs : nowMs);
+		if (nowMs >= vacantSinceMs + keepVacantMs) return [];
 
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
-		const isSame =
+		const isUnchanged =
 			route.vacantSinceMs !== undefined && route.isAvailable === isAvailable && route.wasRecorded === wasRecorded;
-		if (isSame) return [route];
+		if (isUnchanged) return [route];
 
 		const departure = captureDeparture(route, claims);
 		return [{ ...route, claims: [], departure, wasRecorded, vacantSinceMs, isAvailable }];
 	});
 }
 
-function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
+function routeFromOwnerRecord(owner: Owner, numbers: BackendNumbers): Route {
 	const address = ownedAddress(owner);
 	const key = routeMapKey(address);
 	return {
@@ -354,15 +354,15 @@ function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
  * Moves each `tls://` route whose host also has HTTPS routes to `refused`, because it would take all their connections.
  */
 function refuseShadowingRoutes(routes: Map<string, Route>, refused: Claim[]): void {
-	const forwarded = [...routes.values()].filter(({ address }) => address.scheme === "tls");
-	if (forwarded.length === 0) return;
+	const tlsRoutes = [...routes.values()].filter(({ address }) => address.scheme === "tls");
+	if (tlsRoutes.length === 0) return;
 
-	const hosts = new Set(
+	const httpsHosts = new Set(
 		[...routes.values()].flatMap(({ address }) => (address.scheme === "https" ? [address.host] : [])),
 	);
 
-	for (const { key, address, claims } of forwarded) {
-		if (!hosts.has(address.host)) continue;
+	for (const { key, address, claims } of tlsRoutes) {
+		if (!httpsHosts.has(address.host)) continue;
 		routes.delete(key);
 		refused.push(...claims.map((claim) => ({ ...claim, problem: `${address.host} also has an HTTPS route` })));
 	}

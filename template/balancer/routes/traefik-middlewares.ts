@@ -1,4 +1,4 @@
-import { isTranslated, notEnabledMeta } from "../../../lib/routes/translated-routers.ts";
+import { isTranslated, notEnabledMetaKey } from "../../../lib/routes/translated-routers.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 
@@ -12,7 +12,7 @@ export function withAllMiddlewares(claim: Claim, layers: readonly { readonly opt
 	if (!isTranslated(instance.Meta)) return claim;
 
 	// `explicit` means that Traefik ignored containers without `traefik.enable`, so they must not be exposed now either.
-	if (notEnabledMeta in instance.Meta && options.traefik?.includes("explicit")) {
+	if (notEnabledMetaKey in instance.Meta && options.traefik?.includes("explicit")) {
 		return {
 			...claim,
 			address: undefined,
@@ -20,14 +20,14 @@ export function withAllMiddlewares(claim: Claim, layers: readonly { readonly opt
 		};
 	}
 
-	const all = layers.map((layer) => layer.options);
-	if (all.filter(({ strip, rewrite }) => strip ?? rewrite).length > 1)
+	const layerOptions = layers.map((layer) => layer.options);
+	if (layerOptions.filter(({ strip, rewrite }) => strip ?? rewrite).length > 1)
 		return { ...claim, problem: "several of its middlewares change the path, and their order is unknown" };
 
 	// The smallest body limit satisfies all layers.
-	const [bodyMax] = all.flatMap((each) => each.bodyMax ?? []).sort((a, b) => a.bytes - b.bytes);
+	const [bodyMax] = layerOptions.flatMap((each) => each.bodyMax ?? []).sort((a, b) => a.bytes - b.bytes);
 
-	const limits = all.flatMap((each) => each.limit ?? []);
+	const limits = layerOptions.flatMap((each) => each.limit ?? []);
 	// A single rate limit with the smallest burst and the lowest rate satisfies all of them.
 	const requests = Math.min(...limits.map((each) => each.requests));
 	const seconds = Math.ceil(Math.max(...limits.map((each) => (requests * each.seconds) / each.requests)));

@@ -11,16 +11,16 @@ interface ClaimedAddress {
 	readonly address: RouteAddress | undefined;
 }
 
-const parsed = new WeakMap<RouteInstance, readonly Router[] | undefined>();
+const routersCache = new WeakMap<RouteInstance, readonly Router[] | undefined>();
 
 /** Returns the instance's Traefik routers, or undefined if the Meta keys that store them are corrupt. */
 export function instanceRouters(instance: RouteInstance): readonly Router[] | undefined {
-	if (!parsed.has(instance)) parsed.set(instance, parseRoutersMeta(instance.Meta));
-	return parsed.get(instance);
+	if (!routersCache.has(instance)) routersCache.set(instance, parseRoutersMeta(instance.Meta));
+	return routersCache.get(instance);
 }
 
 /** Returns whether this match of a router was translated into a route with this address. */
-export function hasAddress(match: RouterMatch, { host, path, wholePath }: RouteAddress): boolean {
+export function isMatchForAddress(match: RouterMatch, { host, path, wholePath }: RouteAddress): boolean {
 	return (
 		match.isClaimed && match.host === host && routePath(match) === path && isStartPage(match) === (wholePath === "/")
 	);
@@ -29,7 +29,7 @@ export function hasAddress(match: RouterMatch, { host, path, wholePath }: RouteA
 /** Returns the routers that give an instance this address, each with the matching part of its rule. */
 export function routersBehind(instance: RouteInstance, address: RouteAddress) {
 	const all = (instanceRouters(instance) ?? []).flatMap((router) =>
-		router.matches.filter((match) => hasAddress(match, address)).map((match) => ({ router, match })),
+		router.matches.filter((match) => isMatchForAddress(match, address)).map((match) => ({ router, match })),
 	);
 
 	// Prefer the routers with the address's own scheme. If there are none, the address comes from a router that Traefik
@@ -47,7 +47,7 @@ export function withWholePath<Claim extends ClaimedAddress>(claim: Claim, exact:
 
 	const address = { ...claim.address, wholePath: exact.toLowerCase() };
 	const isFromPath = routersBehind(claim.instance, address).some(
-		({ match }) => match.isWhole && (match.path || "/") === exact,
+		({ match }) => match.isExactPath && (match.path || "/") === exact,
 	);
 	return isFromPath ? { ...claim, address } : claim;
 }

@@ -6,7 +6,7 @@ import type { Router, RouterMatch } from "../../../lib/routes/translated-routers
 import { compileRe2 } from "../../../lib/text/re2.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { blockingReservation } from "./ownership.ts";
-import { hasAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
+import { isMatchForAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
 import type { RouteRecords } from "./types.ts";
 
 /** Limits the number of hosts for which the result of a regular expression is cached. */
@@ -66,8 +66,8 @@ export function indexRouters(
 
 		for (const router of routers) {
 			for (const { host } of router.matches) {
-				const own = host.startsWith("~") ? ["~"] : [host, `below ${wildcardForHost(host)}`];
-				for (const key of own) byHost.set(key, (byHost.get(key) ?? new Map()).set(router, instance.Name));
+				const keys = host.startsWith("~") ? ["~"] : [host, `below ${wildcardForHost(host)}`];
+				for (const key of keys) byHost.set(key, (byHost.get(key) ?? new Map()).set(router, instance.Name));
 			}
 		}
 	}
@@ -87,9 +87,9 @@ export function indexRouters(
  * Restricts one host's claims that were translated from Traefik, so that they do not serve what Traefik would reject.
  */
 export function withTraefikRouters(claims: readonly Claim[], routers: HostRouters): readonly Claim[] {
-	return claims.flatMap((given) => {
-		const isShared = given.address?.wholePath !== undefined && sharesAddress(given.address, routers);
-		const claim = isShared ? withPathsBelow(given) : given;
+	return claims.flatMap((original) => {
+		const isContested = original.address?.wholePath !== undefined && hasCompetingMatch(original.address, routers);
+		const claim = isContested ? withPathsBelow(original) : original;
 
 		const { instance, address, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
@@ -104,9 +104,9 @@ export function withTraefikRouters(claims: readonly Claim[], routers: HostRouter
  * spelling of the path. Only one router can get the address. If it is the exact one, it must reject the other paths
  * instead of letting them fall through to a shorter route.
  */
-function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
-	const rivals = all.flatMap(({ matches }) => matches.filter((match) => hasAddress(match, address)));
-	return rivals.some(({ isWhole, path }) => !isWhole || path.toLowerCase() !== address.wholePath);
+function hasCompetingMatch(address: RouteAddress, all: readonly Router[]): boolean {
+	const competingMatches = all.flatMap(({ matches }) => matches.filter((match) => isMatchForAddress(match, address)));
+	return competingMatches.some(({ isExactPath, path }) => !isExactPath || path.toLowerCase() !== address.wholePath);
 }
 
 /**
@@ -122,12 +122,12 @@ function applyPriorities(claim: Claim, address: RouteAddress, all: readonly Rout
 	}));
 
 	let result = claim;
-	// `closedBy` is a router that protected all of these requests in Traefik in a way that this claim does not.
+	// `disabledBy` is a router that protected all of these requests in Traefik in a way that this claim does not.
 	// `replacedBy` is a router that received them all.
-	for (const { router, closedBy, replacedBy } of results) {
+	for (const { router, disabledBy, replacedBy } of results) {
 		// Drop the claim, so that the router's HTTPS route redirects HTTP.
-		if (closedBy !== undefined && scheme === "http" && router.scheme === "https") return [];
-		if (closedBy !== undefined) return { ...claim, problem: disabledByRouterText(router, closedBy) };
+		if (disabledBy !== undefined && scheme === "http" && router.scheme === "https") return [];
+		if (disabledBy !== undefined) return { ...claim, problem: disabledByRouterText(router, disabledBy) };
 		if (replacedBy === undefined) continue;
 		const text = `Traefik router ${router.name} is served here, although ${replacedBy.name} has a higher priority`;
 		result = withWarning(result, text);

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { checkClaim } from "./claim-problem.ts";
 import type { RouteInstance } from "./instance.ts";
 import { type Claim, parseClaims } from "./labels.ts";
-import { withSets } from "./with-sets.ts";
+import { createOptionSetApplier } from "./with-sets.ts";
 
 const partials = new Set(["extra"]);
 
 function claimOf(labels: Record<string, string>, sets: Record<string, string>): Claim {
 	const [claim] = parseClaims({ Meta: { route: "a.test", ...labels } } as unknown as RouteInstance, false);
-	const applied = withSets(new Map(Object.entries(sets)), partials)(claim as Claim);
+	const applied = createOptionSetApplier(new Map(Object.entries(sets)), partials)(claim as Claim);
 	return checkClaim(applied, new Map(), { kind: "haproxy", tcpPorts: [5432], partials });
 }
 
@@ -29,7 +29,7 @@ test("Traefik's middleware default still finds the partial of its name", () => {
 		{ Meta: { route: "a.test", route_use: "traefik-default" } } as unknown as RouteInstance,
 		false,
 	);
-	expect(withSets(new Map(), new Set(["default"]))(claim as Claim).options).toEqual({ use: ["default"] });
+	expect(createOptionSetApplier(new Map(), new Set(["default"]))(claim as Claim).options).toEqual({ use: ["default"] });
 });
 
 test("a set as an editor saves it works like a clean one", () => {

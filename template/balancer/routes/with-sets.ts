@@ -2,7 +2,7 @@ import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { allOptions, type RouteOptions } from "../options/list.ts";
 import { defaultSet, type OptionSet, parseSet } from "../options/sets.ts";
 import { type Claim, withWarning } from "./labels.ts";
-import { withLoginOrder } from "./login-order.ts";
+import { withForwardAuthOrder } from "./login-order.ts";
 import { isPrivate } from "./private-names.ts";
 import { withAllMiddlewares } from "./traefik-middlewares.ts";
 
@@ -19,7 +19,7 @@ type NamedSets = readonly (readonly [name: string, set: OptionSet])[];
  * Returns a function that adds the options from a claim's sets to the claim. `texts` contains the text of each set, by
  * name.
  */
-export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
+export function createOptionSetApplier(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
 	const sets = new Map([...texts].map(([name, text]) => [name, parseSet(text)]));
 	// The name `default` is taken by the set for all routes, so a Traefik middleware of that name is translated to
 	// `traefik-default`. If the user has written it as a partial instead, that partial is still called `default`, so add
@@ -45,9 +45,9 @@ function resolveSets(names: RouteOptions["use"], sets: Sets, seen = new Set<stri
 	});
 }
 
-function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: ReadonlySet<string>): Claim {
-	const chosen = resolveSets(claim.options.use, all);
-	const sets = [...resolveSets([defaultSet], all), ...chosen];
+function applySets(claim: Claim, address: RouteAddress, allSets: Sets, partials: ReadonlySet<string>): Claim {
+	const requestedSets = resolveSets(claim.options.use, allSets);
+	const sets = [...resolveSets([defaultSet], allSets), ...requestedSets];
 	if (sets.length === 0) return claim;
 
 	for (const [name, { problem }] of sets)
@@ -57,7 +57,7 @@ function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: Rea
 
 	// An allow list replaces the rule that only private networks may use a private name. If the list comes only from the
 	// default set, that would expose the name by accident, so restore the rule as an additional list.
-	const staysPrivate = [claim, ...chosen.map(([, set]) => set)].every(({ options }) => isPrivate({ address, options }));
+	const staysPrivate = [claim, ...requestedSets.map(([, set]) => set)].every(({ options }) => isPrivate({ address, options }));
 	if (staysPrivate && layers.some(({ options }) => options.allow))
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
 
@@ -65,13 +65,13 @@ function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: Rea
 	const { use: names = [], ...others } = options;
 	// Remove the sets from `use`, because they have been applied. A name that is neither a set nor a partial is kept, so
 	// that it disables the route.
-	const use = names.filter((name) => partials.has(name) || !all.has(name));
+	const use = names.filter((name) => partials.has(name) || !allSets.has(name));
 	const result = { ...claim, options: { ...others, ...(use.length > 0 && { use }) }, origins };
 
 	// These two steps only affect claims that were translated from Traefik.
-	const optionsOf = (name: string) => resolveSets([name], all).map(([, set]) => set.options);
+	const optionsOf = (name: string) => resolveSets([name], allSets).map(([, set]) => set.options);
 	const withMiddlewares = withAllMiddlewares(result, [...layers, claim]);
-	const ordered = withLoginOrder(withMiddlewares, address, {
+	const ordered = withForwardAuthOrder(withMiddlewares, address, {
 		own: claim.options,
 		defaults: optionsOf(defaultSet),
 		optionsOf,
@@ -88,15 +88,15 @@ function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: Rea
 function mergeLayers(layers: readonly { from: string; options: RouteOptions }[], { scheme }: RouteAddress) {
 	const options: Record<string, unknown> = {};
 	const origins = new Map<string, readonly string[]>();
-	for (const { key, add, worksWithTcp, refuses } of allOptions) {
+	for (const { key, add, worksWithTcp, rejects } of allOptions) {
 		// Skip the HTTP options for a TCP route. Options that reject clients are kept anyway, so that the route is disabled
 		// instead of being served without its protection.
-		if (!scheme.startsWith("http") && !worksWithTcp && refuses !== "clients") continue;
+		if (!scheme.startsWith("http") && !worksWithTcp && rejects !== "clients") continue;
 
 		for (const { from, options: later } of layers.filter((layer) => key in layer.options)) {
-			const adds = add !== undefined && key in options;
-			options[key] = adds ? add(options[key], later[key]) : later[key];
-			origins.set(key, adds ? [...new Set(origins.get(key)).add(from)] : [from]);
+			const accumulates = add !== undefined && key in options;
+			options[key] = accumulates ? add(options[key], later[key]) : later[key];
+			origins.set(key, accumulates ? [...new Set(origins.get(key)).add(from)] : [from]);
 		}
 	}
 

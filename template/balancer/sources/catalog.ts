@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ReadResult, WatchQuery } from "../../../client/index.ts";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { EmptyHold } from "../../haproxy/index.ts";
-import { type RouteInstance, routeInstance } from "../routes/instance.ts";
+import { type RouteInstance, toRouteInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import { type FollowContext, followQuery } from "./following.ts";
 import { createServiceListQuery, isPermanentRejection, type ListedServices } from "./service-list.ts";
@@ -42,33 +42,33 @@ interface FollowedService {
  * if ACLs may be hiding its instances from the batch.
  */
 export class RoutedServices {
-	readonly #following: FollowContext;
+	readonly #context: FollowContext;
 	readonly #readsFabioTags: boolean;
-	readonly #trusted: (instance: RouteInstance) => RouteInstance;
+	readonly #applyTrust: (instance: RouteInstance) => RouteInstance;
 	/** Keyed by lowercase name, because the catalog is case-insensitive. */
 	readonly #services = new Map<string, FollowedService>();
 	/** The loops of the services that have their own blocking query. */
 	readonly #running = new Set<Promise<void>>();
 	/** The services that have changed and have not been read yet. */
 	readonly #due = new Set<FollowedService>();
-	#isListed = false;
+	#hasReadList = false;
 	/** The lowercase names from `alsoFollow`. */
-	#extra: ReadonlySet<string> = new Set();
+	#extraServices: ReadonlySet<string> = new Set();
 	#isComplete = false;
 
-	constructor(following: FollowContext, readsFabioTags: boolean, trusted: (instance: RouteInstance) => RouteInstance) {
-		this.#trusted = trusted;
-		this.#following = following;
+	constructor(context: FollowContext, readsFabioTags: boolean, applyTrust: (instance: RouteInstance) => RouteInstance) {
+		this.#applyTrust = applyTrust;
+		this.#context = context;
 		this.#readsFabioTags = readsFabioTags;
 	}
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const list = createServiceListQuery(this.#following, this.#readsFabioTags);
+		const queryList = createServiceListQuery(this.#context, this.#readsFabioTags);
 
 		// The instances are read inside the list's query function, so that a failure to read them retries the list too.
 		const read = async (query: WatchQuery): Promise<ReadResult<undefined>> => {
-			const response = await list(query);
+			const response = await queryList(query);
 			// If the index has gone backwards, the response is ignored and the watch starts over with index 0. All services
 			// are then read again, because after an outage the same index can stand for a different state.
 			const readsAll = query.index === 0;
@@ -76,9 +76,9 @@ export class RoutedServices {
 			return { ...response, value: undefined };
 		};
 
-		for await (const _ of followQuery(this.#following, "the list of services", read, burstPauseMs)) {
-			if (!this.#isListed) this.#following.onChange();
-			this.#isListed = true;
+		for await (const _ of followQuery(this.#context, "the list of services", read, burstPauseMs)) {
+			if (!this.#hasReadList) this.#context.onChange();
+			this.#hasReadList = true;
 		}
 
 		for (const followed of this.#services.values()) stopFollowing(followed);
@@ -87,7 +87,7 @@ export class RoutedServices {
 
 	/** Whether the service list and every service in it have been read. Once true, it stays true. */
 	get isComplete(): boolean {
-		this.#isComplete ||= this.#isListed && [...this.#services.values()].every(({ reported }) => reported !== undefined);
+		this.#isComplete ||= this.#hasReadList && [...this.#services.values()].every(({ reported }) => reported !== undefined);
 		return this.#isComplete;
 	}
 
@@ -102,21 +102,21 @@ export class RoutedServices {
 	}
 
 	/** Returns all instances as the agent has reported them, before `applyTrust`. */
-	answered(): readonly RouteInstance[] {
+	reportedInstances(): readonly RouteInstance[] {
 		return [...this.#services.values()].flatMap(({ reported }) => reported ?? []);
 	}
 
 	/** Passes all instances through `applyTrust` again. Call it whenever that function may return different results. */
-	trustChanged(): void {
-		for (const followed of this.#services.values()) this.#derive(followed);
+	reapplyTrust(): void {
+		for (const followed of this.#services.values()) this.#updateClaims(followed);
 	}
 
 	/**
 	 * Recomputes a service's instances and claims. Unchanged claims stay the same objects, because data derived from them
 	 * is cached.
 	 */
-	#derive(followed: FollowedService): void {
-		const instances = (followed.reported ?? []).map(this.#trusted);
+	#updateClaims(followed: FollowedService): void {
+		const instances = (followed.reported ?? []).map(this.#applyTrust);
 		if (areSameInstances(instances, followed.instances)) return;
 		followed.instances = instances;
 		followed.claims = instances.flatMap((instance) => parseClaims(instance, this.#readsFabioTags));
@@ -125,13 +125,13 @@ export class RoutedServices {
 	/** Sets the services to follow even though they have no route, such as forward auth services. */
 	alsoFollow(services: Iterable<string>): void {
 		const names = [...services];
-		this.#extra = new Set(names.map((name) => name.toLowerCase()));
+		this.#extraServices = new Set(names.map((name) => name.toLowerCase()));
 		for (const name of names) if (!this.#services.has(name.toLowerCase())) this.#followSeparately(this.#add(name));
 	}
 
 	#add(name: string): FollowedService {
 		const hadInstances = false;
-		const hold = new EmptyHold(this.#following.clock, emptyHoldMs, hadInstances);
+		const hold = new EmptyHold(this.#context.clock, emptyHoldMs, hadInstances);
 		const followed = {
 			name,
 			hold,
@@ -147,7 +147,7 @@ export class RoutedServices {
 	}
 
 	/** Updates the followed services from the service list, and reads the ones that have changed. */
-	async #applyList({ services, isWhole, hasIndexes }: ListedServices, readsAll: boolean): Promise<void> {
+	async #applyList({ services, isFullList, hasIndexes }: ListedServices, readsAll: boolean): Promise<void> {
 		const update = (followed: FollowedService, index: number, isRouted: boolean) => {
 			if (!hasIndexes) this.#followSeparately(followed);
 			else if (readsAll || index !== followed.index) this.#due.add(followed);
@@ -156,7 +156,7 @@ export class RoutedServices {
 		};
 
 		// A followed service that is missing from a full list no longer exists.
-		const missing = new Set(isWhole ? this.#services.values() : []);
+		const missing = new Set(isFullList ? this.#services.values() : []);
 		for (const { name, index, isRouted } of services) {
 			const followed = this.#services.get(name.toLowerCase()) ?? (isRouted ? this.#add(name) : undefined);
 			if (followed === undefined) continue;
@@ -167,12 +167,12 @@ export class RoutedServices {
 		for (const followed of missing) update(followed, unlisted.index, unlisted.isRouted);
 
 		const waiting = [...this.#due];
-		const work = async () => {
+		const worker = async () => {
 			while (waiting.length > 0) await this.#readBatch(waiting.splice(0, servicesPerRead));
 		};
 		// Wait for all reads even if one fails. Otherwise, the retry could start while a read is still running, and that
 		// read's late response could overwrite a newer one.
-		for (const result of await Promise.allSettled(Array.from({ length: concurrentReads }, work)))
+		for (const result of await Promise.allSettled(Array.from({ length: concurrentReads }, worker)))
 			if (result.status === "rejected") throw result.reason;
 	}
 
@@ -180,7 +180,7 @@ export class RoutedServices {
 	 * Reads several services in one request. If the agent rejects it, each service falls back to its own blocking query.
 	 */
 	async #readBatch(services: readonly FollowedService[]): Promise<void> {
-		const { client, signal } = this.#following;
+		const { client, signal } = this.#context;
 		for (const followed of services) {
 			followed.ownQuery?.abort();
 			followed.ownQuery = undefined;
@@ -197,23 +197,23 @@ export class RoutedServices {
 			const found = response?.value[at];
 			// With a default-deny policy, an empty result may mean that the token cannot read the service.
 			const isSuspiciouslyEmpty = found?.Instances.length === 0 && response?.deniesByDefault === true;
-			const mayHide = found?.Filtered === true || isSuspiciouslyEmpty;
-			if (found === undefined || mayHide) this.#followSeparately(followed);
+			const mayBeHidden = found?.Filtered === true || isSuspiciouslyEmpty;
+			if (found === undefined || mayBeHidden) this.#followSeparately(followed);
 			else this.#applyEntries(followed, found.Instances, found.Index);
 		}
 	}
 
 	/** Starts a blocking query for this service alone, unless it already has one. */
 	#followSeparately(followed: FollowedService): void {
-		const { client, onError, onChange } = this.#following;
+		const { client, onError, onChange } = this.#context;
 		this.#due.delete(followed);
-		if (followed.ownQuery !== undefined || this.#following.signal.aborted) return;
+		if (followed.ownQuery !== undefined || this.#context.signal.aborted) return;
 
 		followed.ownQuery = new AbortController();
 		const { signal } = followed.ownQuery;
 
-		const handleError: FollowContext["onError"] = (what, message) => {
-			onError(what, message);
+		const handleError: FollowContext["onError"] = (subject, message) => {
+			onError(subject, message);
 			if (message === undefined || followed.reported !== undefined) return;
 			// Treat a service whose first read has failed as empty. Otherwise `isComplete` would stay false, and no other
 			// service would be served.
@@ -222,7 +222,7 @@ export class RoutedServices {
 		};
 
 		const updates = followQuery(
-			{ ...this.#following, signal, onError: handleError },
+			{ ...this.#context, signal, onError: handleError },
 			`the service ${followed.name}`,
 			async (query) => {
 				const response = await client.health.service(followed.name, query);
@@ -238,19 +238,19 @@ export class RoutedServices {
 	}
 
 	#applyEntries(followed: FollowedService, entries: readonly ServiceEntry[], index: number): void {
-		const { onError, onChange } = this.#following;
-		const what = `the service ${followed.name}`;
-		const instances = entries.map(routeInstance);
+		const { onError, onChange } = this.#context;
+		const subject = `the service ${followed.name}`;
+		const instances = entries.map(toRouteInstance);
 
-		const isHeld = followed.hold.delays(instances.length, index, () => {
-			onError(what, undefined);
+		const isHeld = followed.hold.holdOrAccept(instances.length, index, () => {
+			onError(subject, undefined);
 			if (areSameInstances(instances, followed.reported)) return;
 			followed.reported = instances;
-			this.#derive(followed);
+			this.#updateClaims(followed);
 			this.#dropIfUnused(followed);
 			onChange();
 		});
-		if (isHeld) onError(what, "the agent has lost its instances; keeping the previous ones for one minute");
+		if (isHeld) onError(subject, "the agent has lost its instances; keeping the previous ones for one minute");
 	}
 
 	/**
@@ -260,14 +260,14 @@ export class RoutedServices {
 	 */
 	#dropIfUnused(followed: FollowedService): void {
 		const { name, claims, isRouted } = followed;
-		if (claims.length > 0 || isRouted || this.#extra.has(name.toLowerCase())) return;
+		if (claims.length > 0 || isRouted || this.#extraServices.has(name.toLowerCase())) return;
 
 		stopFollowing(followed);
 		this.#services.delete(name.toLowerCase());
 		this.#due.delete(followed);
-		this.#following.onError(`the service ${name}`, undefined);
+		this.#context.onError(`the service ${name}`, undefined);
 		// This may have been the last service that `isComplete` was waiting for.
-		if (!this.#isComplete) this.#following.onChange();
+		if (!this.#isComplete) this.#context.onChange();
 	}
 }
 

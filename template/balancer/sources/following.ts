@@ -13,7 +13,7 @@ export interface FollowContext {
 	 * Called with a message when a read has failed and will be retried, and with undefined when it succeeds. `subject`
 	 * names what was read, such as "the service web".
 	 */
-	readonly onError: (what: string, message: string | undefined) => void;
+	readonly onError: (subject: string, message: string | undefined) => void;
 }
 
 /** The pauses between retries. They are short, because the balancer sees no changes during a pause. */
@@ -30,7 +30,7 @@ const waitAfterFailureMs = 1_000;
  */
 export async function* followQuery<Value>(
 	{ clock, random, waitMs, signal, onError }: Omit<FollowContext, "onChange">,
-	what: string,
+	subject: string,
 	read: Parameters<typeof watch<Value>>[0],
 	burstPauseMs = 200,
 ): AsyncGenerator<Value> {
@@ -38,13 +38,13 @@ export async function* followQuery<Value>(
 	const readAndReport: typeof read = async (query) => {
 		const response = await read(hasFailed ? { ...query, waitMs: Math.min(query.waitMs, waitAfterFailureMs) } : query);
 		hasFailed = false;
-		onError(what, undefined);
+		onError(subject, undefined);
 		return response;
 	};
 
 	const retry = ({ error }: { error: Error }) => {
 		hasFailed = true;
-		onError(what, error.message);
+		onError(subject, error.message);
 		return "retry" as const;
 	};
 

@@ -37,26 +37,26 @@ export class FreePorts {
 	}
 
 	/** Tests the ports that are not known to be free yet. Returns whether any result has changed. */
-	async check(wanted: readonly Listener[]): Promise<boolean> {
+	async check(listeners: readonly Listener[]): Promise<boolean> {
 		const before = this.#results;
 		const results: typeof before = new Map();
-		for (const listener of wanted) {
+		for (const listener of listeners) {
 			const known = before.get(listener.frontend);
 			const isFree = known?.listener.host === listener.host && known.problem === undefined;
-			results.set(listener.frontend, isFree ? known : { listener, problem: await this.#problem(listener) });
+			results.set(listener.frontend, isFree ? known : { listener, problem: await this.#findProblem(listener) });
 		}
 
 		this.#results = results;
 		return JSON.stringify([...results]) !== JSON.stringify([...before]);
 	}
 
-	async #problem({ frontend, host, port }: Listener): Promise<string | undefined> {
+	async #findProblem({ frontend, host, port }: Listener): Promise<string | undefined> {
 		const failure = await listeningFailure(host, port);
 		if (failure !== "EADDRINUSE") return failure && `${hostPort(host, port)} cannot be opened (${failure})`;
 
-		const isOurs = await hasFrontend(this.#proxy, frontend);
-		if (isOurs) return undefined;
-		if (isOurs === undefined)
+		const isUsedByProxy = await hasFrontend(this.#proxy, frontend);
+		if (isUsedByProxy) return undefined;
+		if (isUsedByProxy === undefined)
 			return `${hostPort(host, port)} is in use, and HAProxy has not confirmed that it owns that port`;
 		return `${hostPort(host, port)} is in use by another program; find it with "ss -ltnp sport = :${port}"`;
 	}

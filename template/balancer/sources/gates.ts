@@ -28,16 +28,16 @@ export class DeploymentGates {
 	#index = new GateIndex([]);
 
 	/** Resolves after the signal has been aborted. */
-	async run(following: FollowContext): Promise<void> {
-		const read = (query: WatchQuery) => following.client.kv.list(deploymentPrefix, query);
+	async run(context: FollowContext): Promise<void> {
+		const read = (query: WatchQuery) => context.client.kv.list(deploymentPrefix, query);
 
-		for await (const pairs of followQuery(following, deploymentPrefix, read, burstPauseMs)) {
-			const projects = pairs.slice(0, deploymentKeysMax).flatMap(parseLock);
+		for await (const pairs of followQuery(context, deploymentPrefix, read, burstPauseMs)) {
+			const projects = pairs.slice(0, deploymentKeysMax).flatMap(parseGatesFromLock);
 			if (this.isRead && isDeepStrictEqual(projects, this.#projects)) continue;
 
 			this.isRead = true;
 			this.projects = projects;
-			following.onChange();
+			context.onChange();
 		}
 	}
 
@@ -66,7 +66,7 @@ export class DeploymentGates {
 }
 
 /** Returns the gates that are stored in a project's deployment lock, or an empty list for any other key. */
-function parseLock(pair: KvPair): ProjectGates {
+function parseGatesFromLock(pair: KvPair): ProjectGates {
 	const project = parseDeploymentKey(pair.Key, "lock");
 	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
 	if (project === undefined || gates === undefined) return [];

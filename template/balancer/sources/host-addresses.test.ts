@@ -14,10 +14,10 @@ test("an instance follows the address of its name, and is critical without one",
 	);
 	const running = hosts.run(() => [instance], { clock, signal: ended.signal });
 
-	expect(hosts.resolved(instance).Status).toBe("critical");
+	expect(hosts.withResolvedAddress(instance).Status).toBe("critical");
 	for (address of ["10.0.0.1", "10.0.0.1", "10.0.0.2", ""]) {
 		await clock.advanceAsync(10_000);
-		expect(hosts.resolved(instance)).toMatchObject(
+		expect(hosts.withResolvedAddress(instance)).toMatchObject(
 			address ? { Address: address, Status: "passing" } : { Status: "critical" },
 		);
 	}

@@ -1,5 +1,5 @@
-import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
-import { hostAddressReader } from "../../dependencies/index.ts";
+import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
+import { createHostAddressReader } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 
 const pollMs = 5_000;
@@ -8,31 +8,31 @@ const pollMs = 5_000;
  * process wakes up less often.
  */
 const idleMs = 4_000;
-const hostName = /^[\w.-]{1,253}$/;
+const hostNamePattern = /^[\w.-]{1,253}$/;
 
 interface Host {
 	/** Looks up the host's current address. */
 	readonly read: () => Promise<string>;
 	/** Empty while the name has no address. */
 	address: string;
-	isBusy?: boolean;
+	isResolving?: boolean;
 }
 
 /** Resolves instance addresses that are host names, because HAProxy accepts only IP addresses at runtime. */
 export class HostAddresses {
 	readonly #hosts = new Map<string, Host>();
 	readonly #onChange: () => void;
-	readonly #createReader: typeof hostAddressReader;
+	readonly #createReader: typeof createHostAddressReader;
 
-	constructor(onChange: () => void, createReader = hostAddressReader) {
+	constructor(onChange: () => void, createReader = createHostAddressReader) {
 		this.#onChange = onChange;
 		this.#createReader = createReader;
 	}
 
 	/** Returns the instance with an IP address. Until its host name resolves, the instance counts as critical. */
-	resolved(instance: RouteInstance): RouteInstance {
+	withResolvedAddress(instance: RouteInstance): RouteInstance {
 		const name = instance.Address;
-		const isHostName = !/^[\d.]+$/.test(name) && hostName.test(name);
+		const isHostName = !/^[\d.]+$/.test(name) && hostNamePattern.test(name);
 		if (!isHostName) return instance;
 
 		const host = this.#hosts.get(name) ?? { read: this.#createReader(name), address: "" };
@@ -44,21 +44,21 @@ export class HostAddresses {
 	}
 
 	/** Periodically resolves the host names of the instances in use, until the signal is aborted. */
-	async run(inUse: () => readonly RouteInstance[], { clock, signal }: { clock: Clock; signal: AbortSignal }) {
+	async run(currentInstances: () => readonly RouteInstance[], { clock, signal }: { clock: Clock; signal: AbortSignal }) {
 		while (!signal.aborted) {
-			const names = new Set(this.#hosts.size === 0 ? [] : inUse().map(({ Address }) => Address));
+			const names = new Set(this.#hosts.size === 0 ? [] : currentInstances().map(({ Address }) => Address));
 			for (const name of this.#hosts.keys()) if (!names.has(name)) this.#hosts.delete(name);
 
 			// Do not await the lookups, because an unresponsive name server must not delay other hosts or the program's exit.
-			for (const host of this.#hosts.values()) if (!host.isBusy) void this.#lookUp(host);
-			await pause(this.#hosts.size > 0 ? pollMs : untilBeatMs(idleMs, clock), clock, signal);
+			for (const host of this.#hosts.values()) if (!host.isResolving) void this.#lookUp(host);
+			await pause(this.#hosts.size > 0 ? pollMs : untilNextTickMs(idleMs, clock), clock, signal);
 		}
 	}
 
 	async #lookUp(host: Host): Promise<void> {
-		host.isBusy = true;
+		host.isResolving = true;
 		const address = await host.read();
-		host.isBusy = false;
+		host.isResolving = false;
 		if (address === host.address) return;
 		host.address = address;
 		this.#onChange();

@@ -11,7 +11,7 @@ import type { RoutesConfig } from "../../config/index.ts";
  * Returns a problem if another program is using one of the balancer's ports. Other reasons why a port cannot be opened
  * are ignored here, because HAProxy or nginx reports them.
  */
-export async function portProblem(config: RoutesConfig): Promise<ToolProblem | undefined> {
+export async function findPortConflict(config: RoutesConfig): Promise<ToolProblem | undefined> {
 	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
 	const tcpListeners = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({
 		port,

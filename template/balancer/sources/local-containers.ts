@@ -1,5 +1,5 @@
 import type { ContainerService, LocalContainers } from "../../../lib/catalog/container-instances.ts";
-import { messageFromParent, sendToParent } from "../../../lib/process/edge-start.ts";
+import { waitForParentMessage, sendToParent } from "../../../lib/process/edge-start.ts";
 
 /** The containers on this machine, by service ID. */
 export interface LocalView extends Omit<LocalContainers, "services"> {
@@ -12,7 +12,7 @@ export interface LocalView extends Omit<LocalContainers, "services"> {
  */
 export async function nextLocalView(signal: AbortSignal): Promise<LocalView | undefined> {
 	sendToParent({ kind: "next-containers" });
-	const message = await messageFromParent("containers", signal);
+	const message = await waitForParentMessage("containers", signal);
 	if (message === undefined) return undefined;
 
 	const { services, ...rest } = message.containers;

@@ -1,12 +1,12 @@
 import { fstatSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { type Activity, type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { privateNetworks } from "../routes/private-names.ts";
-import { portProblem, quicProblem } from "./listeners.ts";
+import { findPortConflict, quicProblem } from "./listeners.ts";
 import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.ts";
 import { type PartialDirectory, readPartialDir } from "./partials.ts";
 
@@ -72,43 +72,43 @@ export class Machine {
 		if (this.quicProblem !== undefined) this.#deps.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
 
 		while (!this.#hasPorts && !signal.aborted) {
-			this.#report(await portProblem(this.#config));
+			this.#setProblem(await findPortConflict(this.#config));
 			this.#hasPorts = this.#problem === undefined;
 			if (this.#hasPorts) onChange();
 			else await pause(portPollMs, clock, signal);
 		}
 
 		for (let polls = 0; !signal.aborted; polls++) {
-			const keepsNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
-			this.#refresh(keepsNetworks ? this.#state.privateNetworks : undefined);
-			await pause(untilBeatMs(pollMs, clock), clock, signal);
+			const reusesNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
+			this.#refresh(reusesNetworks ? this.#state.privateNetworks : undefined);
+			await pause(untilNextTickMs(pollMs, clock), clock, signal);
 		}
 	}
 
 	#read(networks: readonly string[] = privateNetworks(networkInterfaces())): MachineState {
 		return {
-			partials: readPartialDir(this.#config.partialsFolder),
+			partials: readPartialDir(this.#config.partialsDir),
 			privateNetworks: networks,
 			outputIsSocket: fstatSync(1).isSocket(),
-			nginxProxyFiles: listNginxProxyFiles(this.#config.certificatesFolder),
+			nginxProxyFiles: listNginxProxyFiles(this.#config.certificatesDir),
 		};
 	}
 
 	#refresh(networks: readonly string[] | undefined): void {
 		try {
 			const state = this.#read(networks);
-			this.#report(undefined);
+			this.#setProblem(undefined);
 			if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
 			this.#state = state;
 			this.#deps.onChange();
 		} catch (error) {
 			if (errorCode(error) !== "CONFIG_UNREADABLE") throw error;
-			this.#report({ Code: "partial-invalid", Text: errorMessage(error) });
+			this.#setProblem({ Code: "partial-invalid", Text: errorMessage(error) });
 		}
 	}
 
 	/** Sets or clears the current problem, and logs it if it is new. */
-	#report(problem: ToolProblem | undefined): void {
+	#setProblem(problem: ToolProblem | undefined): void {
 		const hasChanged = problem?.Text !== this.#problem?.Text;
 		if (hasChanged && problem !== undefined)
 			this.#deps.log.error([problem.Text, problem.Advice ?? []].flat().join("; "));

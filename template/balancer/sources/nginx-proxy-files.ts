@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { RouteAddress } from "../../../lib/routes/index.ts";
-import { type NginxProxyMarks, nginxProxyMarks } from "../../../lib/routes/nginx-proxy-meta.ts";
+import { type NginxProxyMarks, parseNginxProxyMeta } from "../../../lib/routes/nginx-proxy-meta.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
 
 const defaultDir = "/etc/nginx";
@@ -26,8 +26,8 @@ export interface NginxProxyFiles {
  * and also next to the `-certificates` directory, which counts as `certs`.
  */
 export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
-	const given = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
-	const dirs = [join(defaultDir, "certs"), ...given].flatMap((certs) => [
+	const configured = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
+	const dirs = [join(defaultDir, "certs"), ...configured].flatMap((certs) => [
 		["certs", certs] as const,
 		...["htpasswd", "vhost.d"].map((kind) => [kind, join(dirname(certs), kind)] as const),
 	]);
@@ -64,7 +64,7 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 	const { host, scheme } = address;
 	// The marks are the nginx-proxy settings that the registrator has recorded. Without them, the claim is not from
 	// nginx-proxy.
-	const marks = nginxProxyMarks(instance.Meta);
+	const marks = parseNginxProxyMeta(instance.Meta);
 	if (marks === undefined) {
 		// In nginx-proxy, `HOST.ca.crt` required client certificates. Here it only causes a warning, because other tools
 		// use the same file name for a certificate chain.
@@ -108,27 +108,27 @@ function findLostProtection(
 	files: NginxProxyFiles,
 ): string | undefined {
 	// nginx-proxy names the files for a single path `HOST_HASH`.
-	const place = `${host}_${marks.pathHash}`;
+	const hostAndPath = `${host}_${marks.pathHash}`;
 
-	const ca = firstExisting(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
-	if (ca && !marks.ignoresClientCas && (scheme === "https" || findCertificate(host, marks, files))) {
-		return `${ca} makes nginx-proxy require client certificates, which the balancer cannot do; remove the file to serve all clients`;
+	const caFile = firstExisting(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
+	if (caFile && !marks.ignoresClientCas && (scheme === "https" || findCertificate(host, marks, files))) {
+		return `${caFile} makes nginx-proxy require client certificates, which the balancer cannot do; remove the file to serve all clients`;
 	}
 
-	const users = firstExisting(files, [`htpasswd/${place}`, `htpasswd/${host}`]);
-	if (users && options.auth === undefined && options.forwardAuth === undefined) {
-		return `${users} makes nginx-proxy ask for a password; store the users in a list, and set SERVICE_ROUTE_AUTH`;
+	const usersFile = firstExisting(files, [`htpasswd/${hostAndPath}`, `htpasswd/${host}`]);
+	if (usersFile && options.auth === undefined && options.forwardAuth === undefined) {
+		return `${usersFile} makes nginx-proxy ask for a password; store the users in a list, and set SERVICE_ROUTE_AUTH`;
 	}
 
 	// Files in `vhost.d` contain arbitrary nginx configuration, which may restrict access.
-	const locations = [host, place, "default"].map((name) => `${name}_location`);
-	const overrides = [place, ...(path === "" ? [host] : [])].map((name) => `${name}_location_override`);
-	const settings = firstExisting(
+	const locations = [host, hostAndPath, "default"].map((name) => `${name}_location`);
+	const overrides = [hostAndPath, ...(path === "" ? [host] : [])].map((name) => `${name}_location_override`);
+	const settingsFile = firstExisting(
 		files,
 		[host, "default", ...locations, ...overrides].map((name) => `vhost.d/${name}`),
 	);
-	return settings && options.use === undefined
-		? `${settings} may make nginx-proxy reject clients; remove the file, or replace it with a partial in SERVICE_ROUTE_USE`
+	return settingsFile && options.use === undefined
+		? `${settingsFile} may make nginx-proxy reject clients; remove the file, or replace it with a partial in SERVICE_ROUTE_USE`
 		: undefined;
 }
 

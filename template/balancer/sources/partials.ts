@@ -7,7 +7,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
  * A partial is a file with a user's additions to the built-in template. The template includes these three by itself, so
  * `ROUTE_USE` cannot refer to them.
  */
-const sections = new Set(["global", "frontend", "backend"]);
+const automaticPartials = new Set(["global", "frontend", "backend"]);
 const filesMax = 10_000;
 
 /** The state of the `-partials` directory. */
@@ -22,9 +22,9 @@ export interface PartialDirectory {
 export function readPartialDir(dir: string | undefined): PartialDirectory {
 	if (dir === undefined) return { files: [], checksum: "" };
 	try {
-		const states: string[] = [];
-		addStates(dir, states);
-		return { files: listVisible(dir), checksum: hash("sha256", states.join("\n"), "hex").slice(0, 16) };
+		const fingerprints: string[] = [];
+		collectFingerprints(dir, fingerprints);
+		return { files: listVisible(dir), checksum: hash("sha256", fingerprints.join("\n"), "hex").slice(0, 16) };
 	} catch (error) {
 		throw new DiscoError("CONFIG_UNREADABLE", `partials: ${errorMessage(error)}`, { cause: error });
 	}
@@ -33,13 +33,13 @@ export function readPartialDir(dir: string | undefined): PartialDirectory {
 /**
  * Appends a line for each entry below `dir`. A file's line includes its size and times, so it changes with the file.
  */
-function addStates(dir: string, states: string[]): void {
+function collectFingerprints(dir: string, fingerprints: string[]): void {
 	for (const name of listVisible(dir)) {
 		const path = join(dir, name);
-		const found = statSync(path, { throwIfNoEntry: false });
-		if (states.length === filesMax) throw new Error(`the directory has more than ${filesMax} files`);
-		states.push(found?.isFile() ? `${path} ${found.size} ${found.mtimeMs} ${found.ctimeMs}` : path);
-		if (found?.isDirectory()) addStates(path, states);
+		const stats = statSync(path, { throwIfNoEntry: false });
+		if (fingerprints.length === filesMax) throw new Error(`the directory has more than ${filesMax} files`);
+		fingerprints.push(stats?.isFile() ? `${path} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : path);
+		if (stats?.isDirectory()) collectFingerprints(path, fingerprints);
 	}
 }
 
@@ -53,5 +53,5 @@ function listVisible(dir: string): readonly string[] {
 /** Returns the partial names that are valid in `ROUTE_USE`. */
 export function usablePartials(files: readonly string[]): ReadonlySet<string> {
 	const names = files.flatMap((file) => /^(.+)\.tpl$/.exec(file)?.[1] ?? []);
-	return new Set(names.filter((name) => !sections.has(name)));
+	return new Set(names.filter((name) => !automaticPartials.has(name)));
 }

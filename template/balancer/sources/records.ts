@@ -35,7 +35,7 @@ const hiddenSet = `problem=the balancer's token needs key:read for all keys in $
  * records, which say which service owns each place (an address without its scheme).
  */
 export class StoredRecords {
-	readonly #following: FollowContext;
+	readonly #context: FollowContext;
 	#users: RouteRecords["users"] | undefined;
 	#sets: RouteRecords["sets"] | undefined;
 	#reserved: RouteRecords["reserved"] | undefined;
@@ -48,20 +48,20 @@ export class StoredRecords {
 	 */
 	readonly #sent = new Map<string, number>();
 	/** The owners according to the last route table. */
-	#wanted: RouteRecords["owners"] = new Map();
+	#desiredOwners: RouteRecords["owners"] = new Map();
 	/**
 	 * The owners that were stored when that table was built. A record that has changed since then, for example through
 	 * `disco routes move`, is not overwritten.
 	 */
-	#basis: RouteRecords["owners"] | undefined;
+	#ownersSeenByTable: RouteRecords["owners"] | undefined;
 	/** The stored records that the last table no longer has, which are waiting to be deleted. */
-	readonly #released = new Set<Owner>();
+	readonly #pendingDeletion = new Set<Owner>();
 	#writing: Promise<void> | undefined;
 	/** Resolves when the current series of transactions has finished. */
 	#sending: Promise<unknown> | undefined;
 
-	constructor(following: FollowContext) {
-		this.#following = following;
+	constructor(context: FollowContext) {
+		this.#context = context;
 	}
 
 	/** Resolves after the signal has been aborted. */
@@ -85,23 +85,23 @@ export class StoredRecords {
 
 	/** Undefined until all records have been read, because an unread reservation must not be treated as absent. */
 	get records(): RouteRecords | undefined {
-		const [users, sets, reserved, owners] = [this.#users, this.#sets, this.#reserved, this.#keptOwners()];
+		const [users, sets, reserved, owners] = [this.#users, this.#sets, this.#reserved, this.#remainingOwners()];
 		return users && sets && reserved && owners && { users, sets, reserved, owners };
 	}
 
 	/** Omits the records that are waiting to be deleted, so that they do not bring their routes back. */
-	#keptOwners(): RouteRecords["owners"] | undefined {
-		if (this.#released.size === 0) return this.#owners;
-		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#released.has(owner)));
+	#remainingOwners(): RouteRecords["owners"] | undefined {
+		if (this.#pendingDeletion.size === 0) return this.#owners;
+		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#pendingDeletion.has(owner)));
 	}
 
 	/** Follows the keys below `prefix`, and calls `apply` with their names and values whenever they have changed. */
 	async #follow(
 		prefix: string,
-		take: (pairs: readonly (readonly [string, KvPair])[], isFiltered: boolean) => void,
+		apply: (pairs: readonly (readonly [string, KvPair])[], isFiltered: boolean) => void,
 	): Promise<void> {
-		const { client, onChange } = this.#following;
-		let seen: string | undefined;
+		const { client, onChange } = this.#context;
+		let lastFingerprint: string | undefined;
 
 		const read = async (query: WatchQuery) => {
 			const response = await client.kv.list(prefix, query);
@@ -112,19 +112,19 @@ export class StoredRecords {
 			return { ...response, value: response };
 		};
 
-		for await (const { value, filteredByAcls = false } of followQuery(this.#following, prefix, read)) {
+		for await (const { value, filteredByAcls = false } of followQuery(this.#context, prefix, read)) {
 			// Compare the keys themselves, because the index of an empty prefix changes whenever any other key does.
-			const state = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
-			if (state === seen) continue;
-			seen = state;
+			const fingerprint = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
+			if (fingerprint === lastFingerprint) continue;
+			lastFingerprint = fingerprint;
 
-			take(
+			apply(
 				value.map((pair) => [pair.Key.slice(prefix.length), pair]),
 				filteredByAcls,
 			);
 
 			const isOwners = prefix === routeKeys.owners;
-			const onlyConfirmsTable = isOwners && this.#isAsWanted();
+			const onlyConfirmsTable = isOwners && this.#matchesLastTable();
 			if (!onlyConfirmsTable) onChange();
 
 			// Let this balancer's writes finish before the next read, so that the owners are not reread after each
@@ -134,9 +134,9 @@ export class StoredRecords {
 	}
 
 	/** Returns whether the stored owners merely confirm the last table, so that no new table is needed. */
-	#isAsWanted(): boolean {
-		if (this.#wanted.size === 0 || this.#wanted.size !== this.#owners?.size) return false;
-		for (const [place, owner] of this.#owners) if (!isSameOwner(this.#wanted.get(place), owner)) return false;
+	#matchesLastTable(): boolean {
+		if (this.#desiredOwners.size === 0 || this.#desiredOwners.size !== this.#owners?.size) return false;
+		for (const [place, owner] of this.#owners) if (!isSameOwner(this.#desiredOwners.get(place), owner)) return false;
 		return true;
 	}
 
@@ -164,50 +164,50 @@ export class StoredRecords {
 	 * writes a record first, that record wins and arrives like any other change.
 	 */
 	recordOwners(owners: RouteRecords["owners"]): void {
-		this.#wanted = owners;
-		this.#basis = this.#owners;
+		this.#desiredOwners = owners;
+		this.#ownersSeenByTable = this.#owners;
 
-		this.#released.clear();
+		this.#pendingDeletion.clear();
 		this.#owners?.forEach((owner, place) => {
-			if (!owners.has(place)) this.#released.add(owner);
+			if (!owners.has(place)) this.#pendingDeletion.add(owner);
 		});
 
-		this.#writing ??= this.#write().finally(() => {
+		this.#writing ??= this.#writeUntilInSync().finally(() => {
 			this.#writing = undefined;
 		});
 	}
 
-	async #write(): Promise<void> {
-		const { clock, signal } = this.#following;
+	async #writeUntilInSync(): Promise<void> {
+		const { clock, signal } = this.#context;
 		do {
-			await pause(Math.min(this.#wanted.size * delayMsPerOwner, delayMsMax), clock, signal);
+			await pause(Math.min(this.#desiredOwners.size * delayMsPerOwner, delayMsMax), clock, signal);
 			const sending = this.#sendAll();
 			this.#sending = sending;
 			await pause(await sending, clock, signal);
-		} while (!signal.aborted && this.#differences().length > 0);
+		} while (!signal.aborted && this.#placesToWrite().length > 0);
 	}
 
 	/** Writes all differences, and returns how long to pause afterward. */
 	async #sendAll(): Promise<number> {
-		const { signal, onError } = this.#following;
-		const what = "the owners of routes";
+		const { signal, onError } = this.#context;
+		const subject = "the owners of routes";
 		try {
-			for (const waiting = this.#differences(); waiting.length > 0 && !signal.aborted; ) {
-				const isWritten = await this.#send(waiting.splice(0, writesMax).filter((place) => this.#differs(place)));
-				onError(what, undefined);
+			for (const waiting = this.#placesToWrite(); waiting.length > 0 && !signal.aborted; ) {
+				const isWritten = await this.#send(waiting.splice(0, writesMax).filter((place) => this.#needsWrite(place)));
+				onError(subject, undefined);
 				if (!isWritten) return conflictMs;
 			}
 			return 0;
 		} catch (error) {
-			if (!signal.aborted) onError(what, `cannot be recorded: ${errorMessage(error)}`);
+			if (!signal.aborted) onError(subject, `cannot be recorded: ${errorMessage(error)}`);
 			return retryMs;
 		}
 	}
 
 	/** Writes the records of these places. Returns false if another balancer has changed one of them first. */
 	async #send(places: readonly string[]): Promise<boolean> {
-		const { client, signal } = this.#following;
-		const writes = places.map((place) => ({ place, ...this.#operation(place) }));
+		const { client, signal } = this.#context;
+		const writes = places.map((place) => ({ place, ...this.#buildOperation(place) }));
 		const markSent = ({ place, index }: (typeof writes)[number]) => {
 			if ((this.#indexes.get(place) ?? 0) === index) this.#sent.set(place, index);
 		};
@@ -234,21 +234,21 @@ export class StoredRecords {
 		return true;
 	}
 
-	#operation(place: string): TxnKvOperation & { readonly index: number } {
-		const owner = this.#wanted.get(place);
-		const at = { key: ownerKey(place), index: this.#indexes.get(place) ?? 0 };
-		return owner === undefined ? { verb: "delete-cas", ...at } : { verb: "cas", value: JSON.stringify(owner), ...at };
+	#buildOperation(place: string): TxnKvOperation & { readonly index: number } {
+		const owner = this.#desiredOwners.get(place);
+		const target = { key: ownerKey(place), index: this.#indexes.get(place) ?? 0 };
+		return owner === undefined ? { verb: "delete-cas", ...target } : { verb: "cas", value: JSON.stringify(owner), ...target };
 	}
 
-	#differences(): string[] {
-		const places = [...this.#wanted.keys(), ...(this.#owners?.keys() ?? [])];
-		return [...new Set(places.filter((place) => this.#differs(place)))];
+	#placesToWrite(): string[] {
+		const places = [...this.#desiredOwners.keys(), ...(this.#owners?.keys() ?? [])];
+		return [...new Set(places.filter((place) => this.#needsWrite(place)))];
 	}
 
-	#differs(place: string): boolean {
+	#needsWrite(place: string): boolean {
 		const stored = this.#owners?.get(place);
-		const hasTableSeenIt = this.#basis?.get(place) === stored;
-		return hasTableSeenIt && !isSameOwner(this.#wanted.get(place), stored) && !this.#sent.has(place);
+		const hasTableSeenIt = this.#ownersSeenByTable?.get(place) === stored;
+		return hasTableSeenIt && !isSameOwner(this.#desiredOwners.get(place), stored) && !this.#sent.has(place);
 	}
 }
 

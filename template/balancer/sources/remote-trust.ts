@@ -20,7 +20,7 @@ export class RemoteTrust {
 	/** Whether the addresses are trusted. */
 	isSettled = false;
 	readonly #dependencies: BalancerDependencies;
-	readonly #file: string | undefined;
+	readonly #markerFile: string | undefined;
 	#timer: Timer | undefined;
 
 	constructor(dataDir: string, dependencies: BalancerDependencies) {
@@ -28,9 +28,9 @@ export class RemoteTrust {
 		const start = dependencies.passive ? undefined : readEdgeStart(dependencies.environment);
 		if (start === undefined) return;
 
-		this.#file = join(dataDir, "run", "settled");
-		if (start === "fresh") rmSync(this.#file, { force: true });
-		this.isSettled = existsSync(this.#file);
+		this.#markerFile = join(dataDir, "run", "settled");
+		if (start === "fresh") rmSync(this.#markerFile, { force: true });
+		this.isSettled = existsSync(this.#markerFile);
 	}
 
 	/** Starts the wait on the first call, and calls `onSettled` when it is over. Later calls do nothing. */
@@ -41,9 +41,9 @@ export class RemoteTrust {
 			this.isSettled = true;
 			onSettled();
 			try {
-				if (this.#file !== undefined) writeFileSync(this.#file, "");
+				if (this.#markerFile !== undefined) writeFileSync(this.#markerFile, "");
 			} catch (error) {
-				log.warn(`routes: failed to write ${this.#file}: ${errorMessage(error)}`);
+				log.warn(`routes: failed to write ${this.#markerFile}: ${errorMessage(error)}`);
 			}
 		});
 	}

@@ -11,7 +11,7 @@ const routedFilter = routeMetaKeys.map((key) => `"${key}" in ServiceMeta`).join(
 
 export interface ListedServices {
 	/** Whether the list contains all services, and not only the changed ones. */
-	readonly isWhole: boolean;
+	readonly isFullList: boolean;
 	/** If false, the agent does not report changes to instances, and the indexes are meaningless. */
 	readonly hasIndexes: boolean;
 	readonly services: readonly { readonly name: string; readonly index: number; readonly isRouted: boolean }[];
@@ -44,14 +44,14 @@ export function createServiceListQuery({ client, clock, waitMs }: FollowContext,
 			index,
 			isRouted: HasRoutes || (readsFabioTags && HasTags),
 		}));
-		return { ...response, value: { isWhole: IsWhole, hasIndexes: true, services } };
+		return { ...response, value: { isFullList: IsWhole, hasIndexes: true, services } };
 	}
 
 	/** The fallback for Consul and older agents. */
 	async function readNames(query: WatchQuery): Promise<ReadResult<ListedServices>> {
 		const response = await client.catalog.services({ ...query, filter });
 		const services = Object.keys(response.value).map((name) => ({ name, index: 0, isRouted: true }));
-		return { ...response, value: { isWhole: true, hasIndexes: false, services } };
+		return { ...response, value: { isFullList: true, hasIndexes: false, services } };
 	}
 
 	return async (query: WatchQuery): Promise<ReadResult<ListedServices>> => {

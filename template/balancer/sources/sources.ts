@@ -3,7 +3,7 @@ import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { edgeContainersVariable } from "../../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../../config/index.ts";
-import type { PartDependencies } from "../dependencies.ts";
+import type { ComponentDependencies } from "../dependencies.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
@@ -45,7 +45,7 @@ export interface RouteInput {
 	readonly backendCount: number;
 }
 
-type Dependencies = PartDependencies & {
+type Dependencies = ComponentDependencies & {
 	readonly onChange: () => void;
 	/** Returns how this balancer reaches a container. Absent on a balancer without an mTLS link. */
 	readonly linkTo?: (instance: RouteInstance) => InstanceLink | undefined;
@@ -63,7 +63,7 @@ export class RouteSources {
 	readonly #services: RoutedServices;
 	readonly #records: StoredRecords;
 	readonly #errors = new Map<string, string>();
-	readonly #remote: RemoteTrust;
+	readonly #remoteTrust: RemoteTrust;
 	readonly #hosts: HostAddresses;
 	readonly #quorum = new QuorumMonitor();
 	readonly #gates = new DeploymentGates();
@@ -71,27 +71,27 @@ export class RouteSources {
 	/** This machine's containers, according to Docker. Only available in disco-edge. */
 	#local: LocalView | undefined;
 	/** Set once the balancer has stopped waiting for the agent, and may use the saved routes. */
-	#hasWaited = false;
+	#hasStoppedWaiting = false;
 	#isLive = false;
 
 	constructor(config: RoutesConfig, savedPath: string, deps: Dependencies) {
 		const { readsFabioTags, dataDir } = config;
-		const following = {
+		const followContext = {
 			...deps,
-			onError: (what: string, message: string | undefined) => this.#updateError(what, message),
+			onError: (subject: string, message: string | undefined) => this.#updateError(subject, message),
 		};
 
 		this.#deps = deps;
 		this.#savedPath = savedPath;
 		this.#config = config;
 
-		this.#remote = new RemoteTrust(dataDir, deps);
-		this.#services = new RoutedServices(following, readsFabioTags, (instance) => {
-			const mayBeOld = this.local !== undefined && !this.#remote.isSettled;
-			return this.#applyTrust(instance, mayBeOld);
+		this.#remoteTrust = new RemoteTrust(dataDir, deps);
+		this.#services = new RoutedServices(followContext, readsFabioTags, (instance) => {
+			const mayBeStale = this.local !== undefined && !this.#remoteTrust.isSettled;
+			return this.#applyTrust(instance, mayBeStale);
 		});
 		this.#hosts = new HostAddresses(() => this.reachabilityChanged());
-		this.#records = new StoredRecords(following);
+		this.#records = new StoredRecords(followContext);
 	}
 
 	/** Resolves after the signal has been aborted. */
@@ -112,9 +112,9 @@ export class RouteSources {
 		this.#gates.projects = this.#saved?.gates ?? [];
 
 		const waitTimer = clock.after(agentWaitMs, () => this.#stopWaiting());
-		const inUse = () => [...(this.#saved?.instances ?? []), ...this.#services.answered()];
+		const currentInstances = () => [...(this.#saved?.instances ?? []), ...this.#services.reportedInstances()];
 		await Promise.all([
-			this.#hosts.run(inUse, this.#deps),
+			this.#hosts.run(currentInstances, this.#deps),
 			this.#followLocal(),
 			this.#local && this.#config.linkPort > 0 && this.#quorum.run(this.#deps, () => this.#isCatalogBehind()),
 			this.#services.run(),
@@ -122,12 +122,12 @@ export class RouteSources {
 			this.#gates.run({
 				...this.#deps,
 				onChange: () => this.reachabilityChanged(),
-				onError: (what, message) => this.#updateError(what, message),
+				onError: (subject, message) => this.#updateError(subject, message),
 			}),
 		]);
 
 		waitTimer.cancel();
-		this.#remote.close();
+		this.#remoteTrust.close();
 	}
 
 	async #followLocal(): Promise<void> {
@@ -142,7 +142,7 @@ export class RouteSources {
 	/** Returns whether a local container is missing from a service that the catalog already lists. */
 	#isCatalogBehind(): boolean {
 		const { local } = this;
-		const known = this.#services.answered().filter(({ Node }) => Node === local?.node);
+		const known = this.#services.reportedInstances().filter(({ Node }) => Node === local?.node);
 		const ids = new Set(known.map(({ ID }) => ID));
 		const isMissing = ({ id, name }: ContainerService) => !ids.has(id) && this.#services.instancesOf(name).length > 0;
 		return [...(local?.services.values() ?? [])].some(isMissing);
@@ -169,17 +169,17 @@ export class RouteSources {
 	 * may have changed.
 	 */
 	reachabilityChanged(): void {
-		this.#services.trustChanged();
+		this.#services.reapplyTrust();
 		this.#deps.onChange();
 	}
 
 	/**
 	 * Applies the deployment gates, checks the instance's address against Docker, and resolves it if it is a host name.
 	 */
-	#applyTrust(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
+	#applyTrust(instance: RouteInstance, mayBeStale: boolean): RouteInstance {
 		const gated = this.#gates.apply(instance);
-		const checked = applyAddressTrust(gated, { local: this.local, mayBeOld, link: this.#deps.linkTo?.(instance) });
-		return this.#hosts.resolved(checked);
+		const checked = applyAddressTrust(gated, { local: this.local, mayBeStale, link: this.#deps.linkTo?.(instance) });
+		return this.#hosts.withResolvedAddress(checked);
 	}
 
 	/** Returns the data for the next table, or undefined if none is available yet. */
@@ -192,23 +192,23 @@ export class RouteSources {
 		if (records !== undefined && services.isComplete && this.#gates.isRead) {
 			this.#isLive = true;
 			this.#saved = undefined;
-			this.#remote.catalogResponded(() => this.reachabilityChanged());
+			this.#remoteTrust.catalogResponded(() => this.reachabilityChanged());
 
 			// The quorum monitor only has check results while the catalog cannot keep up with this machine's containers.
 			const isCatalogCurrent = this.#quorum.checks === undefined;
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
-			const current = isCatalogCurrent ? followed : this.#lastKnown(services.answered(), !this.#remote.isSettled);
-			return { isLive: true, ...current, records, instances: () => services.answered(), ...numbers };
+			const current = isCatalogCurrent ? followed : this.#lastKnown(services.reportedInstances(), !this.#remoteTrust.isSettled);
+			return { isLive: true, ...current, records, instances: () => services.reportedInstances(), ...numbers };
 		}
 
 		// Without saved routes there is normally nothing to serve. Serving services by name is the exception, because it
 		// needs no KV keys.
 		const hasNothingToServe = saved === noRoutes && !this.#config.byName;
-		if (hasNothingToServe || !this.#hasWaited) return undefined;
+		if (hasNothingToServe || !this.#hasStoppedWaiting) return undefined;
 
 		return {
 			isLive: false,
-			...this.#lastKnown(saved.instances, !this.#remote.isSettled),
+			...this.#lastKnown(saved.instances, !this.#remoteTrust.isSettled),
 			records: saved.records,
 			instances: () => saved.instances,
 			...numbers,
@@ -216,11 +216,11 @@ export class RouteSources {
 	}
 
 	/** Returns the last known claims and instances, for use while the catalog cannot keep up with the containers. */
-	#lastKnown(known: readonly RouteInstance[], mayBeOld: boolean): Pick<RouteInput, "claims" | "instancesOf"> {
+	#lastKnown(known: readonly RouteInstance[], mayBeStale: boolean): Pick<RouteInput, "claims" | "instancesOf"> {
 		const { local } = this;
 		const { checks } = this.#quorum;
 		const found = local && checks ? withLocalContainers(known, local, checks) : { instances: known, waiting: [] };
-		const instances = found.instances.map((instance) => this.#applyTrust(instance, mayBeOld));
+		const instances = found.instances.map((instance) => this.#applyTrust(instance, mayBeStale));
 
 		const claims = (instance: RouteInstance) => parseClaims(instance, this.#config.readsFabioTags);
 		const problem = "its route is new or has changed, so it waits until the cluster has a leader";
@@ -237,7 +237,7 @@ export class RouteSources {
 	 * Called with each new route table. Follows the forward auth services that it needs, and records the owners of its
 	 * routes.
 	 */
-	decided({ authServices, owners }: RouteTable, mayWrite: boolean): void {
+	onTableBuilt({ authServices, owners }: RouteTable, mayWrite: boolean): void {
 		this.#services.alsoFollow(authServices.keys());
 		if (this.#isLive && mayWrite) this.#records.recordOwners(owners);
 	}
@@ -251,21 +251,21 @@ export class RouteSources {
 		const [first] = this.#errors;
 		if (first === undefined) return this.#isLive ? [] : ["the agent has not responded yet"];
 
-		const [what, message] = first;
+		const [subject, message] = first;
 		const more = this.#errors.size > 1 ? ` (and ${this.#errors.size - 1} more)` : "";
-		return [`${what}: ${message}${more}`];
+		return [`${subject}: ${message}${more}`];
 	}
 
-	#updateError(what: string, message: string | undefined): void {
+	#updateError(subject: string, message: string | undefined): void {
 		if (message === undefined) {
-			this.#errors.delete(what);
+			this.#errors.delete(subject);
 			return;
 		}
 
 		// Only the first error is logged, because all reads fail for the same reason when the agent is unavailable.
-		if (this.#errors.size === 0) this.#warn(`routes: ${what}: ${message}`);
-		if (!this.#errors.has(what)) this.#deps.activity.notify();
-		this.#errors.set(what, message);
+		if (this.#errors.size === 0) this.#warn(`routes: ${subject}: ${message}`);
+		if (!this.#errors.has(subject)) this.#deps.activity.notify();
+		this.#errors.set(subject, message);
 		this.#stopWaiting();
 	}
 
@@ -286,8 +286,8 @@ export class RouteSources {
 	}
 
 	#stopWaiting(): void {
-		if (this.#hasWaited || this.#isLive) return;
-		this.#hasWaited = true;
+		if (this.#hasStoppedWaiting || this.#isLive) return;
+		this.#hasStoppedWaiting = true;
 		if (this.#saved !== undefined) this.#warn("routes: serving the saved routes until the agent responds");
 		this.#deps.onChange();
 	}

@@ -25,9 +25,9 @@ test.each<[string, RouteInstance, boolean, string]>([
 	["a saved container", container, true, "nowhere"],
 	["a saved container that drains", { ...container, Status: "maintenance" }, true, "nowhere"],
 	["a saved instance that is not a container", plain, true, "172.17.0.2 passing"],
-])("%s of another machine", (_, instance, mayBeOld, expected) => {
+])("%s of another machine", (_, instance, mayBeStale, expected) => {
 	for (const local of [undefined, { node: "m2", services: new Map([[running.id, running]]) }])
-		expect(placeOf(applyAddressTrust(instance, { local, mayBeOld }))).toBe(expected);
+		expect(placeOf(applyAddressTrust(instance, { local, mayBeStale }))).toBe(expected);
 });
 
 test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]>([
@@ -44,8 +44,8 @@ test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]
 	["has an ID of its own", { ...container, ID: "shop" }, undefined, "nowhere"],
 ])("a container of this machine that %s", (_, instance, change, expected) => {
 	const services = new Map(change && [[running.id, { ...running, ...change }]]);
-	for (const mayBeOld of [false, true])
-		expect(placeOf(applyAddressTrust(instance, { local: { node: "m1", services }, mayBeOld }))).toBe(expected);
+	for (const mayBeStale of [false, true])
+		expect(placeOf(applyAddressTrust(instance, { local: { node: "m1", services }, mayBeStale }))).toBe(expected);
 });
 
 test("only in a file of 0.3.0 do all instances with a registrator's ID count as containers", async () => {
@@ -55,7 +55,7 @@ test("only in a file of 0.3.0 do all instances with a registrator's ID count as 
 	const instances = [plain, { ...plain, ID: "shop-1" }];
 	const statuses = async () =>
 		(await readSavedRoutes(path))?.instances.map(
-			(each) => applyAddressTrust(each, { local: undefined, mayBeOld: true }).Status,
+			(each) => applyAddressTrust(each, { local: undefined, mayBeStale: true }).Status,
 		);
 
 	writeFileSync(
@@ -75,7 +75,7 @@ test("a failed agent takes out only the containers that neither Docker nor a wor
 	const linked = { way: "linked", name: "m1", address: "10.0.0.1", port: 8303, tls: "" } as const;
 
 	const statuses = [{ local }, { link: linked }, { link: { way: "published" } as const }].map(
-		(evidence) => applyAddressTrust(instance, { local: undefined, mayBeOld: false, ...evidence }).Status,
+		(evidence) => applyAddressTrust(instance, { local: undefined, mayBeStale: false, ...evidence }).Status,
 	);
 	expect(statuses).toEqual(["passing", "passing", "critical"]);
 });

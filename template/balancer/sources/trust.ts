@@ -15,7 +15,7 @@ export interface AddressEvidence {
 	 * Whether the catalog's data may be older than the last start of the containers, so that their addresses may have
 	 * changed.
 	 */
-	readonly mayBeOld: boolean;
+	readonly mayBeStale: boolean;
 	/** How this balancer reaches the container, if it has an mTLS link. */
 	readonly link?: InstanceLink | undefined;
 }
@@ -26,8 +26,8 @@ export interface AddressEvidence {
  * instead of reaching the wrong application. Containers on this machine are checked against Docker. Instances that are
  * not containers keep their address and status.
  */
-export function applyAddressTrust(given: RouteInstance, { local, mayBeOld, link }: AddressEvidence): RouteInstance {
-	const instance = link === undefined ? given : { ...given, Link: link };
+export function applyAddressTrust(reported: RouteInstance, { local, mayBeStale, link }: AddressEvidence): RouteInstance {
+	const instance = link === undefined ? reported : { ...reported, Link: link };
 
 	// If Docker or a working mTLS link confirms a container, it does not matter that gossip considers its agent failed.
 	const ignoringAgent = instance.WithoutAgent === undefined ? instance : { ...instance, ...instance.WithoutAgent };
@@ -40,7 +40,7 @@ export function applyAddressTrust(given: RouteInstance, { local, mayBeOld, link 
 		return checkAgainstDocker(ignoringAgent, local.services.get(ID));
 
 	const isContainer = Meta[containerKey] !== undefined;
-	const isUnconfirmed = instance.IsUnconfirmed || (mayBeOld && isContainer);
+	const isUnconfirmed = instance.IsUnconfirmed || (mayBeStale && isContainer);
 	return isUnconfirmed ? markUnconfirmed(instance) : instance;
 }
 

@@ -47,9 +47,9 @@ export class QuorumMonitor {
 
 			const isCatchingUp = this.checks !== undefined && clock.monotonicMs() - lostAtMs < catchUpMs && isBehind();
 			if (this.isLost || isCatchingUp) {
-				const read = await client.agent.checks({ timeoutMs }).catch(ignoreClientError);
+				const response = await client.agent.checks({ timeoutMs }).catch(ignoreClientError);
 				// If the agent does not respond, keep the previous results.
-				this.checks = Object.values<Checks[number]>(read ?? this.checks ?? [])
+				this.checks = Object.values<Checks[number]>(response ?? this.checks ?? [])
 					.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix))
 					.map(({ CheckID, ServiceID, Name, Status }) => ({ CheckID, ServiceID, Name, Status }));
 			} else this.checks = undefined;
@@ -78,13 +78,13 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 	const admitted: RouteInstance[] = [];
 	const waiting: RouteInstance[] = [];
 	for (const service of local.services.values()) {
-		const instance = toRouteInstance(service, local.node, checksByService.get(service.id) ?? []);
+		const instance = containerToInstance(service, local.node, checksByService.get(service.id) ?? []);
 		const withSameRules = byRules.get(routeRulesKey(instance)) ?? [];
-		const own = withSameRules.filter(isLocal);
+		const localWithSameRules = withSameRules.filter(isLocal);
 
 		// The container continues the instance with the same ID, or else one whose container is gone. It inherits that
 		// instance's indexes and weights, so that it keeps its rank among the instances.
-		const previous = own.find(({ ID }) => ID === service.id) ?? own.find(({ ID }) => !local.services.has(ID));
+		const previous = localWithSameRules.find(({ ID }) => ID === service.id) ?? localWithSameRules.find(({ ID }) => !local.services.has(ID));
 		const { ModifyIndex, Weights } = previous ?? withSameRules[0] ?? instance;
 
 		// Until the agent reports a result for its check, a known container keeps its last status.
@@ -112,7 +112,7 @@ function routeRulesKey({ Name, Meta, Tags }: RouteInstance): string {
 	return JSON.stringify([Name, labels.sort(([a], [b]) => (a < b ? -1 : 1)), tags]);
 }
 
-function toRouteInstance(service: ContainerService, Node: string, checks: Checks): RouteInstance {
+function containerToInstance(service: ContainerService, Node: string, checks: Checks): RouteInstance {
 	const { id: ID, name: Name, address: Address, port: Port, meta: Meta, tags: Tags = [], hasCheck } = service;
 	const isUnchecked = hasCheck === true && checks.length === 0;
 

@@ -8,11 +8,11 @@ import {
 	judge,
 	judgeAgainst,
 	noCounts,
-	servedShare,
+	successRate,
 	unansweredRequests,
 } from "../../../lib/traffic/index.ts";
 import { compareProbes, decideReadmission, type ProbeState } from "./probes/comparison.ts";
-import type { Increase } from "./server-meter.ts";
+import type { TrafficIncrease } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";
 
 // Outlier ejection: an instance that fails or hangs much more than its siblings, the other instances of its route, is
@@ -57,7 +57,7 @@ export interface Candidate {
 	/** Changes when the instance is replaced. */
 	readonly id: string;
 	/** Its traffic since the balancer first saw it. */
-	readonly total: Increase;
+	readonly total: TrafficIncrease;
 	/** Returns how many clients have had a failed request at this instance since `sinceMs`. */
 	readonly failedClients: (sinceMs: number) => number;
 	/** Whether the route has sticky sessions. */
@@ -85,8 +85,8 @@ interface InstanceState {
 	ejection: Ejection | undefined;
 	/** The number of ejections in the current backoff series. */
 	ejections: number;
-	readmittedMs: number;
-	failedMs: number;
+	readmittedAtMs: number;
+	failedAtMs: number;
 	/** The time since which its requests have been piling up; infinity if they are not. */
 	backlogSinceMs: number;
 }
@@ -132,7 +132,7 @@ export class Ejector {
 	/** Returns when the next reading is needed, or infinity if nothing looks suspicious. */
 	nextReadingMs(nowMs: number): number {
 		const isRecent = (timeMs: number) => Math.abs(nowMs - timeMs) < closeWatchMs;
-		if (this.#active.some((each) => isRecent(each.readmittedMs) || isRecent(each.backlogSinceMs)))
+		if (this.#active.some((each) => isRecent(each.readmittedAtMs) || isRecent(each.backlogSinceMs)))
 			return nowMs + closeReadingMs;
 		return this.#active.length < this.#states.length ? nowMs + siblingsReadingMs : Infinity;
 	}
@@ -159,7 +159,7 @@ export class Ejector {
 	#findOutliers(windows: readonly Window[], nowMs: number): ReadonlyMap<InstanceState, Outlier> {
 		const outliers = new Map<InstanceState, Outlier>();
 		// If several instances have failed recently, some failures are normal for this route, which raises the threshold.
-		const recentlyFailed = this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax);
+		const recentlyFailed = this.#active.filter(({ failedAtMs }) => nowMs - failedAtMs < windowMsMax);
 		const options = { expectsFailures: recentlyFailed.length > 1 };
 
 		for (const window of windows) {
@@ -206,7 +206,7 @@ export class Ejector {
 
 			// Failing probes keep the instance out even after its time is up, unless too few instances are left.
 			const probeDecision = decideReadmission(candidate.probes, this.#activeProbes());
-			const isHeld = probeDecision === "no" && this.#surplus() >= 0;
+			const mustStayEjected = probeDecision === "no" && this.#surplus() >= 0;
 
 			// The instance is needed back early if the route is doing worse without it.
 			const isNeeded =
@@ -215,12 +215,12 @@ export class Ejector {
 				windows.some((window) => allFail(window, nowMs)) ||
 				othersServeFewer(ejection, sinceEjection);
 
-			const wasUseless = !isHeld && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, sinceEjection);
+			const wasUseless = !mustStayEjected && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, sinceEjection);
 			if (wasUseless) this.#cooldownUntilMs = nowMs + cooldownMs;
 
-			if (!isHeld && (isNeeded || wasUseless || nowMs >= ejection.untilMs)) {
+			if (!mustStayEjected && (isNeeded || wasUseless || nowMs >= ejection.untilMs)) {
 				state.ejection = undefined;
-				state.readmittedMs = nowMs;
+				state.readmittedAtMs = nowMs;
 			} else if (ejection.isTrial && (candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, sinceEjection))) {
 				state.ejection = { ...ejection, isTrial: false };
 			}
@@ -258,14 +258,14 @@ export class Ejector {
 		// Do not eject an instance that the probes would readmit immediately.
 		if (decideReadmission(state.candidate.probes, this.#activeProbes(state)) === "now") return;
 
-		const all = routeCounts(window);
+		const routeTotal = routeCounts(window);
 		const instanceCounts = window.traffic[this.#active.indexOf(state)]?.counts ?? noCounts;
 		const hasErrors = judgement.reason === "errors";
 
 		const ejection = {
 			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
-			failedShare: hasErrors ? failedRequests(all) / all.Requests : undefined,
-			servedShare: servedShare(instanceCounts) ?? 0,
+			failedShare: hasErrors ? failedRequests(routeTotal) / routeTotal.Requests : undefined,
+			servedShare: successRate(instanceCounts) ?? 0,
 			isTrial: hasErrors && state.candidate.failedClients(window.startMs) < clientsMin,
 		};
 		this.#eject(state, ejection, nowMs);
@@ -275,7 +275,7 @@ export class Ejector {
 		// An ejection lowers the surplus by two, and at least half of the instances must stay in use.
 		if (this.#surplus() < 2) return;
 
-		const isRelapse = nowMs - state.readmittedMs < ejectionMsMax;
+		const isRelapse = nowMs - state.readmittedAtMs < ejectionMsMax;
 		state.ejections = isRelapse ? state.ejections + 1 : 1;
 		state.backlogSinceMs = Infinity;
 
@@ -293,11 +293,11 @@ export class Ejector {
 
 function updateState(known: InstanceState | undefined, candidate: Candidate, nowMs: number): InstanceState {
 	if (known === undefined) {
-		const never = { readmittedMs: -Infinity, failedMs: -Infinity, backlogSinceMs: Infinity };
-		return { candidate, ejection: undefined, ejections: 1, ...never };
+		const initialTimes = { readmittedAtMs: -Infinity, failedAtMs: -Infinity, backlogSinceMs: Infinity };
+		return { candidate, ejection: undefined, ejections: 1, ...initialTimes };
 	}
 
-	if (failedRequests(candidate.total.counts) > failedRequests(known.candidate.total.counts)) known.failedMs = nowMs;
+	if (failedRequests(candidate.total.counts) > failedRequests(known.candidate.total.counts)) known.failedAtMs = nowMs;
 	known.candidate = candidate;
 	return known;
 }
@@ -307,27 +307,27 @@ function updateState(known: InstanceState | undefined, candidate: Candidate, now
  * responses. A very short window, or one with fewer than five lost requests, is not enough evidence.
  */
 function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
-	const lost = ({ counts, failedConnections }: Increase) =>
+	const lost = ({ counts, failedConnections }: TrafficIncrease) =>
 		failedRequests(counts) + unansweredRequests(counts) + failedConnections;
-	const losesMost = (each: Increase) => lost(each) >= 0.7 * (each.counts.Requests + each.failedConnections);
+	const losesMost = (each: TrafficIncrease) => lost(each) >= 0.7 * (each.counts.Requests + each.failedConnections);
 
 	const totalLost = traffic.reduce((total, each) => total + lost(each), 0);
 	return nowMs - startMs >= siblingsReadingMs && totalLost >= 5 && traffic.every(losesMost);
 }
 
 /** Returns whether the instance at index `at` serves a clearly larger share of its requests than the others do. */
-function servesMoreThanOthers(traffic: readonly Increase[], at: number): boolean {
+function servesMoreThanOthers(traffic: readonly TrafficIncrease[], at: number): boolean {
 	const counts = traffic.map((each) => each.counts);
 	// The defaults make the result false if either side has no finished requests.
-	const ownShare = servedShare(counts[at] ?? noCounts) ?? 0;
-	const othersShare = servedShare(sum(counts.toSpliced(at, 1))) ?? 1;
+	const ownShare = successRate(counts[at] ?? noCounts) ?? 0;
+	const othersShare = successRate(sum(counts.toSpliced(at, 1))) ?? 1;
 
 	return ownShare > othersShare + servedMargin;
 }
 
 /** Returns whether the remaining instances serve a clearly smaller share of their requests than the ejected one did. */
 function othersServeFewer(ejection: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
-	return sinceEjection.Responses >= 20 && (servedShare(sinceEjection) ?? 1) < ejection.servedShare - servedMargin;
+	return sinceEjection.Responses >= 20 && (successRate(sinceEjection) ?? 1) < ejection.servedShare - servedMargin;
 }
 
 /**

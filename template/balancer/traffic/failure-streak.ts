@@ -31,7 +31,7 @@ export class FailureStreak {
 	failed = 0;
 	succeeded = 0;
 	/** The failures that never reached an instance: forward auth failed, or no instance became available in time. */
-	failedLogins = 0;
+	forwardAuthFailures = 0;
 	expiredHolds = 0;
 	/** The number of periods in which most requests failed. */
 	#periods = 0;
@@ -45,20 +45,20 @@ export class FailureStreak {
 
 	private constructor(first: Visits) {
 		this.startMs = first.failingSinceMs;
-		this.lastMs = first.failedMs;
+		this.lastMs = first.failedAtMs;
 		// Ignore the successful requests of the first period, because they probably came before the failures began.
 		this.add({ ...first, succeeded: 0 });
 	}
 
-	add({ failed, succeeded, clientErrors, failedLogins, expiredHolds, failedMs }: Visits): void {
+	add({ failed, succeeded, clientErrors, forwardAuthFailures, expiredHolds, failedAtMs }: Visits): void {
 		this.failed += failed;
 		this.succeeded += succeeded;
-		this.failedLogins += failedLogins;
+		this.forwardAuthFailures += forwardAuthFailures;
 		this.expiredHolds += expiredHolds;
 
 		if (failed > succeeded) {
 			this.#periods++;
-			this.lastMs = failedMs;
+			this.lastMs = failedAtMs;
 			this.#sinceLastFailure = noRequests;
 		} else {
 			this.#sinceLastFailure = {
@@ -89,7 +89,7 @@ export class FailureStreak {
 	}
 
 	/** The numbers for the problem's message, such as "9 of 10 in the first 15 s". */
-	get figures(): string {
+	get summary(): string {
 		const seconds = Math.round((this.lastMs - this.startMs) / 1_000);
 		return `${this.failed} of ${this.failed + this.succeeded} in the first ${seconds} s`;
 	}

@@ -12,12 +12,12 @@ const limits = { fineBytes: 2e6, instancesBytes: 7e6, allBytes: 18e6 };
 const overheadBytes = 400;
 const instancesMax = 12;
 /** The number of marks that are returned for one route. A mark is an event on a chart, such as an ejection. */
-const marksMax = 40;
+const marksPerRouteMax = 40;
 const allMarksMax = 2_000;
 
 /** The position of each value within the row for one step. */
 const columns = { requests: 0, clientErrors: 1, errors: 2, responses: 3, responseMs: 4, open: 5 };
-const width = Object.keys(columns).length;
+const columnCount = Object.keys(columns).length;
 
 /** The time between two readings, by the wall clock. */
 export interface Period {
@@ -30,19 +30,19 @@ class Series {
 	readonly stepMs: number;
 	readonly #values: Float32Array;
 	/** The number of the newest step, counted from the Unix epoch. */
-	#newest = 0;
+	#newestStep = 0;
 
 	constructor(stepMs: number) {
 		this.stepMs = stepMs;
-		this.#values = new Float32Array((width * hourMs) / stepMs);
+		this.#values = new Float32Array((columnCount * hourMs) / stepMs);
 	}
 
 	get bytes(): number {
 		return this.#values.byteLength + overheadBytes;
 	}
 
-	get usedMs(): number {
-		return this.#newest * this.stepMs;
+	get lastUsedAtMs(): number {
+		return this.#newestStep * this.stepMs;
 	}
 
 	/** Spreads the counts evenly over the period, because readings are not aligned with the steps. */
@@ -63,11 +63,11 @@ class Series {
 
 	/** Returns the values in steps of `stepMs`, which must be a multiple of this series' own step. */
 	read({ startMs, endMs }: Period, stepMs: number): TrafficSeries {
-		const ownSteps = stepMs / this.stepMs;
-		const isKept = (step: number) => step <= this.#newest && step > this.#newest - hourMs / this.stepMs;
+		const stepsPerGroup = stepMs / this.stepMs;
+		const isInBuffer = (step: number) => step <= this.#newestStep && step > this.#newestStep - hourMs / this.stepMs;
 		const groups = Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
-			const steps = Array.from({ length: ownSteps }, (__, offset) => startMs / this.stepMs + at * ownSteps + offset);
-			return steps.filter(isKept).map((step) => this.#row(step));
+			const steps = Array.from({ length: stepsPerGroup }, (__, offset) => startMs / this.stepMs + at * stepsPerGroup + offset);
+			return steps.filter(isInBuffer).map((step) => this.#row(step));
 		});
 
 		const sum = (rows: Float32Array[], column: number) => rows.reduce((total, row) => total + (row[column] ?? 0), 0);
@@ -85,16 +85,16 @@ class Series {
 	/** Moves the buffer forward to `step`, and clears the rows that it reuses. */
 	#advance(step: number): void {
 		// Start over after a gap of an hour, or if the clock has been set back.
-		if (step < this.#newest - 1 || step - this.#newest >= hourMs / this.stepMs) {
+		if (step < this.#newestStep - 1 || step - this.#newestStep >= hourMs / this.stepMs) {
 			this.#values.fill(0);
-			this.#newest = step;
+			this.#newestStep = step;
 		}
-		while (this.#newest < step) this.#row(++this.#newest).fill(0);
+		while (this.#newestStep < step) this.#row(++this.#newestStep).fill(0);
 	}
 
 	#row(step: number): Float32Array {
-		const offset = (step * width) % this.#values.length;
-		return this.#values.subarray(offset, offset + width);
+		const offset = (step * columnCount) % this.#values.length;
+		return this.#values.subarray(offset, offset + columnCount);
 	}
 }
 
@@ -113,7 +113,7 @@ export class History {
 
 	/** Frees the series that have had no traffic in the last hour. Called once per period, before `add`. */
 	advance(nowMs: number): void {
-		const isCurrent = ({ usedMs }: Series) => Math.abs(nowMs - usedMs) < hourMs;
+		const isCurrent = ({ lastUsedAtMs }: Series) => Math.abs(nowMs - lastUsedAtMs) < hourMs;
 		this.#endMs = nowMs;
 		this.#bytes = 0;
 
@@ -131,7 +131,7 @@ export class History {
 
 		route.total.add(total, period);
 		for (const [name, counts] of instances) {
-			if (!isIdle(counts)) this.#instanceSeries(route, name, instances)?.add(counts, period);
+			if (!isIdle(counts)) this.#findOrCreateSeries(route, name, instances)?.add(counts, period);
 		}
 	}
 
@@ -156,7 +156,7 @@ export class History {
 		return {
 			...summary,
 			Instances: route.instances.map(({ name, series }) => ({ Name: name, Series: read(series) })),
-			Marks: marks.slice(-marksMax).map(({ mark }) => mark),
+			Marks: marks.slice(-marksPerRouteMax).map(({ mark }) => mark),
 		};
 	}
 
@@ -169,7 +169,7 @@ export class History {
 		return route;
 	}
 
-	#instanceSeries(route: RouteSeries, name: string, present: ReadonlyMap<string, unknown>): Series | undefined {
+	#findOrCreateSeries(route: RouteSeries, name: string, present: ReadonlyMap<string, unknown>): Series | undefined {
 		const known = route.instances.find((each) => each.name === name);
 		if (known !== undefined || this.#bytes >= limits.instancesBytes) return known?.series;
 

@@ -29,6 +29,6 @@ async function readCounters(masterSocket: string): Promise<readonly Counters[]> 
 	const workers = await new HaproxyMaster(nodeHaproxyClient, masterSocket).oldWorkers(workerTimeoutMs);
 
 	const replies: string[] = [];
-	for (const ask of workers) replies.push(await ask(countersCommand));
+	for (const sendCommand of workers) replies.push(await sendCommand(countersCommand));
 	return replies.flatMap((reply) => parseCounters(reply));
 }

@@ -42,7 +42,7 @@ interface Sources {
  * other views return the recorded history. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`.
  */
 export async function handleTrafficQuestion(
-	{ Routes, Services, View, Probe: token }: TrafficQuestion,
+	{ Routes, Services, View, Probe: probeToken }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw trafficUnknownError("the routes have not been read yet");
@@ -55,7 +55,7 @@ export async function handleTrafficQuestion(
 	if (View !== "counts") {
 		return routes.slice(0, routesMax[View]).map((route) => {
 			const History = traffic.history.read(route.key, View);
-			return { ...identify(route), ...(History && { History }) };
+			return { ...routeIdentity(route), ...(History && { History }) };
 		});
 	}
 
@@ -73,14 +73,14 @@ export async function handleTrafficQuestion(
 
 		const { route } = watch.served;
 		const probeState = (claim: Claim) =>
-			token === undefined ? undefined : traffic.requestedProbes.stateOf(token, route, claim);
+			probeToken === undefined ? undefined : traffic.requestedProbes.startOrGet(probeToken, route, claim);
 		const Instances = instanceCounts(watch, previous, reachability, probeState);
 		const IsLoading = !traffic.isLoaded(watch.served);
-		return { ...identify(route), Instances, Counts: watch.meter.total.total.counts, ...(IsLoading && { IsLoading }) };
+		return { ...routeIdentity(route), Instances, Counts: watch.meter.total.total.counts, ...(IsLoading && { IsLoading }) };
 	});
 }
 
-function identify({ address, service }: Route): RouteTrafficDetail {
+function routeIdentity({ address, service }: Route): RouteTrafficDetail {
 	return {
 		Address: routeAddressText(address),
 		...(address.scope !== undefined && { Project: address.scope }),
@@ -108,17 +108,17 @@ function instanceCounts(
 		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
 		const counts = tally?.total.counts ?? noCounts;
 
-		const own = routeRows.filter(({ server: name = "" }) => instanceSuffix(name, backend.servers) === suffix);
-		const Open = own.reduce((sum, { open }) => sum + open, counts.Open);
+		const instanceRows = routeRows.filter(({ server: name = "" }) => instanceSuffix(name, backend.servers) === suffix);
+		const Open = instanceRows.reduce((sum, { open }) => sum + open, counts.Open);
 
-		const wanted = servers.get(suffix);
+		const server = servers.get(suffix);
 		// A redirect needs no connection to its instance.
 		const isRedirect = route.options.redirect !== undefined;
-		const problem = isRedirect ? "" : wanted && reachability.connectError(wanted);
+		const problem = isRedirect ? "" : server && reachability.connectError(server);
 
 		// The reason for an ejection is empty during a trial, which is reported as standby and not as an ejection.
 		const isOnTrial = ejected?.get(suffix) === "";
-		const isSpare = wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix);
+		const isSpare = server?.state === "ready" && server.weight === 0 && !ejected?.has(suffix);
 		const Probe = probeState(claim);
 
 		return {

@@ -63,8 +63,8 @@ export class RouteFailure {
 	}
 
 	/** Whether most of the current failures come from the forward auth service. */
-	get isLoginSuspect(): boolean {
-		return this.#streak !== undefined && isLoginFailure(this.#streak);
+	get isForwardAuthSuspect(): boolean {
+		return this.#streak !== undefined && isForwardAuthFailure(this.#streak);
 	}
 
 	addPeriod(visits: Visits, nowMs: number): void {
@@ -114,7 +114,7 @@ export class RouteFailure {
 	 */
 	#hasProbeEndedStreak(probes: ProbeFindings): boolean {
 		const streak = this.#streak;
-		if (streak === undefined || isLoginFailure(streak)) return false;
+		if (streak === undefined || isForwardAuthFailure(streak)) return false;
 		if (probes.state !== "works" && probes.state !== "responds") return false;
 
 		return this.#verdict?.evidence === "probes" || probes.sinceMs > streak.lastMs;
@@ -128,7 +128,7 @@ export class RouteFailure {
 		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes) : this.#verdict;
 
 		// Probes bypass forward auth, so their success says nothing about it.
-		if (streak?.hasLasted && isLoginFailure(streak)) {
+		if (streak?.hasLasted && isForwardAuthFailure(streak)) {
 			const probeWorks = false;
 			return this.#judgeStreak(streak, probeWorks);
 		}
@@ -138,9 +138,9 @@ export class RouteFailure {
 			return hasRecovered ? undefined : this.#verdict;
 		}
 
-		const byCounts = streak?.hasLasted ? this.#judgeStreak(streak, probes.state === "works") : undefined;
+		const streakVerdict = streak?.hasLasted ? this.#judgeStreak(streak, probes.state === "works") : undefined;
 		const failing = "failing" in probes ? probes.failing : undefined;
-		if (byCounts?.isDown || failing === undefined || !hasLasted(failing)) return byCounts;
+		if (streakVerdict?.isDown || failing === undefined || !hasLasted(failing)) return streakVerdict;
 
 		return { evidence: "instance", isDown: false, ...failing };
 	}
@@ -176,28 +176,28 @@ export class RouteFailure {
 
 	#judgeStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
 		const { startMs, lastMs, failed, succeeded } = streak;
-		const hitsSeveral = this.#clients.count(startMs) >= clientsMin;
-		const hitsAll = failed >= 9 * succeeded;
+		const affectsSeveralClients = this.#clients.count(startMs) >= clientsMin;
+		const almostAllFail = failed >= 9 * succeeded;
 
 		const cause = describeBalancerCause(streak);
-		const isDown = (cause !== undefined || !probeWorks) && (hitsSeveral || hitsAll);
+		const isDown = (cause !== undefined || !probeWorks) && (affectsSeveralClients || almostAllFail);
 
 		// Keep the previous verdict unless a warning has become an outage. Its text then keeps the original numbers, so it
 		// is logged only once. An outage never turns back into a warning here; it only ends with the streak.
 		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
 		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
-		if (!isDown && !hitsSeveral && lastMs - startMs < fewClientsMs) return undefined;
+		if (!isDown && !affectsSeveralClients && lastMs - startMs < fewClientsMs) return undefined;
 
 		const remark = cause ?? (probeWorks ? "although the probe works" : undefined);
-		const text = [`most requests fail: ${streak.figures}`, remark].filter(Boolean).join(", ");
+		const text = [`most requests fail: ${streak.summary}`, remark].filter(Boolean).join(", ");
 		return { evidence: "counts", isDown, text, sinceMs: startMs };
 	}
 }
 
-const isLoginFailure = ({ failedLogins, failed }: FailureStreak) => failedLogins > failed / 2;
+const isForwardAuthFailure = ({ forwardAuthFailures, failed }: FailureStreak) => forwardAuthFailures > failed / 2;
 
 /** Describes failures that originate in the balancer itself, and that probing the instances cannot reveal. */
 function describeBalancerCause(streak: FailureStreak): string | undefined {
-	if (isLoginFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
+	if (isForwardAuthFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
 	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;
 }

@@ -118,8 +118,8 @@ export class RouteHealth {
 		if (instance === undefined) this.#logged.firstMs = Math.min(this.#logged.firstMs, nowMs - durationMs);
 		this.#logged.lastMs = nowMs;
 
-		const isFirst = this.clients.add({ client, suffix: instance ? suffix : "", isFrontPage, atMs: nowMs });
-		const suspicion = isFirst || isFrontPage ? "new symptom" : "known symptom";
+		const isClientsFirstFailure = this.clients.add({ client, suffix: instance ? suffix : "", isFrontPage, atMs: nowMs });
+		const suspicion = isClientsFirstFailure || isFrontPage ? "new symptom" : "known symptom";
 		if (symptom === "hold-expired") this.probes.suspectAll(suspicion);
 		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
 	}
@@ -139,16 +139,16 @@ export class RouteHealth {
 		this.#logged = emptyLogSummary();
 		this.#failure.addPeriod(visits, nowMs);
 
-		for (const [suffix, instance] of this.#meter.instances) this.#suspect(suffix, instance, period, visits);
+		for (const [suffix, instance] of this.#meter.instances) this.#probeIfSuspicious(suffix, instance, period, visits);
 	}
 
-	#suspect(suffix: string, { id, tally }: MeteredInstance, { startMs, byId }: Period, visits: Visits): void {
+	#probeIfSuspicious(suffix: string, { id, tally }: MeteredInstance, { startMs, byId }: Period, visits: Visits): void {
 		const probes = this.probes.get(id);
 		if (probes === undefined) return;
 
 		const suspicions = this.#suspicions.get(tally) ?? new CountSuspicions();
 		this.#suspicions.set(tally, suspicions);
-		const wasSuspected = probes.suspectedMs >= startMs;
+		const wasSuspected = probes.suspectedAtMs >= startMs;
 		const suspicion = suspicions.examine(byId.get(id) ?? noCounts, wasSuspected);
 		if (suspicion !== undefined) this.probes.suspect(id, suspicion);
 
@@ -159,33 +159,33 @@ export class RouteHealth {
 		// While the route has a problem, each instance needs a probe result. A failing instance is also probed sooner than
 		// planned if the visitors' requests start to succeed again.
 		const mayHaveRecovered = this.problem?.isDown && probes.failures > 0 && visits.succeeded > visits.failed;
-		const isUnknown = this.#failure.isSuspect && probes.last === undefined && !this.#failure.isLoginSuspect;
-		if (mayHaveRecovered || isUnknown) probes.suspect(isUnknown ? "comparison" : "new symptom");
+		const needsFirstProbe = this.#failure.isSuspect && probes.last === undefined && !this.#failure.isForwardAuthSuspect;
+		if (mayHaveRecovered || needsFirstProbe) probes.suspect(needsFirstProbe ? "comparison" : "new symptom");
 	}
 
 	#countVisits({ startMs, total, byId }: Period, nowMs: number): Visits {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
-		const { abandoned, "hold-expired": expiredHolds, "login-failed": failedLogins, firstMs, lastMs } = this.#logged;
+		const { abandoned, "hold-expired": expiredHolds, "login-failed": forwardAuthFailures, firstMs, lastMs } = this.#logged;
 
 		// Requests that clients gave up on only count as failures if probes are off. They are then the only way to
 		// distinguish a hanging site from long polls.
-		const unanswered = this.#served.route.options.probe === false ? abandoned : 0;
-		const failed = failedRequests(instances) + expiredHolds + failedLogins + unanswered;
+		const abandonedFailures = this.#served.route.options.probe === false ? abandoned : 0;
+		const failed = failedRequests(instances) + expiredHolds + forwardAuthFailures + abandonedFailures;
 
 		// A forward auth service also works if it rejects a client or redirects it to the login page. Such requests end
 		// without reaching an instance. They count as successes while the service is under suspicion, so that its recovery
 		// is noticed.
 		const openAtForwardAuth = total.Open - instances.Open;
 		const endedAtForwardAuth = total.Requests - instances.Requests - (openAtForwardAuth - this.#openAtForwardAuth);
-		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtForwardAuth - failed : 0;
+		const rejectedByForwardAuth = this.#failure.isForwardAuthSuspect || forwardAuthFailures > 0 ? endedAtForwardAuth - failed : 0;
 		this.#openAtForwardAuth = openAtForwardAuth;
 
-		const succeeded = Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, refused);
+		const succeeded = Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, rejectedByForwardAuth);
 
-		const failedMs = lastMs >= startMs ? lastMs : nowMs;
-		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedMs };
+		const failedAtMs = lastMs >= startMs ? lastMs : nowMs;
+		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedAtMs };
 		const { Requests: started, ClientErrors: clientErrors } = instances;
-		return { ...times, started, succeeded, clientErrors, failed, failedLogins, expiredHolds };
+		return { ...times, started, succeeded, clientErrors, failed, forwardAuthFailures, expiredHolds };
 	}
 
 	decide(ejected: Ejected | undefined): void {

@@ -4,7 +4,7 @@ import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
 import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import type { Route } from "../routes/types.ts";
-import { type Increase, ServerMeter } from "./server-meter.ts";
+import { type TrafficIncrease, ServerMeter } from "./server-meter.ts";
 import { addIncreases, noIncrease, Tally } from "./tally.ts";
 
 /** A route with its HAProxy backend. */
@@ -69,8 +69,8 @@ export class RouteMeter {
 	}
 
 	/** Adds the increases from one reading of the route's backend to the tallies. */
-	take(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
-		const increases = new Map<string, Increase>();
+	addReading(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
+		const increases = new Map<string, TrafficIncrease>();
 		const inRotation = new Set<string>();
 		for (const { counters, increase } of rows) {
 			if (counters.server === undefined) continue;
@@ -88,13 +88,13 @@ export class RouteMeter {
 		}
 
 		// The row without a server is that of the backend as a whole.
-		const own = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
+		const backendIncrease = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
-		this.total.add(withFailures({ ...own, counts: routeCounts(route, own.counts, servers.counts) }, lateFailures));
+		this.total.add(withFailures({ ...backendIncrease, counts: routeCounts(route, backendIncrease.counts, servers.counts) }, lateFailures));
 	}
 }
 
-function withFailures(increase: Increase, failures: number): Increase {
+function withFailures(increase: TrafficIncrease, failures: number): TrafficIncrease {
 	const { counts } = increase;
 	return failures === 0
 		? increase
@@ -124,7 +124,7 @@ export function instanceSuffix(name: string, servers: readonly Server[]): string
 
 export interface MeteredRow {
 	readonly counters: Counters;
-	readonly increase: Increase;
+	readonly increase: TrafficIncrease;
 }
 
 /**
@@ -134,7 +134,7 @@ export interface MeteredRow {
 export class BackendMeter {
 	#meters = new Map<string | undefined, ServerMeter>();
 
-	take(rows: readonly Counters[]): readonly MeteredRow[] {
+	addReading(rows: readonly Counters[]): readonly MeteredRow[] {
 		const previous = this.#meters;
 		this.#meters = new Map();
 
@@ -144,7 +144,7 @@ export class BackendMeter {
 			const known = previous.get(counters.server);
 			const meter = known?.continues(counters) ? known : new ServerMeter();
 			this.#meters.set(counters.server, meter);
-			return { counters, increase: meter.take(counters) };
+			return { counters, increase: meter.addReading(counters) };
 		});
 	}
 }

@@ -50,7 +50,7 @@ export class RouteWatch {
 	readonly #dependencies: Dependencies;
 	#served: ServedRoute;
 	#ejector: Ejector | undefined;
-	#readMs = -Infinity;
+	#lastReadAtMs = -Infinity;
 	#usualPeak = 0;
 	#abovePeakSinceMs = -Infinity;
 
@@ -59,7 +59,7 @@ export class RouteWatch {
 		this.#dependencies = dependencies;
 		this.meter.follow(served.route);
 
-		this.health = new RouteHealth(served, this.meter, { ...dependencies, onResult: () => this.#probeEnded() });
+		this.health = new RouteHealth(served, this.meter, { ...dependencies, onResult: () => this.#handleProbeResult() });
 	}
 
 	get served(): ServedRoute {
@@ -84,7 +84,7 @@ export class RouteWatch {
 		if (!isHttp(this.#served.route)) return;
 
 		this.health.requestFailed(request, symptom, nowMs);
-		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#readMs + earlyReadingMs));
+		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#lastReadAtMs + earlyReadingMs));
 	}
 
 	/**
@@ -98,12 +98,12 @@ export class RouteWatch {
 		if (nowMs - this.#abovePeakSinceMs < peakMsMin) return;
 
 		this.#usualPeak = open;
-		this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#readMs + earlyReadingMs));
+		this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#lastReadAtMs + earlyReadingMs));
 	}
 
-	take(rows: readonly MeteredRow[], nowMs: number): void {
-		this.meter.take(rows, this.#served);
-		this.#readMs = nowMs;
+	addReading(rows: readonly MeteredRow[], nowMs: number): void {
+		this.meter.addReading(rows, this.#served);
+		this.#lastReadAtMs = nowMs;
 
 		this.dueMs = Infinity;
 		this.#updateEjections(nowMs);
@@ -126,17 +126,17 @@ export class RouteWatch {
 		this.#usualPeak = Math.max(total.Open, this.#usualPeak + peakDecay * (total.Open - this.#usualPeak));
 		if (isHttp(this.#served.route) && Number.isFinite(seconds)) {
 			this.health.endPeriod({ startMs: nowMs - 1_000 * seconds, total, byId }, nowMs);
-			this.#decide();
+			this.#updateProblem();
 		}
 		return { total, instances };
 	}
 
-	#probeEnded(): void {
+	#handleProbeResult(): void {
 		this.#updateEjections(this.#dependencies.clock.monotonicMs());
-		this.#decide();
+		this.#updateProblem();
 	}
 
-	#decide(): void {
+	#updateProblem(): void {
 		const { problem } = this.health;
 		this.health.decide(this.ejected);
 		if (this.health.problem !== problem) this.#dependencies.onProblem();

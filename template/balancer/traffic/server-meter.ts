@@ -9,14 +9,14 @@ const roundingErrorMs = 2 * averagedResponses;
 const longPollMs = 500;
 
 /** The amount by which a server's counters have increased between two readings. */
-export interface Increase {
+export interface TrafficIncrease {
 	readonly counts: TrafficCounts;
 	/** The number of requests that a sticky cookie sent to the server. */
 	readonly pinned: number;
 	readonly failedConnections: number;
 }
 
-type Counter = { [Name in keyof Counters]: Counters[Name] extends number ? Name : never }[keyof Counters];
+type CounterName = { [Name in keyof Counters]: Counters[Name] extends number ? Name : never }[keyof Counters];
 
 /**
  * Turns the readings of one row of HAProxy's cumulative counters, for a server or a whole backend, into increases. It
@@ -41,11 +41,11 @@ export class ServerMeter {
 		return requests >= (this.#last?.requests ?? 0) && responses >= (this.#last?.responses ?? 0);
 	}
 
-	take(now: Counters): Increase {
-		const added = (name: Counter) => Math.max(0, now[name] - (this.#last?.[name] ?? 0));
+	addReading(current: Counters): TrafficIncrease {
+		const added = (name: CounterName) => Math.max(0, current[name] - (this.#last?.[name] ?? 0));
 
 		// A server counts each connection attempt as a request, whereas a backend does not.
-		const delivered = now.server === undefined ? now.requests : now.requests - now.retries;
+		const delivered = current.server === undefined ? current.requests : current.requests - current.retries;
 		const Requests = Math.max(0, delivered - this.#delivered);
 		this.#delivered += Requests;
 
@@ -53,24 +53,24 @@ export class ServerMeter {
 		// are only counted up to the number of requests that could have received a response.
 		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
 		const responded =
-			now.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
+			current.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
 
 		// If the instance is behind the mTLS link, the balancer at the other end reports a reset as status 902, which
 		// HAProxy counts under other statuses.
-		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
+		const remoteResets = current.server?.includes(".link-") ? added("otherStatuses") : 0;
 		const Responses = Math.max(0, responded - remoteResets);
 		const withoutResponse = this.#waiting + Requests - responded - added("connectErrors");
 
 		// HAProxy may count a header error twice, so the real number is between half of the counter and all of it. The
 		// number of requests that ended without a response determines where in that range it is.
-		const headerErrors = clamp(withoutResponse - now.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
+		const headerErrors = clamp(withoutResponse - current.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
 		const Broken = added("connectErrors") + headerErrors + remoteResets;
 
 		// HAProxy does not report whether a client left before or after the response headers. Normally, assume that it was
 		// still waiting. With long polls, do not subtract these clients, because it is safer to overestimate the number of
 		// waiting requests.
-		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;
-		this.#waiting = clamp(withoutResponse - headerErrors - abandoned, 0, now.open);
+		const abandoned = current.averageMs < longPollMs ? added("clientAborts") : 0;
+		this.#waiting = clamp(withoutResponse - headerErrors - abandoned, 0, current.open);
 
 		const counts = {
 			Requests,
@@ -78,15 +78,15 @@ export class ServerMeter {
 			ClientErrors: added("clientErrors"),
 			ServerErrors: added("serverErrors"),
 			Broken,
-			ResponseMs: this.#estimateResponseMs(now, added("responses")),
-			SlowestMs: now.slowestMs,
-			Open: now.open,
+			ResponseMs: this.#estimateResponseMs(current, added("responses")),
+			SlowestMs: current.slowestMs,
+			Open: current.open,
 			Waiting: this.#waiting,
 		};
 		const pinned = Math.max(0, added("requests") - added("balanced"));
 		const failedConnections = added("failedConnections");
 
-		this.#last = now;
+		this.#last = current;
 		return { counts, pinned, failedConnections };
 	}
 

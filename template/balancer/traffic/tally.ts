@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic, TrafficCounts } from "../../../lib/api/index.ts";
 import { addCounts, countsSince, failedRequests, meanResponseMs, noCounts } from "../../../lib/traffic/index.ts";
-import type { Increase } from "./server-meter.ts";
+import type { TrafficIncrease } from "./server-meter.ts";
 
 export const noTraffic: RouteTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
-export const noIncrease: Increase = { counts: noCounts, pinned: 0, failedConnections: 0 };
+export const noIncrease: TrafficIncrease = { counts: noCounts, pinned: 0, failedConnections: 0 };
 
-export function addIncreases(a: Increase, b: Increase): Increase {
+export function addIncreases(a: TrafficIncrease, b: TrafficIncrease): TrafficIncrease {
 	return {
 		counts: addCounts(a.counts, b.counts),
 		pinned: a.pinned + b.pinned,
@@ -24,7 +24,7 @@ export class Tally {
 	report = noTraffic;
 	#periodStart = noCounts;
 
-	add(increase: Increase): void {
+	add(increase: TrafficIncrease): void {
 		// Gauges are current values and not sums, so the new ones replace the previous ones.
 		const withoutGauges = { ...this.total.counts, Open: 0, Waiting: 0, SlowestMs: 0 };
 		this.total = addIncreases({ ...this.total, counts: withoutGauges }, increase);

@@ -11,12 +11,12 @@ export interface Visits {
 	 * The parts of `failed` that never reached an instance, because forward auth failed or because no instance became
 	 * available in time.
 	 */
-	readonly failedLogins: number;
+	readonly forwardAuthFailures: number;
 	readonly expiredHolds: number;
 	/** When the first failed request began, as far as the log shows. */
 	readonly failingSinceMs: number;
 	/** When the last request failed. */
-	readonly failedMs: number;
+	readonly failedAtMs: number;
 }
 
 /** `RecentVisits` keeps as many of the newest periods as it takes to cover this many requests. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic } from "../../../lib/api/index.ts";
 import { InOrder } from "../../../lib/async/in-order.ts";
 import { groupBy } from "../../../lib/collections/group-by.ts";
-import { type Activity, type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
@@ -70,7 +70,7 @@ export class TrafficWatch {
 	/** The HAProxy process of the last reading. A new process starts with new counters. */
 	#pid: number | undefined;
 	/** The last regular reading, and the number of client connections that HAProxy had accepted before it. */
-	#last: { readonly connections: number | undefined; readonly counters: readonly Counters[] } | undefined;
+	#lastReading: { readonly connections: number | undefined; readonly counters: readonly Counters[] } | undefined;
 	#periodStartMs = -Infinity;
 	/** The main loop's current pause. Aborting `ended` cuts it short, when a reading is due earlier. */
 	#sleep = { untilMs: -Infinity, ended: new AbortController() };
@@ -92,12 +92,12 @@ export class TrafficWatch {
 				const intervalMs = regularReadingMs(snapshot());
 				// An idle balancer aligns this timer with its other ones, so that it wakes up less often. That shortens one
 				// period, so it is only done while no client is connected.
-				const isQuiet = activity.isIdle && this.#last?.connections !== undefined;
-				const nextReadingMs = clock.monotonicMs() + (isQuiet ? untilBeatMs(intervalMs, clock) : intervalMs);
+				const isQuiet = activity.isIdle && this.#lastReading?.connections !== undefined;
+				const nextReadingMs = clock.monotonicMs() + (isQuiet ? untilNextTickMs(intervalMs, clock) : intervalMs);
 				await this.#readEarlyUntil(nextReadingMs, signal);
 				if (signal.aborted) break;
 
-				const hasRead = await this.#read((ask) => this.#allCounters(ask));
+				const hasRead = await this.#read((query) => this.#allCounters(query));
 				if (hasRead) this.#endPeriod();
 			}
 		} catch (error) {
@@ -155,30 +155,30 @@ export class TrafficWatch {
 		if (backend === undefined) return undefined;
 
 		const watch = this.#watchForBackend(backend);
-		return (await this.#read((ask) => ask(backendCountersCommand(backend)))) ? watch : undefined;
+		return (await this.#read((query) => query(backendCountersCommand(backend)))) ? watch : undefined;
 	}
 
 	/**
 	 * Reads the counters of all watched backends. An idle balancer checks the few frontends first, and only reads the
 	 * backends if a client has connected.
 	 */
-	async #allCounters(ask: QueryCounters): Promise<readonly Counters[]> {
+	async #allCounters(query: QueryCounters): Promise<readonly Counters[]> {
 		const { isIdle } = this.#dependencies.activity;
-		const connections = isIdle ? closedConnections(await ask(frontendCountersCommand)) : undefined;
-		if (connections !== undefined && connections === this.#last?.connections) return this.#last.counters;
+		const connections = isIdle ? closedConnections(await query(frontendCountersCommand)) : undefined;
+		if (connections !== undefined && connections === this.#lastReading?.connections) return this.#lastReading.counters;
 
-		const all = await ask(countersCommand);
+		const all = await query(countersCommand);
 		const mayCreate = false;
 		const watched = all.filter(
 			({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, mayCreate) !== undefined,
 		);
 		const names = new Set(watched.map(({ backend }) => backend));
-		this.#last = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
-		return this.#last.counters;
+		this.#lastReading = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
+		return this.#lastReading.counters;
 	}
 
 	/** Performs one reading, and returns whether HAProxy replied with counters. */
-	#read(select: (ask: QueryCounters) => Promise<readonly Counters[]>): Promise<boolean> {
+	#read(fetchCounters: (query: QueryCounters) => Promise<readonly Counters[]>): Promise<boolean> {
 		const { driver, log } = this.#dependencies;
 
 		return this.#readings.run(async () => {
@@ -186,12 +186,12 @@ export class TrafficWatch {
 			if (driver === undefined || pid === undefined) return false;
 
 			try {
-				if (pid !== this.#pid) this.#last = undefined;
-				const all = await select(async (command) => parseCounters(await driver.ask(command)));
+				if (pid !== this.#pid) this.#lastReading = undefined;
+				const all = await fetchCounters(async (command) => parseCounters(await driver.ask(command)));
 				if (pid !== this.#pid) this.#backends.clear();
 				this.#pid = pid;
 
-				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#take(backend, rows);
+				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#processCounters(backend, rows);
 				return true;
 			} catch (error) {
 				if (!(error instanceof DiscoError)) throw error;
@@ -202,7 +202,7 @@ export class TrafficWatch {
 		});
 	}
 
-	#take(backend: string, counters: readonly Counters[]): void {
+	#processCounters(backend: string, counters: readonly Counters[]): void {
 		const { clock, activity } = this.#dependencies;
 		const isUsed = counters.some(({ requests }) => requests > 0);
 		const watch = this.#watchForBackend(backend, isUsed);
@@ -210,13 +210,13 @@ export class TrafficWatch {
 
 		const meter = this.#backends.get(backend) ?? new BackendMeter();
 		this.#backends.set(backend, meter);
-		const rows = meter.take(counters);
+		const rows = meter.addReading(counters);
 		if (watch === undefined) return;
 
 		for (const row of rows) if (row.increase.failedConnections > 0) this.#unconnectable.add(row.counters.server ?? "");
 		if (this.#unconnectable.size > 0) activity.notify();
 
-		watch.take(rows, clock.monotonicMs());
+		watch.addReading(rows, clock.monotonicMs());
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
@@ -238,7 +238,7 @@ export class TrafficWatch {
 				clock: this.#dependencies.clock,
 				prober: this.#prober,
 				currentRoute: this.#currentRoute,
-				onEvent: (event) => this.#record(watch.served.route, event),
+				onEvent: (event) => this.#recordEvent(watch.served.route, event),
 				onEjections: () => {
 					this.#dependencies.onEjections();
 					if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
@@ -259,7 +259,7 @@ export class TrafficWatch {
 		this.#routes.delete(key);
 	}
 
-	#record({ key, address }: Route, event: RouteEvent): void {
+	#recordEvent({ key, address }: Route, event: RouteEvent): void {
 		const { clock, activity, log } = this.#dependencies;
 		this.history.mark(key, { ...event, TimeMs: Math.round(clock.nowMs()) });
 		activity.notify();

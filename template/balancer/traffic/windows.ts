@@ -1,6 +1,6 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
 import { countsSince, failedRequests, finishedRequests, unansweredRequests } from "../../../lib/traffic/index.ts";
-import type { Increase } from "./server-meter.ts";
+import type { TrafficIncrease } from "./server-meter.ts";
 
 /** Instances are judged on at most this much past traffic. */
 export const windowMsMax = 120_000;
@@ -8,7 +8,7 @@ export const windowMsMax = 120_000;
 /** The traffic of a set of instances between an earlier reading and the newest one. */
 export interface Window {
 	readonly startMs: number;
-	readonly traffic: readonly Increase[];
+	readonly traffic: readonly TrafficIncrease[];
 }
 
 /**
@@ -16,9 +16,9 @@ export interface Window {
  * ends at the newest one. A busy route can then be judged by its last second, and a quiet one by its last minutes.
  */
 export class Windows {
-	#readings: { readonly atMs: number; readonly totals: readonly Increase[] }[] = [];
+	#readings: { readonly atMs: number; readonly totals: readonly TrafficIncrease[] }[] = [];
 
-	add(totals: readonly Increase[], nowMs: number): void {
+	add(totals: readonly TrafficIncrease[], nowMs: number): void {
 		const recent = this.#readings.filter(({ atMs }) => nowMs - atMs <= windowMsMax);
 		this.#readings = [];
 
@@ -50,15 +50,15 @@ export class Windows {
  * Their requests never reach the siblings, so they would distort a comparison. Each of the `failedClients` still counts
  * once.
  */
-export function withoutPinnedVisitors({ counts, pinned }: Increase, failedClients: number): TrafficCounts {
+export function withoutPinnedVisitors({ counts, pinned }: TrafficIncrease, failedClients: number): TrafficCounts {
 	// Assume that each request with a sticky cookie (`pinned`) was one of the symptoms.
-	const proven = (symptoms: number) => Math.min(symptoms, Math.max(symptoms - pinned, failedClients));
+	const discount = (symptoms: number) => Math.min(symptoms, Math.max(symptoms - pinned, failedClients));
 
-	const failed = proven(failedRequests(counts));
+	const failed = discount(failedRequests(counts));
 	const Responses = finishedRequests(counts) - failedRequests(counts) + failed;
 	return {
 		...counts,
-		Requests: Responses + proven(unansweredRequests(counts)),
+		Requests: Responses + discount(unansweredRequests(counts)),
 		Responses,
 		ServerErrors: failed,
 		Broken: 0,

@@ -30,7 +30,7 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 		const content = { publicKey, days, nowMs: nowMs(), usages };
 
 		return {
-			Cert: createCertificate({ ...content, subject: [["CN", name]], authority: { permittedDomains: [] } }, key),
+			Cert: createCertificate({ ...content, subject: [["CN", name]], caConstraints: { permittedDomains: [] } }, key),
 			Key: exportPrivateKeyPem(key),
 		};
 	}
@@ -51,7 +51,7 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 			days,
 			nowMs: nowMs(),
 			dnsNames: dnsNames(names),
-			ipAddresses: ipAddresses(addresses),
+			ipAddresses: parseIpAddresses(addresses),
 			usages: ["server", "client"] as const,
 			...(issuer === undefined ? {} : { issuer: issuer.certificate }),
 		};
@@ -119,7 +119,7 @@ function decodeBase64Pem(encoded: string, what: string): string {
 	return Buffer.from(plain, "base64").toString("utf8");
 }
 
-function ipAddresses(list: List): readonly string[] {
+function parseIpAddresses(list: List): readonly string[] {
 	return (list ?? []).map((address) => {
 		const text = stringValue(address);
 		if (text === undefined) throw new Error(`error parsing ip: a ${typeName(address)} is not a string`);

@@ -43,9 +43,9 @@ export function floatValue(value: GoValue): number {
 }
 
 /** Returns the elements of a list. For any other value, it throws an error that names the `operation`. */
-export function listValue(value: GoValue, what: string): GoValue[] {
+export function listValue(value: GoValue, operation: string): GoValue[] {
 	const elements = sliceElements(value);
-	if (elements === undefined) throw new Error(`Cannot ${what} on type ${kindText(value)}`);
+	if (elements === undefined) throw new Error(`Cannot ${operation} on type ${kindName(value)}`);
 	return elements;
 }
 
@@ -80,7 +80,7 @@ export function isEmpty(value: GoValue): boolean {
 }
 
 /** Returns the name of a value's kind as Go's `reflect.Kind` prints it. */
-export function kindText(value: GoValue): string {
+export function kindName(value: GoValue): string {
 	const kind = kindOf(value);
 	return kind === "pointer" ? "ptr" : kind;
 }

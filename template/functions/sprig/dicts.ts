@@ -15,8 +15,8 @@ function asDict(value: ReadonlyMap<string, GoValue> | undefined): Dict {
 	return value instanceof Map ? value : (textMap(value as unknown as GoValue) ?? new Map());
 }
 
-function filterKeys(dict: Dict, isWanted: (key: string) => boolean): Dict {
-	return new Map([...dict].filter(([key]) => isWanted(key)));
+function filterKeys(dict: Dict, shouldKeep: (key: string) => boolean): Dict {
+	return new Map([...dict].filter(([key]) => shouldKeep(key)));
 }
 
 /** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */

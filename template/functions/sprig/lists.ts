@@ -1,7 +1,7 @@
 import { anyType, type GoValue, goFunc, goSlice, rawOf, sliceOf } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { asAny, sliceTypeOf, stringValue } from "../values.ts";
-import { countValue, deepEqual, isEmpty, kindText, listValue } from "./convert.ts";
+import { countValue, deepEqual, isEmpty, kindName, listValue } from "./convert.ts";
 
 type List = readonly GoValue[];
 
@@ -15,8 +15,8 @@ function withMustVariant(name: string, signature: string, call: (...raw: never[]
 }
 
 /** Returns a function that picks one element of a list. `name` is used in the error for a value that is not a list. */
-const elementPicker = (what: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
-	asAny(pick(listValue(list, `find ${what}`)));
+const elementPicker = (name: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
+	asAny(pick(listValue(list, `find ${name}`)));
 
 const append = (list: GoValue, value: GoValue) => [...listValue(list, "push"), value];
 
@@ -56,8 +56,8 @@ export const sprigListFunctions: FunctionFamily = {
 	...withMustVariant("without", "func(any, ...any) []any", (list: GoValue, ...omitted: GoValue[]) =>
 		listValue(list, "find without").filter((item) => !omitted.some((other) => deepEqual(item, other))),
 	),
-	...withMustVariant("has", "func(any, any) bool", (wanted: GoValue, list: GoValue) =>
-		list === null ? false : listValue(list, "find has").some((item) => deepEqual(item, wanted)),
+	...withMustVariant("has", "func(any, any) bool", (needle: GoValue, list: GoValue) =>
+		list === null ? false : listValue(list, "find has").some((item) => deepEqual(item, needle)),
 	),
 
 	...withMustVariant("slice", "func(any, ...any) any", (list: GoValue, ...bounds: GoValue[]) => {
@@ -92,8 +92,8 @@ export const sprigListFunctions: FunctionFamily = {
 	}),
 
 	empty: goFunc("func(any) bool", isEmpty),
-	default: goFunc("func(any, ...any) any", (fallback: GoValue, ...given: GoValue[]) =>
-		isEmpty(given[0]) ? fallback : asAny(given[0]),
+	default: goFunc("func(any, ...any) any", (fallback: GoValue, ...candidates: GoValue[]) =>
+		isEmpty(candidates[0]) ? fallback : asAny(candidates[0]),
 	),
 	coalesce: goFunc("func(...any) any", (...values: GoValue[]) => asAny(values.find((value) => !isEmpty(value)))),
 	all: goFunc("func(...any) bool", (...values: GoValue[]) => values.every((value) => !isEmpty(value))),
@@ -103,8 +103,8 @@ export const sprigListFunctions: FunctionFamily = {
 	),
 
 	deepEqual: goFunc("func(any, any) bool", deepEqual),
-	kindOf: goFunc("func(any) string", kindText),
-	kindIs: goFunc("func(string, any) bool", (kind: string, value: GoValue) => kindText(value) === kind),
+	kindOf: goFunc("func(any) string", kindName),
+	kindIs: goFunc("func(string, any) bool", (kind: string, value: GoValue) => kindName(value) === kind),
 	fail: goFunc("func(string) (string, error)", (message: string) => {
 		throw new Error(stringValue(message));
 	}),

@@ -68,12 +68,12 @@ export const sprigMathFunctions: FunctionFamily = {
 
 	ceil: goFunc("func(any) float64", (value: GoValue) => Math.ceil(floatValue(value))),
 	floor: goFunc("func(any) float64", (value: GoValue) => Math.floor(floatValue(value))),
-	round: goFunc("func(any, int, ...float64) float64", (value: GoValue, places: number, ...up: number[]) => {
-		const roundOn = up[0] ?? 0.5;
+	round: goFunc("func(any, int, ...float64) float64", (value: GoValue, places: number, ...thresholds: number[]) => {
+		const roundUpFrom = thresholds[0] ?? 0.5;
 		const scaled = 10 ** places * floatValue(value);
 		const truncated = Math.trunc(scaled);
 		const fraction = roundDecimal(scaled - truncated);
-		return (fraction >= roundOn ? Math.ceil(scaled) : Math.floor(scaled)) / 10 ** places;
+		return (fraction >= roundUpFrom ? Math.ceil(scaled) : Math.floor(scaled)) / 10 ** places;
 	}),
 
 	randInt: goFunc("func(int, int) int", (from: number, to: number) => {

@@ -74,11 +74,11 @@ function splitRegex(expression: string, text: string, limit: number): string[] {
 	const parts: string[] = [];
 	let begin = 0;
 	let end = 0;
-	for (const found of regexMatches(expression, text, limit)) {
+	for (const regexMatch of regexMatches(expression, text, limit)) {
 		if (limit > 0 && parts.length === limit - 1) break;
-		end = found.start;
-		if (found.end !== 0) parts.push(text.slice(begin, end));
-		begin = found.end;
+		end = regexMatch.start;
+		if (regexMatch.end !== 0) parts.push(text.slice(begin, end));
+		begin = regexMatch.end;
 	}
 
 	if (end !== text.length) parts.push(text.slice(begin));

@@ -7,7 +7,7 @@ interface Version {
 	/**
 	 * How many of the three numbers the text contained: 2 for `1.4`. In a constraint, the missing ones act as wildcards.
 	 */
-	readonly written: number;
+	readonly precision: number;
 	readonly prerelease: string;
 	readonly metadata: string;
 	readonly original: string;
@@ -45,7 +45,7 @@ function parseVersion(text: string): Version {
 	const [, major, minor, patch, prerelease = "", metadata = ""] = match;
 	return {
 		numbers: [Number(major), Number(minor ?? 0), Number(patch ?? 0)],
-		written: [major, minor, patch].filter((number) => number !== undefined).length,
+		precision: [major, minor, patch].filter((number) => number !== undefined).length,
 		prerelease,
 		metadata,
 		original: text,
@@ -115,25 +115,25 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 	const isOnlyWildcards = withoutWildcards === "" && operand !== "";
 	if (isOnlyWildcards) return version.prerelease === "" && operator !== "!=";
 
-	let wanted: Version;
+	let bound: Version;
 	try {
-		wanted = parseVersion(withoutWildcards);
+		bound = parseVersion(withoutWildcards);
 	} catch {
 		throw new Error(`improper constraint: ${constraint}`);
 	}
 
 	// A pre-release satisfies only constraints that contain a pre-release.
-	if (version.prerelease !== "" && wanted.prerelease === "") return false;
+	if (version.prerelease !== "" && bound.prerelease === "") return false;
 
-	const order = compareVersions(version, wanted);
-	const matchesFirst = (count: number) =>
-		wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
+	const order = compareVersions(version, bound);
+	const sharesLeadingNumbers = (count: number) =>
+		bound.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
 	// A partial version such as `1.2` stands for all versions from 1.2.0 up to, but not including, 1.3.0.
-	const isPartial = wanted.written < 3;
+	const isPartial = bound.precision < 3;
 
 	switch (operator) {
 		case ">":
-			return isPartial ? order > 0 && !matchesFirst(wanted.written) : order > 0;
+			return isPartial ? order > 0 && !sharesLeadingNumbers(bound.precision) : order > 0;
 		case "<":
 			return order < 0;
 		case ">=":
@@ -141,21 +141,21 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 			return order >= 0;
 		case "<=":
 		case "=<":
-			return order <= 0 || (isPartial && matchesFirst(wanted.written));
+			return order <= 0 || (isPartial && sharesLeadingNumbers(bound.precision));
 		case "!=":
-			return isPartial ? !matchesFirst(wanted.written) : order !== 0;
+			return isPartial ? !sharesLeadingNumbers(bound.precision) : order !== 0;
 		case "~":
 		case "~>":
-			return order >= 0 && matchesFirst(Math.min(2, wanted.written));
+			return order >= 0 && sharesLeadingNumbers(Math.min(2, bound.precision));
 		case "^":
-			return order >= 0 && matchesFirst(caretDigits(wanted));
+			return order >= 0 && sharesLeadingNumbers(caretFixedCount(bound));
 		default: // =, == or no operator
-			return isPartial ? order >= 0 && matchesFirst(wanted.written) : order === 0;
+			return isPartial ? order >= 0 && sharesLeadingNumbers(bound.precision) : order === 0;
 	}
 }
 
 /** Returns how many leading numbers must be equal for `^`: all of them up to and including the first nonzero one. */
-function caretDigits({ numbers, written }: Version): number {
-	if (numbers[0] > 0 || written === 1) return 1;
-	return numbers[1] > 0 || written === 2 ? 2 : 3;
+function caretFixedCount({ numbers, precision }: Version): number {
+	if (numbers[0] > 0 || precision === 1) return 1;
+	return numbers[1] > 0 || precision === 2 ? 2 : 3;
 }

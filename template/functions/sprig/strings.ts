@@ -187,7 +187,7 @@ const base32Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 function toBase32(text: string): string {
 	const bits = [...bytesOfText(text)].map((byte) => byte.toString(2).padStart(8, "0")).join("");
 	const characters = (bits.match(/.{1,5}/g) ?? []).map(
-		(five) => base32Alphabet[Number.parseInt(five.padEnd(5, "0"), 2)],
+		(fiveBits) => base32Alphabet[Number.parseInt(fiveBits.padEnd(5, "0"), 2)],
 	);
 	return characters.join("").padEnd(Math.ceil(characters.length / 8) * 8, "=");
 }

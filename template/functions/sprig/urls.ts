@@ -36,8 +36,8 @@ export const sprigUrlFunctions: FunctionFamily = {
 		]);
 	}),
 
-	urlJoin: goFunc("func(map[string]any) (string, error)", (given: ReadonlyMap<string, GoValue>) => {
-		const parts = textMap(given) ?? new Map<string, GoValue>();
+	urlJoin: goFunc("func(map[string]any) (string, error)", (dict: ReadonlyMap<string, GoValue>) => {
+		const parts = textMap(dict) ?? new Map<string, GoValue>();
 		const part = (name: string) => textValue(parts.get(name) ?? "");
 
 		const user = part("userinfo") === "" ? "" : `${part("userinfo")}@`;

@@ -17,7 +17,7 @@ export type Connection = { readonly host: string; readonly port: number } | { re
  * Matches a host name whose labels consist of letters, digits, `-` and `_`. The last label must not be a number,
  * because the name would then be a malformed IP address.
  */
-const hostName =
+const hostNamePattern =
 	/^(?=.{1,253}$)(?:[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.)*(?!\d+\.?$)[A-Za-z0-9_-]{1,63}\.?$/;
 
 /** Validates an address and a port from the catalog for a target that accepts addresses of this `kind`. */
@@ -26,20 +26,20 @@ export function validateEndpoint(kind: AddressKind, host: string, port: number):
 	if (!Number.isInteger(port) || port < 1 || port > 65_535)
 		return { problem: `port ${port} is not between 1 and 65535` };
 
-	const version = isIP(host);
+	const ipVersion = isIP(host);
 	if (host === "") return { problem: "it has no address" };
-	if (version === 0 && !hostName.test(host)) {
+	if (ipVersion === 0 && !hostNamePattern.test(host)) {
 		return { problem: `address ${quotedHost} is neither an IP address nor a host name` };
 	}
 	if (host.includes("%")) return { problem: `address ${quotedHost} has a zone ID, so it is only valid on one machine` };
-	if (kind === "ipv4" && version !== 4) return { problem: `address ${quotedHost} is not an IPv4 address` };
-	if (kind === "ip" && version === 0) return { problem: `address ${quotedHost} is not an IP address` };
+	if (kind === "ipv4" && ipVersion !== 4) return { problem: `address ${quotedHost} is not an IPv4 address` };
+	if (kind === "ip" && ipVersion === 0) return { problem: `address ${quotedHost} is not an IP address` };
 
 	return { host, port };
 }
 
 /** Returns `10.0.0.1:80` or `[fd00::1]:80`. */
-export function hostPort(host: string, port: number): string {
+export function formatHostPort(host: string, port: number): string {
 	return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 

@@ -23,8 +23,8 @@ import {
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { recordTypes } from "../record-types.ts";
 import { sliceElements, stringValue, textMap, typeName } from "../values.ts";
-import { type AddressKind, hostPort, splitHostPort, validateEndpoint } from "./addresses.ts";
-import { hostNames, type NameRequest, type NameRule, uniqueNames } from "./names.ts";
+import { type AddressKind, formatHostPort, splitHostPort, validateEndpoint } from "./addresses.ts";
+import { hostNames, type NameRequest, type NameRule, assignUniqueNames } from "./names.ts";
 import { hasRoute, mayServe } from "./protected.ts";
 import { quotes } from "./quoting.ts";
 import { findTarget, rulesThatWarn } from "./targets.ts";
@@ -87,21 +87,21 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		entries: readonly Entry[],
 		describe: (
 			entry: Entry,
-		) => NameRequest & { readonly what: string; readonly added?: Readonly<Record<string, string>> },
+		) => NameRequest & { readonly description: string; readonly added?: Readonly<Record<string, string>> },
 	): ExtendedRecord[] {
 		const described = entries.map(describe);
-		const assigned = uniqueNames(rule, described);
+		const assigned = assignUniqueNames(rule, described);
 
 		return entries.flatMap((entry, at) => {
-			const { name, what, added } = described[at] as ReturnType<typeof describe>;
+			const { name, description, added } = described[at] as ReturnType<typeof describe>;
 			const { safe, clashes } = assigned[at] as (typeof assigned)[number];
 
 			if (clashes && findTarget(target).omitsClashes === true) {
-				context.warnOnce(`${target}: ${what} is left out because another entry in this file has the same name`);
+				context.warnOnce(`${target}: ${description} is left out because another entry in this file has the same name`);
 				return [];
 			}
 			if (clashes || (safe !== name && rulesThatWarn.has(rule))) {
-				context.warnOnce(`${target}: ${what} is written as ${safe}`);
+				context.warnOnce(`${target}: ${description} is written as ${safe}`);
 			}
 
 			return [extend(target, entry, { SafeName: safe, ...added })];
@@ -111,7 +111,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	/** Cached results by list and target. Only results that depend on no other data are cached. */
 	const resultsByList = new WeakMap<object, Map<string, GoValue>>();
 
-	function cached(target: string, list: object, make: () => GoValue): GoValue {
+	function getOrCompute(target: string, list: object, make: () => GoValue): GoValue {
 		const byTarget = resultsByList.get(list) ?? new Map<string, GoValue>();
 		resultsByList.set(list, byTarget);
 		const result = byTarget.get(target) ?? make();
@@ -122,7 +122,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	function serviceEntries(target: string, list: readonly ServiceNameRecord[]): GoValue {
 		const entries = addSafeNames(target, findTarget(target).services, list, ({ Name }) => ({
 			name: Name,
-			what: `service ${JSON.stringify(Name)}`,
+			description: `service ${JSON.stringify(Name)}`,
 		}));
 
 		// Longer names come first, because a proxy that uses the first matching host prefix must find "shop.api." before
@@ -145,33 +145,33 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	}
 
 	function instanceEntries(target: string, list: readonly ServiceInstanceRecord[]): GoValue {
-		const { address, serves, instances: rule } = findTarget(target);
+		const { address, servesClients, instances: rule } = findTarget(target);
 		const endpoints = new Map<ServiceInstanceRecord, string>();
 		const describe = ({ ID = "", Name = "", Node = "" }: Partial<ServiceInstanceRecord>) =>
 			`instance ${JSON.stringify(ID)} of service ${JSON.stringify(Name)} on node ${JSON.stringify(Node)}`;
 
 		for (const instance of list) {
-			const leaveOut = (reason: string) => context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
-			if (serves === true && !mayServe(instance, context.data, leaveOut)) continue;
+			const warnLeftOut = (reason: string) => context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
+			if (servesClients === true && !mayServe(instance, context.data, warnLeftOut)) continue;
 
 			// Test fixtures may omit fields.
 			const connection = resolveEndpoint(address, instance.Address ?? "", instance.Port ?? 0);
 			if (connection === undefined) continue;
-			if ("problem" in connection) leaveOut(connection.problem);
-			else endpoints.set(instance, hostPort(connection.host, connection.port));
+			if ("problem" in connection) warnLeftOut(connection.problem);
+			else endpoints.set(instance, formatHostPort(connection.host, connection.port));
 		}
 
 		const entries = addSafeNames(target, rule, [...endpoints.keys()], (instance) => ({
 			name: instance.ID ?? "",
 			distinction: instance.Node ?? "",
-			what: describe(instance),
+			description: describe(instance),
 			added: { HostPort: endpoints.get(instance) ?? "" },
 		}));
 		return goValue(sliceOf(pointerTo(instanceType)), entries);
 	}
 
 	// Returns whether the target's syntax can represent the value. If it cannot, this logs a warning.
-	function isWritable(target: string, key: string, value: string): boolean {
+	function canRepresentValue(target: string, key: string, value: string): boolean {
 		const { quote } = findTarget(target);
 		if (quote === undefined) return true;
 
@@ -189,22 +189,22 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		type: StructType,
 		list: readonly Pair[],
 	): GoValue {
-		const { keys, nests } = findTarget(target);
+		const { keys, nestsKeys } = findTarget(target);
 		// In a nested format, a key cannot have both a value and other keys below it.
-		const dirs = nests === true ? new Set(list.flatMap(({ Key }) => parentDirs(Key))) : new Set();
+		const dirs = nestsKeys === true ? new Set(list.flatMap(({ Key }) => parentDirs(Key))) : new Set();
 
-		const writable = list.filter(({ Key, Value }) => {
-			if (Key === "" || Key.endsWith("/") || !isWritable(target, Key, Value)) return false;
+		const representable = list.filter(({ Key, Value }) => {
+			if (Key === "" || Key.endsWith("/") || !canRepresentValue(target, Key, Value)) return false;
 			if (!dirs.has(Key)) return true;
 			context.warnOnce(`${target}: key ${JSON.stringify(Key)} is left out because other keys are nested under it`);
 			return false;
 		});
 
-		const entries = addSafeNames(target, keys, writable, ({ Key }) => ({
+		const entries = addSafeNames(target, keys, representable, ({ Key }) => ({
 			name: Key,
-			what: `key ${JSON.stringify(Key)}`,
+			description: `key ${JSON.stringify(Key)}`,
 		}));
-		if (nests !== true || type !== pairType) return goValue(sliceOf(pointerTo(type)), entries);
+		if (nestsKeys !== true || type !== pairType) return goValue(sliceOf(pointerTo(type)), entries);
 
 		// For a nested format, the safe name replaces `Key` and the list keeps its original type, so that `byKey` and
 		// `explode` accept it.
@@ -214,22 +214,22 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 
 	return {
 		entriesFor: goFunc("func(string, any) (any, error)", (target: string, list: GoValue) => {
-			const { address, serves } = findTarget(target);
+			const { address, servesClients } = findTarget(target);
 			const { elem, raw } = inspectList(list);
 
 			switch (elem) {
 				case "<nil>":
 					return [];
 				case "*dependency.CatalogSnippet":
-					return cached(target, raw, () => serviceEntries(target, raw as readonly ServiceNameRecord[]));
+					return getOrCompute(target, raw, () => serviceEntries(target, raw as readonly ServiceNameRecord[]));
 				case "*dependency.HealthService": {
 					const records = raw as readonly ServiceInstanceRecord[];
 					const needsLookup = address === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
 					// The result cannot be cached if it also depends on DNS lookups or on the protection of routes.
-					const needsData = needsLookup || (serves === true && records.some(hasRoute));
-					return needsData
+					const dependsOnOtherData = needsLookup || (servesClients === true && records.some(hasRoute));
+					return dependsOnOtherData
 						? instanceEntries(target, records)
-						: cached(target, raw, () => instanceEntries(target, records));
+						: getOrCompute(target, raw, () => instanceEntries(target, records));
 				}
 				case "*dependency.KeyPair":
 					return pairEntries(target, pairType, raw as readonly KeyPairRecord[]);
@@ -256,7 +256,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			}
 
 			const { host, port } = connection;
-			return goPointer(endpointType, { Address: host, Port: port, HostPort: hostPort(host, port) });
+			return goPointer(endpointType, { Address: host, Port: port, HostPort: formatHostPort(host, port) });
 		}),
 	};
 }

@@ -6,12 +6,12 @@ import {
 	labelNames,
 	propertyNames,
 	serverNames,
-	uniqueNames,
+	assignUniqueNames,
 	variableNames,
 } from "./names.ts";
 
 const written = (rule: typeof hostNames, ...names: readonly string[]) =>
-	uniqueNames(
+	assignUniqueNames(
 		rule,
 		names.map((name) => ({ name })),
 	).map(({ safe }) => safe);
@@ -44,7 +44,7 @@ describe("names that a target can read", () => {
 
 	it("are distinguished by the given text", () => {
 		const same = ["n1", "n2", "n2"].map((distinction) => ({ name: "web", distinction }));
-		const [first, second, third] = uniqueNames(serverNames, same).map(({ safe }) => safe);
+		const [first, second, third] = assignUniqueNames(serverNames, same).map(({ safe }) => safe);
 		expect([first, second]).toEqual(["web", "web-n2"]);
 		expect(third).toMatch(/^web-[0-9a-f]{8}$/);
 	});

@@ -6,11 +6,11 @@ import { createHash } from "node:crypto";
  */
 export interface NameRule {
 	/** Matches characters that must be replaced by `_`. */
-	readonly replaced: RegExp;
+	readonly invalidCharacters: RegExp;
 	/** Transforms the name before characters are replaced. */
 	readonly prepare?: (name: string) => string;
 	/** Normalizes a name, so that names that the target treats as equal become identical. */
-	readonly same?: (name: string) => string;
+	readonly normalize?: (name: string) => string;
 	/** Maximum length; longer names are truncated. */
 	readonly lengthMax: number;
 }
@@ -25,46 +25,46 @@ const lengthMax = 128;
 
 /** Names of services in proxy configurations, where they are also used as the start of a host name. */
 export const hostNames: NameRule = {
-	replaced: /[^A-Za-z0-9_.-]|^[.-]|\.(?=\.|$)/g,
-	same: lowerCase,
+	invalidCharacters: /[^A-Za-z0-9_.-]|^[.-]|\.(?=\.|$)/g,
+	normalize: lowerCase,
 	lengthMax,
 };
 
 /** Names of servers in a backend. */
-export const serverNames: NameRule = { replaced: /[^A-Za-z0-9_.:-]|^[.:-]/g, lengthMax };
+export const serverNames: NameRule = { invalidCharacters: /[^A-Za-z0-9_.:-]|^[.:-]/g, lengthMax };
 
 /** Names of Prometheus labels: letters, digits and `_`. */
-export const labelNames: NameRule = { replaced: /[^A-Za-z0-9_]|^(?=[0-9])/g, lengthMax };
+export const labelNames: NameRule = { invalidCharacters: /[^A-Za-z0-9_]|^(?=[0-9])/g, lengthMax };
 
 /** Names of properties in a declaration for F5's AS3. */
 export const propertyNames: NameRule = {
 	prepare: (name) => (/^[A-Za-z]/.test(name) ? name : `n${name}`),
-	replaced: /[^A-Za-z0-9_]/g,
+	invalidCharacters: /[^A-Za-z0-9_]/g,
 	lengthMax: 64,
 };
 
 /** Names of environment variables, in upper case. */
 export const variableNames: NameRule = {
 	prepare: (name) => name.replace(/[^A-Za-z0-9]+/g, "_").toUpperCase(),
-	replaced: /^(?=[0-9])/g,
+	invalidCharacters: /^(?=[0-9])/g,
 	lengthMax: 1_000,
 };
 
 /** Names in an INI file as `SECTION/NAME`. Many programs ignore the case of NAME. */
 export const iniNames: NameRule = {
-	replaced: /[[\]=:;#"'\\\p{Cc}\u2028\u2029]|(?<=^|\/)\s|\s(?=$|\/)/gu,
-	same: (name) => name.replace(/\/.*/s, lowerCase),
+	invalidCharacters: /[[\]=:;#"'\\\p{Cc}\u2028\u2029]|(?<=^|\/)\s|\s(?=$|\/)/gu,
+	normalize: (name) => name.replace(/\/.*/s, lowerCase),
 	lengthMax: 1_000,
 };
 
 /** Names that are written in quotes, so all characters are allowed. The pattern `(?!)` never matches. */
-export const anyNames: NameRule = { replaced: /(?!)/g, lengthMax: Number.POSITIVE_INFINITY };
+export const anyNames: NameRule = { invalidCharacters: /(?!)/g, lengthMax: Number.POSITIVE_INFINITY };
 
 /**
  * Returns the name in a form that the target accepts. If no letters or digits would remain, returns a hash of the name.
  */
-function safeName(rule: NameRule, name: string): string {
-	const replaced = (rule.prepare?.(name) ?? name).replace(rule.replaced, "_");
+function toSafeName(rule: NameRule, name: string): string {
+	const replaced = (rule.prepare?.(name) ?? name).replace(rule.invalidCharacters, "_");
 	if (rule !== anyNames && !/[\p{L}\p{N}]/u.test(replaced)) return `n${shortHash(name)}`;
 	if (replaced.length <= rule.lengthMax) return replaced;
 
@@ -95,10 +95,10 @@ export interface AssignedName {
  * Returns a unique safe name for each entry. Names that need no change are assigned first, and among them the lowercase
  * ones, so that a new entry with an unusual name never causes an existing one to be renamed.
  */
-export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): readonly AssignedName[] {
+export function assignUniqueNames(rule: NameRule, entries: readonly NameRequest[]): readonly AssignedName[] {
 	if (rule === anyNames) return entries.map(({ name }) => ({ safe: name, clashes: false }));
 
-	const preferred = entries.map(({ name }) => safeName(rule, name));
+	const preferred = entries.map(({ name }) => toSafeName(rule, name));
 	// Entries with a lower rank choose their names first.
 	const rank = (at: number) => {
 		const name = entries[at]?.name ?? "";
@@ -108,7 +108,7 @@ export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): re
 
 	const taken = new Set<string>();
 	const tryClaim = (name: string) => {
-		const key = rule.same?.(name) ?? name;
+		const key = rule.normalize?.(name) ?? name;
 		if (taken.has(key)) return false;
 		taken.add(key);
 		return true;
@@ -123,9 +123,9 @@ export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): re
 		if (clashes) {
 			const suffix = distinction === "" ? shortHash(name) : distinction;
 			const stem = safe;
-			safe = safeName(rule, `${stem}-${suffix}`);
+			safe = toSafeName(rule, `${stem}-${suffix}`);
 			for (let attempt = 2; !tryClaim(safe); attempt++)
-				safe = safeName(rule, `${stem}-${shortHash(`${name} ${suffix} ${attempt}`)}`);
+				safe = toSafeName(rule, `${stem}-${shortHash(`${name} ${suffix} ${attempt}`)}`);
 		}
 		assigned[at] = { safe, clashes };
 	}

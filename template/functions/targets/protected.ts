@@ -27,22 +27,22 @@ export function hasRoute(instance: ServiceInstanceRecord): boolean {
 export function mayServe(
 	instance: ServiceInstanceRecord,
 	data: FunctionContext["data"],
-	onRefused: (reason: string) => void,
+	onRejected: (reason: string) => void,
 ): boolean {
 	const protection = instanceProtection(instance);
 	if (protection.kind === "none") return true;
 
 	const remedy = "which this file cannot enforce; serve it with disco-template balancer or disco-edge";
 	if (protection.kind === "protected") {
-		onRefused(`its route requires protection (${protection.cause}), ${remedy}`);
+		onRejected(`its route requires protection (${protection.cause}), ${remedy}`);
 		return false;
 	}
 
 	// The route has no protection of its own, but the default option set can protect all routes.
-	const byDefault = data(defaultProtectionDependency) as DefaultProtection | undefined;
-	if (byDefault === "protects") onRefused(`the default option set protects its route, ${remedy}`);
-	if (byDefault === "unknown") {
-		onRefused(`the default option set may protect its route; grant the token key:read on ${defaultSetKey}`);
+	const defaultProtection = data(defaultProtectionDependency) as DefaultProtection | undefined;
+	if (defaultProtection === "protects") onRejected(`the default option set protects its route, ${remedy}`);
+	if (defaultProtection === "unknown") {
+		onRejected(`the default option set may protect its route; grant the token key:read on ${defaultSetKey}`);
 	}
-	return byDefault === "open";
+	return defaultProtection === "open";
 }

@@ -1,4 +1,4 @@
-import { bytesOfText, wellFormed } from "../../gotmpl/index.ts";
+import { bytesOfText, toWellFormed } from "../../gotmpl/index.ts";
 import { jsonString } from "../json.ts";
 
 /**
@@ -14,7 +14,7 @@ const lineBreaks = /\r\n|(?!\t)[\p{Cc}\u2028\u2029]/gu;
  * Returns a function that wraps a string in double quotes and puts a backslash before each character that `special`
  * matches. `letters` maps control characters to their escape letters.
  */
-function doubleQuoter(special: RegExp, letters: Readonly<Record<string, string>> = {}): Quote {
+function createDoubleQuoter(special: RegExp, letters: Readonly<Record<string, string>> = {}): Quote {
 	return (text) => {
 		const escaped = text.replaceAll("\0", "").replace(special, (character) => `\\${letters[character] ?? character}`);
 		return `"${escaped}"`;
@@ -30,29 +30,29 @@ const withoutHtmlEscapes = false;
 /** Quoting functions by target. Each is tested with the target's own program or parser. */
 export const quotes = {
 	/** An argument in HAProxy's configuration file. */
-	haproxy: doubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" }),
+	haproxy: createDoubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" }),
 	/**
 	 * An argument in nginx's configuration file. nginx cannot escape a dollar sign, so the file must contain
 	 * `geo $dollar { default "$"; }`.
 	 */
-	nginx: (text) => doubleQuoter(/["\\]/g)(text).replaceAll("$", () => nginxDollar),
+	nginx: (text) => createDoubleQuoter(/["\\]/g)(text).replaceAll("$", () => nginxDollar),
 	/** A value in an INI file: one line without quotes, because most programs would keep the quotes. */
 	ini: (text) => requireUtf8(text).replaceAll("\0", "").replace(lineBreaks, " ").trim(),
 	yaml: quoteYaml,
 	json: (text) => jsonString(text, withoutHtmlEscapes),
 	/** A word in a shell command; systemd's `EnvironmentFile` has the same syntax. */
-	shell: doubleQuoter(/["\\$`]/g),
+	shell: createDoubleQuoter(/["\\$`]/g),
 	/** A value in a systemd unit file, for example after `Environment=`. */
 	systemd: (text) =>
-		doubleQuoter(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
+		createDoubleQuoter(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
 			.replaceAll("%", "%%")
 			.replace(/\p{Cc}/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`),
 	dotenv: quoteDotenv,
 	/** A value in a Docker Compose env file. */
-	compose: (text) => doubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(requireUtf8(text)),
+	compose: (text) => createDoubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(requireUtf8(text)),
 	docker: formatDockerValue,
 	/** A label value in the Prometheus text format or in PromQL. */
-	prometheus: doubleQuoter(/["\\\n]/g, { "\n": "n" }),
+	prometheus: createDoubleQuoter(/["\\\n]/g, { "\n": "n" }),
 	zone: quoteTxtRecord,
 } as const satisfies Readonly<Record<string, Quote>>;
 
@@ -103,7 +103,7 @@ function formatDockerValue(text: string): string {
  * whole file.
  */
 function requireUtf8(text: string): string {
-	if (wellFormed(text) === text) return text;
+	if (toWellFormed(text) === text) return text;
 	throw new Error("the value is not UTF-8 text");
 }
 

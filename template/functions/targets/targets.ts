@@ -29,25 +29,25 @@ export interface Target {
 	 * If set, the slashes in keys create nesting. Lists of keys then keep their type, so that `byKey` and `explode`
 	 * accept them.
 	 */
-	readonly nests?: true;
+	readonly nestsKeys?: true;
 	/**
 	 * Set if the target forwards clients to the instances. Instances with protected routes are then skipped, because the
 	 * target cannot enforce the protection.
 	 */
-	readonly serves?: true;
+	readonly servesClients?: true;
 }
 
 const forAllNames = (rule: NameRule) => ({ services: rule, instances: rule, keys: rule });
-const proxy = { services: hostNames, instances: anyNames, keys: hostNames, serves: true } as const;
+const proxy = { services: hostNames, instances: anyNames, keys: hostNames, servesClients: true } as const;
 const environment: Target = { ...forAllNames(variableNames), address: "host", omitsClashes: true };
-const document: Target = { ...forAllNames(anyNames), address: "host", omitsClashes: true, nests: true };
+const document: Target = { ...forAllNames(anyNames), address: "host", omitsClashes: true, nestsKeys: true };
 
 const targets: Readonly<Record<string, Target>> = {
 	haproxy: { ...proxy, instances: serverNames, address: "host" },
 	nginx: { ...proxy, address: "resolved" },
 	iptables: { ...proxy, address: "ipv4" },
 	nftables: { ...proxy, address: "ipv4" },
-	f5: { services: propertyNames, instances: serverNames, keys: propertyNames, address: "ip", serves: true },
+	f5: { services: propertyNames, instances: serverNames, keys: propertyNames, address: "ip", servesClients: true },
 	prometheus: { services: anyNames, instances: anyNames, keys: labelNames, address: "host" },
 	dotenv: { ...environment, quote: "dotenv" },
 	compose: { ...environment, quote: "compose" },

@@ -40,12 +40,12 @@ export function newFlags(): Flags {
 export const plainFlags: Readonly<Flags> = Object.freeze(newFlags());
 
 /** Pads a string to the width, measured in characters. Padding on the left uses zeros if `padsWithZeros` is set. */
-export function pad(text: string, flags: Readonly<Flags>, zero = flags.zero): string {
+export function pad(text: string, flags: Readonly<Flags>, padsWithZeros = flags.zero): string {
 	if (flags.width === undefined) return text;
 	const missing = flags.width - characterCount(text);
 	if (missing <= 0) return text;
 	if (flags.minus) return text + " ".repeat(missing);
-	return (zero ? "0" : " ").repeat(missing) + text;
+	return (padsWithZeros ? "0" : " ").repeat(missing) + text;
 }
 
 function characterCount(text: string): number {

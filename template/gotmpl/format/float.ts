@@ -48,10 +48,10 @@ function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: numb
 	const decimal = roundDigits(allDigits, significantDigits);
 	const count = decimal.digits.length;
 	// As in strconv, exponential notation is used from this exponent on.
-	const limit = significantDigits > count && count >= decimal.point ? count : significantDigits;
+	const exponentialFrom = significantDigits > count && count >= decimal.point ? count : significantDigits;
 
 	const exponent = decimal.point - 1;
-	if (count > 0 && (exponent < -4 || exponent >= limit))
+	if (count > 0 && (exponent < -4 || exponent >= exponentialFrom))
 		return formatExponential(decimal, Math.min(significantDigits, count) - 1);
 	return formatFixed(decimal, Math.max(count - decimal.point, 0));
 }
@@ -98,15 +98,15 @@ function roundDigits(decimal: Decimal, count: number): Decimal {
 	if (count >= digits.length) return decimal;
 	if (count < 0) return { digits: "", point: 0 };
 
-	const kept = digits.slice(0, count);
+	const leading = digits.slice(0, count);
 	const rest = digits.slice(count);
 	// There are no trailing zeros, so `rest` is exactly half if it is "5", and more than half if it sorts after "5".
-	const roundsUp = rest > "5" || (rest === "5" && Number(kept.at(-1) ?? "0") % 2 === 1);
-	if (!roundsUp) return { digits: trimZeros(kept), point: trimZeros(kept) === "" ? 0 : point };
+	const roundsUp = rest > "5" || (rest === "5" && Number(leading.at(-1) ?? "0") % 2 === 1);
+	if (!roundsUp) return { digits: trimZeros(leading), point: trimZeros(leading) === "" ? 0 : point };
 
-	const next = String(BigInt(kept === "" ? "0" : kept) + 1n).padStart(count, "0");
+	const incremented = String(BigInt(leading === "" ? "0" : leading) + 1n).padStart(count, "0");
 	// A carry, as from 99 to 100, adds a digit and moves the point.
-	return { digits: trimZeros(next), point: point + (next.length - count) };
+	return { digits: trimZeros(incremented), point: point + (incremented.length - count) };
 }
 
 function trimZeros(digits: string): string {
@@ -147,12 +147,12 @@ function formatHex(magnitude: number, precision: number | undefined): string {
 
 	// Thirteen hex digits follow the leading 1. For a lower precision, the mantissa is rounded half to even.
 	if (precision !== undefined && precision < 13) {
-		const dropped = BigInt(4 * (13 - precision));
-		const half = 1n << (dropped - 1n);
-		const rest = mantissa & ((1n << dropped) - 1n);
-		mantissa >>= dropped;
+		const droppedBits = BigInt(4 * (13 - precision));
+		const half = 1n << (droppedBits - 1n);
+		const rest = mantissa & ((1n << droppedBits) - 1n);
+		mantissa >>= droppedBits;
 		if (rest > half || (rest === half && mantissa % 2n === 1n)) mantissa++;
-		mantissa <<= dropped;
+		mantissa <<= droppedBits;
 		// Rounding up may have carried into a new leading bit.
 		if (mantissa >= 1n << 53n) {
 			mantissa >>= 1n;

@@ -20,7 +20,7 @@ export function sprintf(format: string, values: readonly GoValue[]): string {
 		if (percent !== -1) parts.push(formatDirective(state));
 	}
 
-	if (!state.reordered && state.argument < values.length) parts.push(extraArguments(values.slice(state.argument)));
+	if (!state.reordered && state.argument < values.length) parts.push(formatExtraArguments(values.slice(state.argument)));
 	return joinTexts(parts);
 }
 
@@ -36,7 +36,7 @@ type State = {
 	isIndexValid: boolean;
 };
 
-function extraArguments(values: readonly GoValue[]): string {
+function formatExtraArguments(values: readonly GoValue[]): string {
 	const texts = values.map((value) =>
 		value === undefined || value === null ? "<nil>" : `${typeText(value)}=${formatValue(value, "v", plainFlags)}`,
 	);
@@ -53,28 +53,28 @@ function formatDirective(state: State): string {
 	const flags = newFlags();
 	state.isIndexValid = true;
 	readFlags(state, flags);
-	let afterIndex = readIndex(state);
+	let followsIndex = readIndex(state);
 
 	const errors: string[] = [];
 	if (format[state.at] === "*") {
 		if (!takeWidth(state, flags)) errors.push("%!(BADWIDTH)");
-		afterIndex = false;
+		followsIndex = false;
 	} else {
 		flags.width = readDigits(state);
-		if (afterIndex && flags.width !== undefined) state.isIndexValid = false;
+		if (followsIndex && flags.width !== undefined) state.isIndexValid = false;
 	}
 
 	if (format[state.at] === ".") {
 		state.at++;
-		if (afterIndex) state.isIndexValid = false;
-		afterIndex = readIndex(state);
+		if (followsIndex) state.isIndexValid = false;
+		followsIndex = readIndex(state);
 		if (format[state.at] === "*") {
 			if (!takePrecision(state, flags)) errors.push("%!(BADPREC)");
-			afterIndex = false;
+			followsIndex = false;
 		} else flags.precision = readDigits(state) ?? 0;
 	}
 
-	if (!afterIndex) readIndex(state);
+	if (!followsIndex) readIndex(state);
 	const verb = String.fromCodePoint(format.codePointAt(state.at) ?? 0);
 	if (state.at >= format.length) return `${errors.join("")}%!(NOVERB)`;
 	state.at += verb.length;

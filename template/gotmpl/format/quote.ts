@@ -2,7 +2,7 @@ import { isEscapedByte } from "../bytes.ts";
 import { replaceCharacters } from "./replace-characters.ts";
 
 /** Characters whose escape is a single letter. */
-const letters: ReadonlyMap<string, string> = new Map([
+const letterEscapes: ReadonlyMap<string, string> = new Map([
 	["\x07", "\\a"],
 	["\b", "\\b"],
 	["\f", "\\f"],
@@ -59,7 +59,7 @@ export function canBackquote(text: string): boolean {
 
 function escapeCharacter(character: string, ascii: boolean): string {
 	const code = character.codePointAt(0) ?? 0;
-	const letter = letters.get(character);
+	const letter = letterEscapes.get(character);
 	if (letter !== undefined) return letter;
 	if (isPrintable(character) && (!ascii || code < 0x80)) return character;
 

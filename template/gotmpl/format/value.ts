@@ -4,7 +4,7 @@
  * The flags have the same names as in Go's source: `sharp` is `#` and `plus` is `+`, while `sharpV` means `%#v` (Go
  * syntax) and `plusV` means `%+v` (with field names).
  */
-import { elementType, isNilValue, itemsOf, pointee, sortedEntries, structFields } from "../access.ts";
+import { elementType, isNilValue, sliceItems, pointee, sortedEntries, structFields } from "../access.ts";
 import { bytesOfText, textOfBytes } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
@@ -13,7 +13,7 @@ import { formatComplex, formatFloatVerb, formatInteger, formatUnicode } from "./
 import { canBackquote, quote, quoteRune, runeText } from "./quote.ts";
 
 /** The address that is printed for every pointer, function and channel, because our values have no addresses. */
-const address = 0xc000012000;
+const fakeAddress = 0xc000012000;
 
 /** Formats a value as `print` does (`%v`). */
 export function plainText(value: GoValue): string {
@@ -90,10 +90,10 @@ function formatKind(
 					return `&${formatNested(target, verb, flags, { ...context, depth: 1 })}`;
 				}
 			}
-			return formatAddress(isNilValue(value) ? 0 : address, type.text, verb, flags);
+			return formatAddress(isNilValue(value) ? 0 : fakeAddress, type.text, verb, flags);
 		case "func":
 		case "chan":
-			return formatAddress(isNilValue(value) ? 0 : address, type.text, verb, flags);
+			return formatAddress(isNilValue(value) ? 0 : fakeAddress, type.text, verb, flags);
 		case "interface":
 			return undefined;
 		case "int":
@@ -179,15 +179,15 @@ function formatSlice(
 	flags: Readonly<Flags>,
 	context: FormatContext,
 ): string {
-	const items = itemsOf(value);
+	const items = sliceItems(value);
 	const elem = elementType(value);
 	// With a string verb, Go formats a byte slice as text instead of as a list.
 	if (elem === uint8Type && "sqxX".includes(verb)) {
 		return formatString(textOfBytes(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
 	}
 
-	const inside = { ...context, depth: context.depth + 1 };
-	const texts = items.map((item) => formatNested(goValue(elem, item), verb, flags, inside));
+	const elementContext = { ...context, depth: context.depth + 1 };
+	const texts = items.map((item) => formatNested(goValue(elem, item), verb, flags, elementContext));
 	if (!flags.sharpV) return `[${texts.join(" ")}]`;
 
 	const typeName = context.depth === 0 && type === "[]uint8" ? "[]byte" : type;
@@ -195,9 +195,9 @@ function formatSlice(
 }
 
 function formatMap(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
-	const inside = { ...context, depth: context.depth + 1 };
+	const elementContext = { ...context, depth: context.depth + 1 };
 	const texts = sortedEntries(value).map(
-		([key, element]) => `${formatNested(key, verb, flags, inside)}:${formatNested(element, verb, flags, inside)}`,
+		([key, element]) => `${formatNested(key, verb, flags, elementContext)}:${formatNested(element, verb, flags, elementContext)}`,
 	);
 	if (!flags.sharpV) return `map[${texts.join(" ")}]`;
 	return isNilValue(value) ? `${type}(nil)` : `${type}{${texts.join(", ")}}`;
@@ -210,10 +210,10 @@ function formatStruct(
 	flags: Readonly<Flags>,
 	context: FormatContext,
 ): string {
-	const inside = { ...context, depth: context.depth + 1 };
+	const elementContext = { ...context, depth: context.depth + 1 };
 	const named = flags.plusV || flags.sharpV;
 	const texts = structFields(value).map(
-		([name, field]) => `${named ? `${name}:` : ""}${formatNested(field, verb, flags, inside)}`,
+		([name, field]) => `${named ? `${name}:` : ""}${formatNested(field, verb, flags, elementContext)}`,
 	);
 	return flags.sharpV ? `${type}{${texts.join(", ")}}` : `{${texts.join(" ")}}`;
 }
@@ -222,19 +222,19 @@ function formatStruct(
  * Formats the address of a pointer, function or channel, where 0 means nil. With `%v` and `%p`, the `#` flag removes
  * the `0x` prefix instead of adding it, so the flag is inverted.
  */
-function formatAddress(at: number, type: string, verb: string, flags: Readonly<Flags>): string | undefined {
+function formatAddress(pointerAddress: number, type: string, verb: string, flags: Readonly<Flags>): string | undefined {
 	switch (verb) {
 		case "v":
-			if (flags.sharpV) return `(${type})(${at === 0 ? "nil" : `0x${at.toString(16)}`})`;
-			return at === 0 ? pad("<nil>", flags) : formatInteger(at, "x", { ...flags, sharp: !flags.sharp });
+			if (flags.sharpV) return `(${type})(${pointerAddress === 0 ? "nil" : `0x${pointerAddress.toString(16)}`})`;
+			return pointerAddress === 0 ? pad("<nil>", flags) : formatInteger(pointerAddress, "x", { ...flags, sharp: !flags.sharp });
 		case "p":
-			return formatInteger(at, "x", { ...flags, sharp: !flags.sharp });
+			return formatInteger(pointerAddress, "x", { ...flags, sharp: !flags.sharp });
 		case "b":
 		case "o":
 		case "d":
 		case "x":
 		case "X":
-			return formatInteger(at, verb, flags);
+			return formatInteger(pointerAddress, verb, flags);
 		default:
 			return undefined;
 	}

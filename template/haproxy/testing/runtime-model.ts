@@ -22,16 +22,16 @@ export interface Model {
 	uptimeS: number;
 	stopping: boolean;
 	/** If set, `add server` is rejected with this reply. */
-	refusal: string | undefined;
+	addRejection: string | undefined;
 	/**
 	 * The backends with a static algorithm such as `balance source`. In these, servers cannot be added, and a weight can
 	 * only be 0 or the initial one.
 	 */
-	readonly statics: Set<string>;
+	readonly staticBackends: Set<string>;
 	/** All commands that were received, except for `show` commands. */
 	readonly log: string[];
 	/** The lowest number of servers that were receiving requests in any backend, measured after each command. */
-	fewest: number;
+	activeServersMin: number;
 	// Executes a Runtime API command and returns HAProxy's reply.
 	ask(command: string): string;
 }
@@ -56,10 +56,10 @@ export function createModel(version = "2.6.12"): Model {
 		pid: 100,
 		uptimeS: 10,
 		stopping: false,
-		refusal: undefined,
-		statics: new Set(),
+		addRejection: undefined,
+		staticBackends: new Set(),
 		log: [],
-		fewest: Number.POSITIVE_INFINITY,
+		activeServersMin: Number.POSITIVE_INFINITY,
 		ask(line) {
 			const experimental = line.startsWith("experimental-mode on; ");
 			const command = line.replace("experimental-mode on; ", "");
@@ -77,8 +77,8 @@ export function createModel(version = "2.6.12"): Model {
 			model.log.push(command);
 			const reply = applyCommand(command, experimental);
 			for (const servers of model.backends.values()) {
-				model.fewest = Math.min(
-					model.fewest,
+				model.activeServersMin = Math.min(
+					model.activeServersMin,
 					servers.filter((candidate) => candidate.admin === "ready" && candidate.weight > 0).length,
 				);
 			}
@@ -87,9 +87,9 @@ export function createModel(version = "2.6.12"): Model {
 		},
 	};
 
-	function showServersState(only: string | undefined): string {
+	function showServersState(onlyBackend: string | undefined): string {
 		const lines = [...model.backends]
-			.filter(([name]) => only === undefined || name === only)
+			.filter(([name]) => onlyBackend === undefined || name === onlyBackend)
 			.flatMap(([backend, servers]) =>
 				servers.map(
 					({ name, address, port, admin, weight, initialWeight, checks, agent }) =>
@@ -102,7 +102,7 @@ export function createModel(version = "2.6.12"): Model {
 	function applyCommand(command: string, experimental: boolean): string {
 		const match = /^(add|del|set|enable|disable) (server|health|agent) ([^/ ]+)\/(\S+) ?(.*)$/.exec(command);
 		if (match === null) return "Unknown command";
-		const [, verb, what, backend = "", name = "", rest = ""] = match;
+		const [, verb, subject, backend = "", name = "", rest = ""] = match;
 		const servers = model.backends.get(backend);
 		if (servers === undefined) return "No such backend.";
 		const server = servers.find((candidate) => candidate.name === name);
@@ -110,8 +110,8 @@ export function createModel(version = "2.6.12"): Model {
 		if (verb === "add") {
 			if (model.version.startsWith("2.5") && !experimental)
 				return "This command is restricted to experimental mode only.";
-			if (model.refusal !== undefined) return model.refusal;
-			if (model.statics.has(backend)) return "Backend must use a dynamic load balancing to support dynamic servers.";
+			if (model.addRejection !== undefined) return model.addRejection;
+			if (model.staticBackends.has(backend)) return "Backend must use a dynamic load balancing to support dynamic servers.";
 			if (server !== undefined) return "Already exists a server with the same name in backend.";
 
 			const [, address = "", port, weight, options = ""] = /^(\S+):(\d+) weight (\d+)(.*)$/.exec(rest) ?? [];
@@ -139,13 +139,13 @@ export function createModel(version = "2.6.12"): Model {
 			return "Server deleted.";
 		}
 
-		if (what === "health") {
+		if (subject === "health") {
 			if (server.checks === "none") return "Health checks are not configured on this server, cannot enable.";
 			server.checks = "on";
 			return "";
 		}
 
-		if (what === "agent") {
+		if (subject === "agent") {
 			if (server.agent === "none") return "Agent was not configured on this server, cannot enable.";
 			server.agent = verb === "enable" ? "on" : "off";
 			return "";
@@ -155,7 +155,7 @@ export function createModel(version = "2.6.12"): Model {
 		if (key === "state") server.admin = value as ModelServer["admin"];
 		else if (key === "weight") {
 			const weight = Number(value);
-			if (weight !== 0 && weight !== server.initialWeight && model.statics.has(backend))
+			if (weight !== 0 && weight !== server.initialWeight && model.staticBackends.has(backend))
 				return "Backend is using a static LB algorithm and only accepts weights '0%' and '100%'.";
 			server.weight = weight;
 		} else if (key === "addr") {

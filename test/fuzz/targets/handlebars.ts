@@ -20,7 +20,7 @@ const data: Readonly<Record<string, unknown>> = {
 		{ Name: "web", Tags: [] },
 	],
 };
-const pacer = { due: () => false, rest: async () => undefined };
+const pacer = { isSliceOver: () => false, startNextSlice: async () => undefined };
 
 /** Fuzzes Handlebars templates, and renders them. */
 export const target: Target = {

@@ -1,5 +1,5 @@
 import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/parse-replies.ts";
-import { extractStructure, otherServers, parseSections, sectionText } from "../../../template/haproxy/section.ts";
+import { extractStructure, findUnmanagedServers, parseSections, sectionText } from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
 
@@ -27,7 +27,7 @@ export const target: Target = {
 		}
 		parseServerOptions(text);
 		parseSections(text);
-		otherServers(text);
+		findUnmanagedServers(text);
 		const structure = extractStructure(text);
 		if (extractStructure(structure) !== structure) throw new Error("the structure has another structure");
 	},

@@ -1,4 +1,4 @@
-import { compileInSteps, readPolicy } from "../../../agent/security/policy/index.ts";
+import { compileInSteps, parsePolicyInSteps } from "../../../agent/security/policy/index.ts";
 import { readConfig } from "../../../lib/hcl/index.ts";
 import { filesIn, filled } from "../samples.ts";
 import { catchExpected, inPasses, type Target } from "../target.ts";
@@ -23,7 +23,7 @@ export const target: Target = {
 		const text = input.toString();
 		catchExpected(() => inPasses(readConfig(text, "f"), nextPass), isPlaced);
 		nextPass();
-		const policy = catchExpected(() => inPasses(readPolicy(text, "f"), nextPass), isPlaced);
+		const policy = catchExpected(() => inPasses(parsePolicyInSteps(text, "f"), nextPass), isPlaced);
 		if (policy !== undefined) inPasses(compileInSteps([policy], "deny"), nextPass);
 	},
 };

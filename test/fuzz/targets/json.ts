@@ -1,4 +1,4 @@
-import { textInSteps } from "../../../agent/http/handler/body.ts";
+import { decodeTextInSteps } from "../../../agent/http/handler/body.ts";
 import { readExport } from "../../../lib/formats/kv-export.ts";
 import { bodyLimits, encodeJson, findJsonSyntaxError, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
 import { filesIn, filled } from "../samples.ts";
@@ -23,7 +23,7 @@ export const target: Target = {
 		Buffer.alloc(bytesMax, 0xff),
 	],
 	run(input, nextPass) {
-		const text = catchExpected(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		const text = catchExpected(() => inPasses(decodeTextInSteps(input), nextPass), withCode("TEXT_ENCODING"));
 		if (text === undefined) return;
 		nextPass();
 		catchExpected(() => inPasses(parseBody(text), nextPass).value(), withCode("JSON_INVALID"));

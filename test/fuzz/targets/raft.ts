@@ -6,7 +6,7 @@ import {
 	entryHeaderBytes,
 	type LogEntry,
 } from "../../../agent/raft/segment-format.ts";
-import { scanSegmentInParts } from "../../../agent/raft/segment-scan.ts";
+import { scanSegmentWithPauses } from "../../../agent/raft/segment-scan.ts";
 import { decodeRequest, decodeResponse } from "../../../agent/raft/wire/messages.ts";
 import { Reader } from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
@@ -62,7 +62,7 @@ export const target: Target = {
 
 /** Reads a segment, pausing as a server does. Returns undefined if the segment is rejected. */
 async function scanInPasses(file: Buffer, nextPass: () => void, isExpected: (error: Error) => boolean) {
-	return scanSegmentInParts(file, segment, async () => nextPass()).catch((error: Error) => {
+	return scanSegmentWithPauses(file, segment, async () => nextPass()).catch((error: Error) => {
 		if (!isExpected(error)) throw error;
 		return undefined;
 	});

@@ -1,4 +1,4 @@
-import { textInSteps } from "../../../agent/http/handler/body.ts";
+import { decodeTextInSteps } from "../../../agent/http/handler/body.ts";
 import { parseTxn } from "../../../agent/http/routes/kv/txn-operations.ts";
 import { parseDeregistration, parseRegistration } from "../../../agent/registration/catalog-registration.ts";
 import { parseServiceRegistration, parseServiceRegistrations } from "../../../agent/registration/service-bodies.ts";
@@ -46,7 +46,7 @@ export const target: Target = {
 		yield JSON.stringify(Array.from({ length: 1000 }, (_, number) => service(number)));
 	},
 	run(input, nextPass) {
-		const text = catchExpected(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		const text = catchExpected(() => inPasses(decodeTextInSteps(input), nextPass), withCode("TEXT_ENCODING"));
 		if (text === undefined) return;
 		nextPass();
 

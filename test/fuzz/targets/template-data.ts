@@ -49,7 +49,7 @@ export const target: Target = {
 		nextPass();
 		const { result } = await template.recorder.render(
 			() => ({ value }),
-			() => template.render(null, { due: () => false, rest: async () => undefined }),
+			() => template.render(null, { isSliceOver: () => false, startNextSlice: async () => undefined }),
 		);
 		if ("failed" in result && !/error calling parse(?:JSON|YAML): /.test(result.failed.message)) throw result.failed;
 	},

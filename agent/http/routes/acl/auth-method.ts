@@ -1,6 +1,6 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { authMethodInput, authMethodJson, listedAuthMethodJson } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
@@ -43,19 +43,19 @@ export const aclAuthMethodRoutes: readonly Route[] = [
 const encodeMethod = elementEncoder(listedAuthMethodJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.authMethods(readOptions(request));
-	return jsonList(response.value, encodeMethod, { headers: indexHeaders(response) });
+	const result = await acl.authMethods(readOptions(request));
+	return jsonList(result.value, encodeMethod, { headers: indexHeaders(result) });
 }
 
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
+	const result = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
 	// Consul sends no index with this 404.
-	return response.value === undefined ? empty(404) : json(authMethodJson.shape(response.value), indexHeaders(response));
+	return result.value === undefined ? empty(404) : json(authMethodJson.shape(result.value), indexHeaders(result));
 }
 
 /** Creates an auth method, or replaces the one with this name. */
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("AuthMethod decoding failed", jsonBody(request), authMethodInput);
+	const fields = decodeBodyWithPrefix("AuthMethod decoding failed", jsonBody(request), authMethodInput);
 	const { item } = request;
 	const { name } = fields;
 	if (item !== "" && name !== "" && name !== item) {

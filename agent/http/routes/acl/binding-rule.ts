@@ -1,6 +1,6 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { bindingRuleInput, bindingRuleJson } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
@@ -42,20 +42,20 @@ const encodeRule = elementEncoder(bindingRuleJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const authMethod = request.query.first("authmethod") ?? "";
-	const response = await acl.bindingRules(authMethod === "" ? {} : { authMethod }, readOptions(request));
-	return jsonList(response.value, encodeRule, { headers: indexHeaders(response) });
+	const result = await acl.bindingRules(authMethod === "" ? {} : { authMethod }, readOptions(request));
+	return jsonList(result.value, encodeRule, { headers: indexHeaders(result) });
 }
 
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.bindingRule(requiredItem(request, itemName), readOptions(request));
+	const result = await acl.bindingRule(requiredItem(request, itemName), readOptions(request));
 	// Consul sends no index with this 404.
-	return response.value === undefined
+	return result.value === undefined
 		? empty(404)
-		: json(bindingRuleJson.shape(response.value), indexHeaders(response));
+		: json(bindingRuleJson.shape(result.value), indexHeaders(result));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("BindingRule decoding failed", jsonBody(request), bindingRuleInput);
+	const fields = decodeBodyWithPrefix("BindingRule decoding failed", jsonBody(request), bindingRuleInput);
 	const { item: id } = request;
 	if (fields.id !== "" && fields.id !== id) throw badRequest("BindingRule ID in URL and payload do not match");
 	return json(bindingRuleJson.shape(await acl.setBindingRule({ ...fields, id }, writeOptions(request))));

@@ -21,12 +21,12 @@ export interface ExplainedRequest {
 
 export interface DryRunResult {
 	/** The permissions that the request needs but the token does not have. */
-	readonly refused: readonly Need[];
+	readonly missing: readonly Need[];
 	/**
 	 * All other permission checks. A denial among these does not fail the request, but only removes entries from its
 	 * response.
 	 */
-	readonly asked: readonly PermissionChecks[];
+	readonly checks: readonly PermissionChecks[];
 	/** The error if the request fails for a reason other than permissions; undefined if it succeeds. */
 	readonly otherError: string | undefined;
 }
@@ -48,7 +48,7 @@ export type Visibility = "all" | "own" | "anonymous";
  * written.
  */
 export async function dryRunRequest(
-	given: ExplainedRequest,
+	explained: ExplainedRequest,
 	routes: readonly Route[],
 	{
 		request,
@@ -62,9 +62,9 @@ export async function dryRunRequest(
 		readonly visibility: Visibility;
 	},
 ): Promise<DryRunResult> {
-	const recorder = new PermissionRecorder(caller.permissions, { records: visibility !== "anonymous" });
+	const recorder = new PermissionRecorder(caller.permissions, { recordsAll: visibility !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
-	const { operation, path, item, search } = findOperation(given, routes);
+	const { operation, path, item, search } = findOperation(explained, routes);
 	// Only a server can provide read-only endpoints, so a client agent explains only requests that use no endpoints.
 	assert(
 		endpoints !== undefined || !usesEndpoints(operation),
@@ -78,20 +78,20 @@ export async function dryRunRequest(
 		);
 
 	const query = parseQueryString(search);
-	if (query === undefined) throw badRequest(`the query string of ${given.url} is invalid`);
+	if (query === undefined) throw badRequest(`the query string of ${explained.url} is invalid`);
 
 	const dryRequest: ApiRequest = {
 		item,
 		query,
-		url: given.url,
+		url: explained.url,
 		headers: {},
-		body: new TextEncoder().encode(given.body),
+		body: new TextEncoder().encode(explained.body),
 		bodyStream: emptyStream(),
 		clientAddress: () => request.clientAddress(),
 		connectionAddress: () => request.connectionAddress(),
 		token: request.token,
-		ownToken: request.ownToken,
-		checkAgain: async () => undefined,
+		explicitToken: request.explicitToken,
+		reauthorize: async () => undefined,
 		caller: { accessorId: caller.accessorId, permissions: recorder },
 		authorizer: recorder,
 		readLimits: request.readLimits,
@@ -107,36 +107,36 @@ export async function dryRunRequest(
 		reload: rejectWrite,
 	};
 
-	const attempt = () => run(operation, dryRequest, dryContext);
-	if (visibility === "anonymous") return runOnce(recorder, attempt);
-	const result = await runUntilAllowed(recorder, attempt, isTransaction);
-	if (visibility === "all" || result.refused.length === 0) return result;
+	const runAttempt = () => runOperation(operation, dryRequest, dryContext);
+	if (visibility === "anonymous") return runOnce(recorder, runAttempt);
+	const result = await runUntilAllowed(recorder, runAttempt, isTransaction);
+	if (visibility === "all" || result.missing.length === 0) return result;
 
 	// The caller lacks `acl:read`, so remove the names that it must not learn. A real request would reveal only its first
 	// denial. Later denials, and all denials in a transaction, can involve hidden data, so they are reported only if the
 	// name occurs in the request itself or is the agent's node name.
-	const knownText = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
+	const knownText = [context.config.nodeName, path, decodePercent(search) ?? "", explained.body].join("\n");
 	const isKnown = (name: string) => knownText.includes(name) || knownText.includes(JSON.stringify(name));
 	return {
-		refused: result.refused.filter(({ name }, at) => (at === 0 && !isTransaction) || isKnown(name)),
-		asked: result.asked.map((each) => ({
+		missing: result.missing.filter(({ name }, at) => (at === 0 && !isTransaction) || isKnown(name)),
+		checks: result.checks.map((each) => ({
 			...each,
-			shown: new Set([...each.shown].filter(isKnown)),
-			hidden: new Set(),
+			allowed: new Set([...each.allowed].filter(isKnown)),
+			denied: new Set(),
 		})),
 		otherError: undefined,
 	};
 }
 
 /** Runs the request once. Like a real request, it stops at the first denial. */
-async function runOnce(recorder: PermissionRecorder, attempt: () => Promise<void>): Promise<DryRunResult> {
+async function runOnce(recorder: PermissionRecorder, runAttempt: () => Promise<void>): Promise<DryRunResult> {
 	try {
-		await attempt();
-		return { refused: [], asked: [], otherError: undefined };
+		await runAttempt();
+		return { missing: [], checks: [], otherError: undefined };
 	} catch (error) {
 		const need = errorCode(error) === "PERMISSION_DENIED" ? recorder.grantLast() : undefined;
-		if (need === undefined) return { refused: [], asked: [], otherError: describeOtherError(error) };
-		return { refused: [need], asked: [], otherError: undefined };
+		if (need === undefined) return { missing: [], checks: [], otherError: describeOtherError(error) };
+		return { missing: [need], checks: [], otherError: undefined };
 	}
 }
 
@@ -146,34 +146,34 @@ async function runOnce(recorder: PermissionRecorder, attempt: () => Promise<void
  */
 async function runUntilAllowed(
 	recorder: PermissionRecorder,
-	attempt: () => Promise<void>,
+	runAttempt: () => Promise<void>,
 	reportsDenials: boolean,
 ): Promise<DryRunResult> {
-	const refused: Need[] = [];
+	const missing: Need[] = [];
 	for (;;) {
 		recorder.restart();
-		const error = await attempt().then(
+		const error = await runAttempt().then(
 			() => undefined,
 			(thrown: unknown) => thrown,
 		);
 
 		const isDenied = errorCode(error) === "PERMISSION_DENIED";
-		const need = isDenied && refused.length < denialsMax ? recorder.grantLast() : undefined;
+		const need = isDenied && missing.length < denialsMax ? recorder.grantLast() : undefined;
 		if (need === undefined) {
 			// In a transaction, each denied check fails an operation, so move those checks to the missing permissions.
-			const checks = recorder.asked();
-			const denied = reportsDenials
-				? checks.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
+			const checks = recorder.checks();
+			const deniedOperations = reportsDenials
+				? checks.flatMap(({ permission, denied }) => [...denied].map((name) => ({ permission, name })))
 				: [];
-			const others = denied.length === 0 ? checks : checks.map((each) => ({ ...each, hidden: new Set<string>() }));
-			return { refused: [...refused, ...denied], asked: others, otherError: describeOtherError(error) };
+			const otherChecks = deniedOperations.length === 0 ? checks : checks.map((each) => ({ ...each, denied: new Set<string>() }));
+			return { missing: [...missing, ...deniedOperations], checks: otherChecks, otherError: describeOtherError(error) };
 		}
 
-		refused.push(need);
+		missing.push(need);
 	}
 }
 
-async function run(operation: Operation, request: ApiRequest, context: Context): Promise<void> {
+async function runOperation(operation: Operation, request: ApiRequest, context: Context): Promise<void> {
 	const { permission } = operation;
 	if (typeof permission !== "string") {
 		const name = permission.of(request, context);
@@ -201,12 +201,12 @@ function describeOtherError(error: unknown): string | undefined {
 }
 
 /** Returns whether a request needs the datacenter's state. Fails with 400 if the request matches no route. */
-export function needsServer(given: ExplainedRequest, routes: readonly Route[]): boolean {
-	return usesEndpoints(findOperation(given, routes).operation);
+export function needsServer(explained: ExplainedRequest, routes: readonly Route[]): boolean {
+	return usesEndpoints(findOperation(explained, routes).operation);
 }
 
-function usesEndpoints({ asks = [] }: Operation): boolean {
-	return asks.length > 0;
+function usesEndpoints({ calls = [] }: Operation): boolean {
+	return calls.length > 0;
 }
 
 /** Finds the operation that handles a request. Fails with 400 if there is no such operation. */

@@ -12,15 +12,15 @@ import {
 	compileInSteps,
 	type DefaultPolicy,
 	explainNeeds,
-	hasName,
+	isNamedPermission,
 	type NamedNeed,
 	type Need,
-	nameOfPermission,
+	formatPermission,
 	type Policy,
 	permissionNames,
-	readPolicy,
+	parsePolicyInSteps,
 } from "../../../security/policy/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
@@ -37,7 +37,7 @@ const explainBody = objectOf({
 	Permissions: listOf(objectOf({ Permission: text, Name: text })),
 });
 
-type Question = ReturnType<typeof explainBody>;
+type ExplainBody = ReturnType<typeof explainBody>;
 
 /** Maximum number of hidden names in a response. */
 const hiddenNamesMax = 20;
@@ -71,25 +71,25 @@ async function explain(
 		throw badRequest(`this agent can only explain requests to its own datacenter; use an agent in ${datacenter}`);
 	}
 
-	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
-	const isRequest = (question.Path ?? "") !== "";
+	const body = decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), explainBody);
+	const isRequest = (body.Path ?? "") !== "";
 	// `forwardToServer` is defined only on a client agent, which cannot dry-run requests that need the datacenter's
 	// state.
-	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
-	if (askServer !== undefined && needsServer(toExplainedRequest(question), routes)) {
+	const forwardToServer = isRequest ? explainAtServer(context.endpoints) : undefined;
+	if (forwardToServer !== undefined && needsServer(toExplainedRequest(body), routes)) {
 		const forwarded = { node: context.config.nodeName, token: request.token, body: bodyText(jsonBody(request)) };
-		return json(JSON.parse(await askServer(forwarded, request.signal())));
+		return json(JSON.parse(await forwardToServer(forwarded, request.signal())));
 	}
 
-	const accessorId = question.AccessorID || undefined;
+	const accessorId = body.AccessorID || undefined;
 	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
 	if (expanded === undefined) throw aclNotFound();
 
 	const policies = await inSlices(parsePolicies(expanded, context.config.datacenter), context.clock);
 	// On a client agent, the request is one that the agent handles itself, so its default policy applies rather than the
 	// servers'.
-	const configured = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
-	const defaultPolicy: DefaultPolicy = configured === "allow" ? "allow" : "deny";
+	const configuredPolicy = forwardToServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
+	const defaultPolicy: DefaultPolicy = configuredPolicy === "allow" ? "allow" : "deny";
 	const permissions = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
 	const caller = { accessorId: expanded.token.accessorId, permissions };
 
@@ -101,38 +101,38 @@ async function explain(
 	const visibility = showsNames ? "all" : restrictedVisibility;
 
 	const result = isRequest
-		? await dryRunRequest(toExplainedRequest(question), routes, { request, context, caller, visibility })
-		: { refused: parseNeeds(question), asked: [], otherError: undefined };
-	const needs = [...result.refused, ...decidingNeeds(result)].map(withName);
+		? await dryRunRequest(toExplainedRequest(body), routes, { request, context, caller, visibility })
+		: { missing: parseNeeds(body), checks: [], otherError: undefined };
+	const needs = [...result.missing, ...singleNameNeeds(result)].map(withPermissionName);
 
 	return json({
 		...(isRequest && visibility === "anonymous" ? { Partial: true } : {}),
 		...explainNeeds(policies, defaultPolicy, needs),
-		...(isRequest ? { Lists: result.asked.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
+		...(isRequest ? { Lists: result.checks.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
 		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
 	});
 }
 
-function toExplainedRequest({ Method: method = "GET", Path: url = "", Body: body = "" }: Question) {
+function toExplainedRequest({ Method: method = "GET", Path: url = "", Body: body = "" }: ExplainBody) {
 	return { method: method.toUpperCase(), url: url.replace(/^https?:\/\/[^/]*/i, ""), body };
 }
 
-function parseNeeds({ Permissions: given = [] }: Question): readonly Need[] {
-	if (given.length === 0) throw badRequest("nothing to explain: specify Method and Path, or Permissions");
-	return given.map(({ Permission: word = "", Name: name = "" }) => {
-		const permission = permissionNames.get(word);
+function parseNeeds({ Permissions: requested = [] }: ExplainBody): readonly Need[] {
+	if (requested.length === 0) throw badRequest("nothing to explain: specify Method and Path, or Permissions");
+	return requested.map(({ Permission: permissionName = "", Name: name = "" }) => {
+		const permission = permissionNames.get(permissionName);
 		if (permission === undefined)
-			throw badRequest(`${JSON.stringify(word)} is not a valid permission; expected one such as key:write`);
-		return { permission, name: hasName(permission) ? name : "" };
+			throw badRequest(`${JSON.stringify(permissionName)} is not a valid permission; expected one such as key:write`);
+		return { permission, name: isNamedPermission(permission) ? name : "" };
 	});
 }
 
 /** Parses the policies that apply in this datacenter, and gives them human-readable names. */
 function* parsePolicies({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
-	const valid = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
+	const applicable = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
 	const parsed: Policy[] = [];
-	for (const policy of valid) parsed.push(yield* readPolicy(policy.rules, displayName(policy)));
+	for (const policy of applicable) parsed.push(yield* parsePolicyInSteps(policy.rules, displayName(policy)));
 	return parsed;
 }
 
@@ -150,26 +150,26 @@ function displayName({ name, description }: AclPolicyRecord): string {
  * Returns the granted permissions that were checked for a single name. Permissions that were checked for several names
  * are reported as lists.
  */
-function decidingNeeds({ asked }: DryRunResult): readonly Need[] {
-	return asked
+function singleNameNeeds({ checks }: DryRunResult): readonly Need[] {
+	return checks
 		.filter((each) => !isList(each))
-		.flatMap(({ permission, shown }) => [...shown].map((name) => ({ permission, name })));
+		.flatMap(({ permission, allowed }) => [...allowed].map((name) => ({ permission, name })));
 }
 
 /** Returns whether a permission was used to filter a list, judging by whether it hid a name or allowed several. */
-function isList({ shown, hidden }: PermissionChecks): boolean {
-	return hidden.size > 0 || shown.size > 1;
+function isList({ allowed, denied }: PermissionChecks): boolean {
+	return denied.size > 0 || allowed.size > 1;
 }
 
-function listJson({ permission, shown, hidden }: PermissionChecks, showsNames: boolean) {
+function listJson({ permission, allowed, denied }: PermissionChecks, showsNames: boolean) {
 	return {
-		Permission: nameOfPermission(permission),
-		Shown: shown.size,
-		Hidden: hidden.size,
-		...(showsNames ? { HiddenNames: [...hidden].filter((name) => name !== "").slice(0, hiddenNamesMax) } : {}),
+		Permission: formatPermission(permission),
+		Shown: allowed.size,
+		Hidden: denied.size,
+		...(showsNames ? { HiddenNames: [...denied].filter((name) => name !== "").slice(0, hiddenNamesMax) } : {}),
 	};
 }
 
-function withName(need: Need): NamedNeed {
-	return { ...need, permissionName: nameOfPermission(need.permission) };
+function withPermissionName(need: Need): NamedNeed {
+	return { ...need, permissionName: formatPermission(need.permission) };
 }

@@ -17,15 +17,15 @@ export function aclOperation(
 ): Operation {
 	return {
 		permission: "guarded",
-		asks: [methods].flat().map((method) => `acl.${method}` as const),
+		calls: [methods].flat().map((method) => `acl.${method}` as const),
 		handle: (request, context) => handle(request, context, requireAclEndpoints(context)),
 		body,
 	};
 }
 
 /** Returns the last part of the path. Fails with 400 if it is missing; `itemName` describes it in the error message. */
-export function requiredItem({ item }: ApiRequest, what: string): string {
-	if (item === "") throw badRequest(`Missing ${what}`);
+export function requiredItem({ item }: ApiRequest, itemName: string): string {
+	if (item === "") throw badRequest(`Missing ${itemName}`);
 	return item;
 }
 

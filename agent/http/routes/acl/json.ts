@@ -6,7 +6,7 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
-import { policyJson, roleJson, type Struct, timeText, tokenJson } from "../../../structs/index.ts";
+import { policyJson, roleJson, type Struct, formatRfc3339, tokenJson } from "../../../structs/index.ts";
 
 export function tokenToJson(token: AclToken): Struct {
 	return tokenJson.shape(tokenMessage(token));
@@ -39,8 +39,8 @@ export function replicationJson(status: AclReplicationStatus): Struct {
 		ReplicatedIndex: status.replicatedIndex,
 		ReplicatedRoleIndex: status.replicatedRoleIndex,
 		ReplicatedTokenIndex: status.replicatedTokenIndex,
-		LastSuccess: timeText(status.lastSuccessMs),
-		LastError: timeText(status.lastErrorMs),
+		LastSuccess: formatRfc3339(status.lastSuccessMs),
+		LastError: formatRfc3339(status.lastErrorMs),
 		LastErrorMessage: status.lastError,
 	};
 }

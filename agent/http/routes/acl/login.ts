@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../../../../lib/errors.ts";
 import { mapOf, objectOf, text } from "../../../../lib/json/index.ts";
 import type { AclEndpoints } from "../../../endpoints/index.ts";
-import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, isBlank, jsonBody } from "../../handler/body.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
@@ -38,7 +38,7 @@ export const aclLoginRoutes: readonly Route[] = [
 /** Creates the first token. `ID` repeats the secret under the field name that Consul used before 1.4. */
 async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const body = jsonBody(request);
-	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
+	const fields = isBlank(body) ? {} : decodeBodyWithPrefix("Request decode failed", body, bootstrapBody);
 	const token = await acl.bootstrap(fields.BootstrapSecret ?? "", writeOptions(request));
 	return json({ ID: token.secretId, ...tokenToJson(token) });
 }
@@ -56,7 +56,7 @@ const failurePauseMs = 1_000;
 
 async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEndpoints): Promise<Reply> {
 	const address = request.connectionAddress();
-	const fields = decodeBodyOr("Failed to decode request body", jsonBody(request), loginBody);
+	const fields = decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), loginBody);
 	const credential = {
 		authMethod: fields.AuthMethod ?? "",
 		bearerToken: fields.BearerToken ?? "",
@@ -68,7 +68,7 @@ async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEn
 	} catch (error) {
 		// A login that failed because the servers are unavailable does not count towards the client's limit.
 		const isTemporary = error instanceof DiscoError && (error.retryable || error.code === "NO_LEADER");
-		if (isTemporary || logins.allows(address, failuresPerSecondMax)) throw error;
+		if (isTemporary || logins.tryAcquire(address, failuresPerSecondMax)) throw error;
 
 		await new Promise<void>((resolve) => clock.after(failurePauseMs, resolve));
 		const text = `more than ${failuresPerSecondMax} logins from ${address} failed within one second: ${errorMessage(error)}`;

@@ -2,7 +2,7 @@ import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
 import { type AclPolicyRecord, policyMessage } from "../../../endpoints/index.ts";
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { listedPolicyJson, policyInput, policyJson } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../../handler/reply.ts";
@@ -50,18 +50,18 @@ export const aclPolicyRoutes: readonly Route[] = [
 const encodePolicy = elementEncoder((policy: AclPolicyRecord) => listedPolicyJson.shape(policyMessage(policy)));
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await withPolicyHashes(acl).policies(readOptions(request));
-	return jsonList(response.value, encodePolicy, { headers: indexHeaders(response) });
+	const result = await withPolicyHashes(acl).policies(readOptions(request));
+	return jsonList(result.value, encodePolicy, { headers: indexHeaders(result) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const response = await withPolicyHashes(acl).policy(reference, readOptions(request));
-	if (response.value === undefined) throw aclNotFound();
-	return json(policyJson.shape(policyMessage(response.value)), indexHeaders(response));
+	const result = await withPolicyHashes(acl).policy(reference, readOptions(request));
+	if (result.value === undefined) throw aclNotFound();
+	return json(policyJson.shape(policyMessage(result.value)), indexHeaders(result));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Policy decoding failed", jsonBody(request), policyInput);
+	const fields = decodeBodyWithPrefix("Policy decoding failed", jsonBody(request), policyInput);
 	const { item: id } = request;
 	if (id === "" && fields.id !== "") throw badRequest("Cannot specify the ID when creating a new policy");
 	if (fields.id !== "" && fields.id !== id) throw badRequest("Policy ID in URL and payload do not match");

@@ -7,24 +7,24 @@ const namesMax = 10_000;
 /** The names for which a request checked one permission, split into allowed and denied names. */
 export interface PermissionChecks {
 	readonly permission: Need["permission"];
-	readonly shown: ReadonlySet<string>;
-	readonly hidden: ReadonlySet<string>;
+	readonly allowed: ReadonlySet<string>;
+	readonly denied: ReadonlySet<string>;
 }
 
 /** An authorizer that delegates to a token's permissions and records every check. */
 export class PermissionRecorder implements Authorizer {
 	readonly #permissions: Authorizer;
-	readonly #asked = new Map<string, { permission: Need["permission"]; shown: Set<string>; hidden: Set<string> }>();
+	readonly #checksByPermission = new Map<string, { permission: Need["permission"]; allowed: Set<string>; denied: Set<string> }>();
 	/** Checks that were denied in an earlier run. They now pass, so that the request continues to its next check. */
 	readonly #granted = new Set<string>();
-	#last: Need | undefined;
+	#lastCheck: Need | undefined;
 
-	readonly #records: boolean;
+	readonly #recordsAll: boolean;
 
 	/** If `recordsAll` is false, only the last check is remembered. */
-	constructor(permissions: Authorizer, { records } = { records: true }) {
+	constructor(permissions: Authorizer, { recordsAll } = { recordsAll: true }) {
 		this.#permissions = permissions;
-		this.#records = records;
+		this.#recordsAll = recordsAll;
 	}
 
 	allows(permission: Permission, name: string): boolean {
@@ -40,41 +40,41 @@ export class PermissionRecorder implements Authorizer {
 	 * is then the one that failed. Returns undefined if there was no check, or if it has already been granted.
 	 */
 	grantLast(): Need | undefined {
-		const need = this.#last;
+		const need = this.#lastCheck;
 		if (need === undefined || this.#granted.has(needKey(need))) return undefined;
 		this.#granted.add(needKey(need));
 		return need;
 	}
 
 	/** Returns the checks of the last run, except those that `grantLast` returned. */
-	asked(): readonly PermissionChecks[] {
-		return [...this.#asked.values()];
+	checks(): readonly PermissionChecks[] {
+		return [...this.#checksByPermission.values()];
 	}
 
 	/** Clears the recorded checks before the request runs again. */
 	restart(): void {
-		this.#asked.clear();
-		this.#last = undefined;
+		this.#checksByPermission.clear();
+		this.#lastCheck = undefined;
 	}
 
 	#check(need: Need, decide: () => boolean): boolean {
-		this.#last = need;
+		this.#lastCheck = need;
 		if (this.#granted.has(needKey(need))) return true;
 
 		const isAllowed = decide();
-		if (!this.#records) return isAllowed;
+		if (!this.#recordsAll) return isAllowed;
 
 		const key = JSON.stringify(need.permission);
-		const asked = this.#asked.get(key) ?? { permission: need.permission, shown: new Set(), hidden: new Set() };
-		this.#asked.set(key, asked);
-		if (asked.shown.size + asked.hidden.size >= namesMax) {
+		const checks = this.#checksByPermission.get(key) ?? { permission: need.permission, allowed: new Set(), denied: new Set() };
+		this.#checksByPermission.set(key, checks);
+		if (checks.allowed.size + checks.denied.size >= namesMax) {
 			throw new DiscoError(
 				"ACL_EXPLAIN_TOO_LARGE",
 				`the request needs permission for more than ${namesMax} names; explain just one of them, for example key:read NAME`,
 			);
 		}
 
-		(isAllowed ? asked.shown : asked.hidden).add(need.name);
+		(isAllowed ? checks.allowed : checks.denied).add(need.name);
 		return isAllowed;
 	}
 }

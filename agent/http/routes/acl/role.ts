@@ -1,7 +1,7 @@
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
-import { type AclRole, requestedRole, roleMessage } from "../../../endpoints/index.ts";
+import { type AclRole, toRoleInput, roleMessage } from "../../../endpoints/index.ts";
 import { roleInput, roleJson, type Struct } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
@@ -52,21 +52,21 @@ const encodeRole = elementEncoder(roleToJson);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const policy = request.query.first("policy") ?? "";
-	const response = await acl.roles(policy === "" ? {} : { policy }, readOptions(request));
-	return jsonList(response.value, encodeRole, { headers: indexHeaders(response) });
+	const result = await acl.roles(policy === "" ? {} : { policy }, readOptions(request));
+	return jsonList(result.value, encodeRole, { headers: indexHeaders(result) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const response = await acl.role(reference, readOptions(request));
+	const result = await acl.role(reference, readOptions(request));
 	// Consul sends no index with this 404.
-	return response.value === undefined ? empty(404) : json(roleToJson(response.value), indexHeaders(response));
+	return result.value === undefined ? empty(404) : json(roleToJson(result.value), indexHeaders(result));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleInput);
+	const fields = decodeBodyWithPrefix("Role decoding failed", jsonBody(request), roleInput);
 	const { item: id } = request;
 	if (fields.id !== "" && fields.id !== id) throw badRequest("Role ID in URL and payload do not match");
-	return json(roleToJson(await acl.setRole(requestedRole({ ...fields, id }), writeOptions(request))));
+	return json(roleToJson(await acl.setRole(toRoleInput({ ...fields, id }), writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,6 +1,6 @@
 import { type Encodable, objectOf, text } from "../../../../lib/json/index.ts";
 import { type PolicyTemplate, policyHash, policyTemplates } from "../../../security/policy/index.ts";
-import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, isBlank, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { empty, json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../../handler/route.ts";
@@ -20,12 +20,12 @@ export const aclTemplatedPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/templated-policies",
 		about: { GET: { summary: "List templated policies, keyed by name" } },
-		methods: { GET: operation(list) },
+		methods: { GET: aclReadOperation(list) },
 	},
 	{
 		path: "/v1/acl/templated-policy/name/",
 		about: { GET: { summary: "Read a templated policy", item: "templated_policy" } },
-		methods: { GET: operation(read) },
+		methods: { GET: aclReadOperation(read) },
 	},
 	{
 		path: "/v1/acl/templated-policy/preview/",
@@ -35,11 +35,11 @@ export const aclTemplatedPolicyRoutes: readonly Route[] = [
 				item: "templated_policy",
 			},
 		},
-		methods: { POST: { ...operation(preview), body: variablesBody } },
+		methods: { POST: { ...aclReadOperation(preview), body: variablesBody } },
 	},
 ];
 
-function operation(handle: (request: ApiRequest) => Reply): Operation {
+function aclReadOperation(handle: (request: ApiRequest) => Reply): Operation {
 	return {
 		permission: { resource: "acl", access: "read", of: () => "" },
 		handle: (request, context: Context) => {
@@ -65,7 +65,7 @@ function preview(request: ApiRequest): Reply {
 	if (template === undefined) throw badRequest(`templated policy ${JSON.stringify(request.item)} does not exist`);
 
 	const body = jsonBody(request);
-	const variables = isBlank(body) ? {} : decodeBodyOr("Failed to decode request body", body, variablesBody);
+	const variables = isBlank(body) ? {} : decodeBodyWithPrefix("Failed to decode request body", body, variablesBody);
 	const name = variables.Name ?? "";
 	if (template.needsName && name === "")
 		throw badRequest(`templated policy ${template.name} requires the variable Name`);

@@ -1,9 +1,9 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
-import { requestedToken } from "../../../endpoints/index.ts";
+import { toTokenInput } from "../../../endpoints/index.ts";
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { tokenInput } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import type { Query } from "../../handler/query-string.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
@@ -57,15 +57,15 @@ export const aclTokenRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/token/self",
 		about: { GET: { summary: "Read the caller's own token", query: ["blocking"] } },
-		methods: { GET: aclOperation("ownToken", readOwn) },
+		methods: { GET: aclOperation("ownToken", readSelf) },
 	},
 ];
 
 const encodeToken = elementEncoder(tokenToJson);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.tokens(parseTokenFilter(request.query), readOptions(request));
-	return jsonList(response.value, encodeToken, { headers: indexHeaders(response) });
+	const result = await acl.tokens(parseTokenFilter(request.query), readOptions(request));
+	return jsonList(result.value, encodeToken, { headers: indexHeaders(result) });
 }
 
 function parseTokenFilter(query: Query): AclTokenFilter {
@@ -87,25 +87,25 @@ async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints)
 	const id = requiredItem(request, "token ID");
 
 	if (request.query.has("expanded")) {
-		const response = await withPolicyHashes(acl).expandedToken(id, readOptions(request));
-		if (response.value === undefined) throw aclNotFound();
-		return json(expandedTokenJson(response.value, config.nodeName), indexHeaders(response));
+		const result = await withPolicyHashes(acl).expandedToken(id, readOptions(request));
+		if (result.value === undefined) throw aclNotFound();
+		return json(expandedTokenJson(result.value, config.nodeName), indexHeaders(result));
 	}
 
-	const response = await acl.token(id, readOptions(request));
-	if (response.value === undefined) throw aclNotFound();
-	return json(tokenToJson(response.value), indexHeaders(response));
+	const result = await acl.token(id, readOptions(request));
+	if (result.value === undefined) throw aclNotFound();
+	return json(tokenToJson(result.value), indexHeaders(result));
 }
 
 /** Returns the caller's own token. Consul ignores `?expanded` here. */
-async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.ownToken(readOptions(request));
-	if (response.value === undefined) throw aclNotFound();
-	return json(tokenToJson(response.value), indexHeaders(response));
+async function readSelf(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const result = await acl.ownToken(readOptions(request));
+	if (result.value === undefined) throw aclNotFound();
+	return json(tokenToJson(result.value), indexHeaders(result));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const { rules = "", ...fields } = decodeBodyOr("Token decoding failed", jsonBody(request), tokenInput);
+	const { rules = "", ...fields } = decodeBodyWithPrefix("Token decoding failed", jsonBody(request), tokenInput);
 	const { item: id } = request;
 	const accessorId = fields.accessorId ?? "";
 	if (id !== "" && accessorId !== "" && accessorId !== id) {
@@ -114,12 +114,12 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 
 	const isNew = id === "";
 	if (rules !== "") throw new DiscoError("ACL_INVALID", "Rules cannot be specified for this token");
-	const token = requestedToken({ ...fields, accessorId: isNew ? accessorId : id });
+	const token = toTokenInput({ ...fields, accessorId: isNew ? accessorId : id });
 	return json(tokenToJson(await acl.setToken(token, isNew, writeOptions(request))));
 }
 
 async function clone(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenInput);
+	const fields = decodeBodyWithPrefix("Token decoding failed", jsonBody(request), tokenInput);
 	const id = request.item.slice(0, -cloneSuffix.length);
 	return json(tokenToJson(await acl.cloneToken(id, fields.description ?? "", writeOptions(request))));
 }

@@ -13,17 +13,17 @@ import { empty, json, jsonMembers, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { filterReadable } from "./readable-entries.ts";
 
-const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
+const agentNodeName = (_request: ApiRequest, { config }: Context) => config.nodeName;
 
 /**
  * The permission to read this agent's status, which `disco status` needs. The token that `disco cluster join` stored
  * for the CLI on this machine is exempt: `of` returns undefined for it.
  */
-export const readsOwnAgent = {
+export const agentReadPermission = {
 	resource: "agent",
 	access: "read",
-	of: ({ ownToken }: ApiRequest, { config }: Context) =>
-		config.isMachineToken?.(ownToken) === true ? undefined : config.nodeName,
+	of: ({ explicitToken }: ApiRequest, { config }: Context) =>
+		config.isMachineToken?.(explicitToken) === true ? undefined : config.nodeName,
 } as const;
 
 /**
@@ -36,7 +36,7 @@ export const agentRoutes: readonly Route[] = [
 		about: { GET: { summary: "Read the agent's configuration, statistics and member entry" } },
 		methods: {
 			GET: {
-				permission: readsOwnAgent,
+				permission: agentReadPermission,
 				handle: (_request, context) => json(context.self() as Encodable),
 			},
 		},
@@ -59,14 +59,14 @@ export const agentRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/maintenance",
 		about: { PUT: { summary: "Enable or disable maintenance mode for the node", query: ["enable", "reason"] } },
-		methods: { PUT: { permission: "filtered", handle: maintenance } },
+		methods: { PUT: { permission: "filtered", handle: setMaintenance } },
 	},
 	{
 		path: "/v1/agent/reload",
 		about: { PUT: { summary: "Reload the configuration" } },
 		methods: {
 			PUT: {
-				permission: { resource: "agent", access: "write", of: ownNode },
+				permission: { resource: "agent", access: "write", of: agentNodeName },
 				handle: async (_request, context) => {
 					await context.reload();
 					return empty();
@@ -80,10 +80,10 @@ export const agentRoutes: readonly Route[] = [
 export const agentVersionRoute: Route = {
 	path: "/v1/agent/version",
 	about: { GET: { summary: "Read the agent's version" } },
-	methods: { GET: { permission: "open", handle: version } },
+	methods: { GET: { permission: "open", handle: readVersion } },
 };
 
-function version(): Reply {
+function readVersion(): Reply {
 	return json({
 		SHA: `disco-${programVersion}`,
 		BuildDate: "1970-01-01T00:00:01Z",
@@ -101,7 +101,7 @@ export function agentLeaveRoute(leave: HttpServerOptions["leave"]): Route {
 		about: { PUT: { summary: "Leave the cluster and stop the agent" } },
 		methods: {
 			PUT: {
-				permission: { resource: "agent", access: "write", of: ownNode },
+				permission: { resource: "agent", access: "write", of: agentNodeName },
 				handle: async () => {
 					await leave();
 					return empty();
@@ -205,9 +205,9 @@ function objectReply<Value>(
 	return jsonMembers(entries, encode, { headers });
 }
 
-async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
+async function setMaintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
 	const enable = parseEnableParam(request);
 	authorize(request, { resource: "node", access: "write" }, local.nodeName);
-	await local.nodeMaintenance(enable, request.query.first("reason") ?? "", request.ownToken);
+	await local.nodeMaintenance(enable, request.query.first("reason") ?? "", request.explicitToken);
 	return empty();
 }

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { readsOwnAgent } from "./agent.ts";
+import { agentReadPermission } from "./agent.ts";
 
 const criticalDaysDefault = 7;
 const warningDaysDefault = 30;
@@ -16,7 +16,7 @@ export const agentCertificatesRoutes: readonly Route[] = [
 		about: { GET: { summary: "Read how long the agent's certificates remain valid" } },
 		methods: {
 			GET: {
-				permission: readsOwnAgent,
+				permission: agentReadPermission,
 				handle: listCertificates,
 			},
 		},
@@ -29,11 +29,11 @@ function listCertificates(_request: ApiRequest, { config, clock, ownCertificates
 
 	// RPC and HTTPS usually share one certificate, which is then listed once, under the name that Consul uses. If only
 	// HTTPS has a certificate, it takes that first entry too.
-	const named = [
+	const candidates = [
 		{ id: "agent-tls", name: "Agent TLS Certificate", type: "agent", subtype: "server", pem: rpc ?? https },
 		{ id: "agent-https", name: "HTTPS Certificate", type: "agent", subtype: "https", pem: rpc && https },
 	];
-	const distinct = rpc === https ? named.slice(0, 1) : named;
+	const distinct = rpc === https ? candidates.slice(0, 1) : candidates;
 
 	const entries = distinct.flatMap(({ pem, ...names }) => {
 		if (pem === undefined) return [];
@@ -46,8 +46,8 @@ function listCertificates(_request: ApiRequest, { config, clock, ownCertificates
 		return [
 			{
 				...names,
-				subject: oneLine(subject),
-				issuer: oneLine(issuer),
+				subject: joinNameComponents(subject),
+				issuer: joinNameComponents(issuer),
 				not_after: new Date(validTo).toISOString(),
 				days_remaining: days,
 				seconds_remaining: seconds,
@@ -81,6 +81,6 @@ const warning = { severity: "WARNING", severity_score: 50, color: "yellow" };
 const info = { severity: "INFO", severity_score: 10, color: "green" };
 
 /** Joins the components of a distinguished name, which Node separates with line breaks. */
-function oneLine(name: string | undefined): string {
+function joinNameComponents(name: string | undefined): string {
 	return (name ?? "").replaceAll("\n", ",");
 }

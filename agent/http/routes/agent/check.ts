@@ -6,7 +6,7 @@ import {
 	checkFields,
 	parseStatus,
 	type RegistrationRules,
-	standaloneCheck,
+	buildStandaloneCheck,
 } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";
@@ -31,17 +31,17 @@ export const agentCheckRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/check/pass/",
 		about: { PUT: { summary: "Set a TTL check to passing", item: "check_id", query: ["note"] } },
-		methods: { PUT: reportOperation("passing") },
+		methods: { PUT: setStatusOperation("passing") },
 	},
 	{
 		path: "/v1/agent/check/warn/",
 		about: { PUT: { summary: "Set a TTL check to warning", item: "check_id", query: ["note"] } },
-		methods: { PUT: reportOperation("warning") },
+		methods: { PUT: setStatusOperation("warning") },
 	},
 	{
 		path: "/v1/agent/check/fail/",
 		about: { PUT: { summary: "Set a TTL check to critical", item: "check_id", query: ["note"] } },
-		methods: { PUT: reportOperation("critical") },
+		methods: { PUT: setStatusOperation("critical") },
 	},
 	{
 		path: "/v1/agent/check/update/",
@@ -60,7 +60,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 
 	const { compat, scriptChecks } = context.config;
 	const rules: RegistrationRules = { source: "api", lenient: !compat, scriptChecks };
-	const plan = standaloneCheck(fields, rules);
+	const plan = buildStandaloneCheck(fields, rules);
 	const { serviceId } = plan.content;
 	const service = context.local.services().get(serviceId)?.content;
 	if (serviceId !== "" && service === undefined) {
@@ -74,7 +74,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	const replaced = context.local.checks().get(plan.content.checkId);
 	if (replaced !== undefined) authorizeWrite(request, context, replaced.registered.content.serviceName);
 
-	await context.local.registerCheck(plan, { token: fields.Token || request.ownToken });
+	await context.local.registerCheck(plan, { token: fields.Token || request.explicitToken });
 	return empty();
 }
 
@@ -93,7 +93,7 @@ async function deregister(request: ApiRequest, context: Context): Promise<Reply>
 	return empty();
 }
 
-function reportOperation(status: CheckStatus): Operation {
+function setStatusOperation(status: CheckStatus): Operation {
 	return {
 		permission: "filtered",
 		handle: (request, context) => setStatus(request, context, status, request.query.first("note") ?? ""),

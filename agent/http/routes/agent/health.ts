@@ -19,7 +19,7 @@ export const agentHealthRoutes: readonly Route[] = [
 				query: ["format"],
 			},
 		},
-		methods: { GET: { permission: "filtered", handle: byId } },
+		methods: { GET: { permission: "filtered", handle: readHealthById } },
 	},
 	{
 		path: "/v1/agent/health/service/name/",
@@ -30,7 +30,7 @@ export const agentHealthRoutes: readonly Route[] = [
 				query: ["format"],
 			},
 		},
-		methods: { GET: { permission: "filtered", handle: byName } },
+		methods: { GET: { permission: "filtered", handle: readHealthByName } },
 	},
 ];
 
@@ -43,9 +43,9 @@ const httpStatusByHealth: Readonly<Record<AggregatedHealth, number>> = {
 	maintenance: 503,
 };
 /** Ordered from best to worst. */
-const severity: readonly AggregatedHealth[] = ["passing", "warning", "critical", "maintenance"];
+const severityOrder: readonly AggregatedHealth[] = ["passing", "warning", "critical", "maintenance"];
 
-function byId(request: ApiRequest, context: Context): Reply {
+function readHealthById(request: ApiRequest, context: Context): Reply {
 	if (request.item === "") throw new DiscoError("SERVICE_ID_MISSING", "Missing serviceID");
 	const service = context.local.services().get(request.item);
 	if (service === undefined) {
@@ -55,7 +55,7 @@ function byId(request: ApiRequest, context: Context): Reply {
 
 	authorize(request, { resource: "service", access: "read" }, service.content.service);
 	const checks = relevantChecks(service, context);
-	const aggregated = aggregate(checks);
+	const aggregated = aggregateHealth(checks);
 	return healthReply(
 		request,
 		httpStatusByHealth[aggregated],
@@ -65,7 +65,7 @@ function byId(request: ApiRequest, context: Context): Reply {
 	);
 }
 
-function byName(request: ApiRequest, context: Context): Reply {
+function readHealthByName(request: ApiRequest, context: Context): Reply {
 	if (request.item === "") throw new DiscoError("SERVICE_NAME_MISSING", "Missing service Name");
 	authorize(request, { resource: "service", access: "read" }, request.item);
 
@@ -76,7 +76,7 @@ function byName(request: ApiRequest, context: Context): Reply {
 	}
 
 	const entries = services.map((service) => ({ service, checks: relevantChecks(service, context) }));
-	const worst = worstHealth(entries.map(({ checks }) => aggregate(checks)));
+	const worst = worstHealth(entries.map(({ checks }) => aggregateHealth(checks)));
 	const body = entries.map(({ service, checks }) => entryJson(service, checks, context));
 	return healthReply(request, httpStatusByHealth[worst], worst, worst, body);
 }
@@ -88,7 +88,7 @@ function relevantChecks(service: LocalService, { local }: Context): readonly Loc
 	);
 }
 
-function aggregate(checks: readonly LocalCheck[]): AggregatedHealth {
+function aggregateHealth(checks: readonly LocalCheck[]): AggregatedHealth {
 	return worstHealth(
 		checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)),
 	);
@@ -96,7 +96,7 @@ function aggregate(checks: readonly LocalCheck[]): AggregatedHealth {
 
 function worstHealth(all: readonly AggregatedHealth[]): AggregatedHealth {
 	return all.reduce<AggregatedHealth>(
-		(worst, each) => (severity.indexOf(each) > severity.indexOf(worst) ? each : worst),
+		(worst, each) => (severityOrder.indexOf(each) > severityOrder.indexOf(worst) ? each : worst),
 		"passing",
 	);
 }
@@ -113,7 +113,7 @@ function healthReply(request: ApiRequest, status: number, reason: string, text: 
 
 function entryJson(service: LocalService, checks: readonly LocalCheck[], { config }: Context): Encodable {
 	return {
-		AggregatedStatus: aggregate(checks),
+		AggregatedStatus: aggregateHealth(checks),
 		Service: agentServiceJson.shape({ content: service.content, datacenter: config.datacenter }),
 		Checks: checks.map((check) => checkJson(check, config.nodeName)),
 	};

@@ -13,13 +13,13 @@ export const agentHostRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: { resource: "operator", access: "read", of: () => "" },
-				handle: (_request, context) => host(context),
+				handle: (_request, context) => readHostInfo(context),
 			},
 		},
 	},
 ];
 
-function host({ clock }: Context): Reply {
+function readHostInfo({ clock }: Context): Reply {
 	const total = totalmem();
 	const free = freemem();
 	const nowMs = clock.nowMs();

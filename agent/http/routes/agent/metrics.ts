@@ -10,7 +10,7 @@ import {
 	processReadings,
 	reportToFamilies,
 	type TextFormat,
-	unusedFamilies,
+	buildZeroFamilies,
 } from "../../../../lib/metrics/index.ts";
 import type { MetricsOptions } from "../../handler/options.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
@@ -35,11 +35,11 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 					handle: (request, { config }) => {
 						const format = request.query.first("format");
 						// Consul ignores all formats except `prometheus`, so `-compat` does too.
-						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return asText(options, format);
+						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return textReply(options, format);
 
 						// As in Consul, an `Accept` header always selects the older Prometheus format, even if it prefers
 						// OpenMetrics, because counters have different names in OpenMetrics.
-						return acceptsText(request.headers.accept ?? "") ? asText(options, "prometheus") : asJson(options);
+						return acceptsPrometheus(request.headers.accept ?? "") ? textReply(options, "prometheus") : jsonReply(options);
 					},
 				},
 			},
@@ -51,7 +51,7 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
  * Returns whether an `Accept` header requests a Prometheus format. A bare `text/plain` does not count, because many
  * HTTP clients send it.
  */
-function acceptsText(accept: string): boolean {
+function acceptsPrometheus(accept: string): boolean {
 	return /application\/openmetrics-text|text\/plain[^,]*;\s*version=/i.test(accept);
 }
 
@@ -71,13 +71,13 @@ function visibleReport({ metrics, prefix, isShown }: MetricsOptions): MetricsRep
 	};
 }
 
-function asText(options: MetricsOptions, format: TextFormat): Reply {
+function textReply(options: MetricsOptions, format: TextFormat): Reply {
 	const { prefix, prometheus: isEnabled } = options;
 	if (!isEnabled) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
 
 	const report = visibleReport(options);
 	// Also list the metrics that have no values yet.
-	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
+	const unused = buildZeroFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
 	const families = [
 		...reportToFamilies(report, prefix),
 		...unused,
@@ -96,7 +96,7 @@ function asText(options: MetricsOptions, format: TextFormat): Reply {
 	};
 }
 
-function asJson(options: MetricsOptions): Reply {
+function jsonReply(options: MetricsOptions): Reply {
 	const { prefix, gaugeHost } = options;
 	const report = visibleReport(options);
 	const gaugePrefix = gaugeHost === "" ? prefix : `${prefix}.${gaugeHost}`;
@@ -109,8 +109,8 @@ function asJson(options: MetricsOptions): Reply {
 			Labels: labelsJson(labels),
 		})),
 		Points: [],
-		Counters: report.counters.map((each) => aggregateJson(each, prefix, report)),
-		Samples: report.samples.map((each) => aggregateJson(each, prefix, report)),
+		Counters: report.counters.map((aggregate) => aggregateJson(aggregate, prefix, report)),
+		Samples: report.samples.map((aggregate) => aggregateJson(aggregate, prefix, report)),
 	});
 }
 
@@ -119,21 +119,21 @@ function formatTimestamp(ms: number): string {
 	return `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} +0000 UTC`;
 }
 
-function aggregateJson(each: Aggregate, prefix: string, { intervalSeconds }: MetricsReport): Encodable {
-	const { count, sum, sumSquares } = each;
+function aggregateJson(aggregate: Aggregate, prefix: string, { intervalSeconds }: MetricsReport): Encodable {
+	const { count, sum, sumSquares } = aggregate;
 	// The sample variance, computed from the running sums.
 	const variance = count < 2 ? 0 : (count * sumSquares - sum * sum) / (count * (count - 1));
 
 	return {
-		Name: `${prefix}.${each.name}`,
+		Name: `${prefix}.${aggregate.name}`,
 		Count: count,
 		Rate: sum / intervalSeconds,
 		Sum: sum,
-		Min: each.min,
-		Max: each.max,
+		Min: aggregate.min,
+		Max: aggregate.max,
 		Mean: count === 0 ? 0 : sum / count,
 		Stddev: Math.sqrt(Math.max(0, variance)),
-		Labels: labelsJson(each.labels),
+		Labels: labelsJson(aggregate.labels),
 	};
 }
 

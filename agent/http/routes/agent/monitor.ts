@@ -23,7 +23,7 @@ export const agentMonitorRoutes: readonly Route[] = [
 ];
 
 /** Minimum interval between checks that the client's token is still allowed to read the log. */
-const checkEveryMs = 1_000;
+const reauthorizeEveryMs = 1_000;
 
 function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 	const level = parseLevel(request);
@@ -34,12 +34,12 @@ function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 	return stream(
 		(async function* () {
 			try {
-				let checkedMs = clock.monotonicMs();
+				let authorizedAtMs = clock.monotonicMs();
 				for await (const line of lines.items()) {
 					const nowMs = clock.monotonicMs();
-					if (nowMs - checkedMs >= checkEveryMs) {
+					if (nowMs - authorizedAtMs >= reauthorizeEveryMs) {
 						if (!(await isStillAllowed(request))) return;
-						checkedMs = nowMs;
+						authorizedAtMs = nowMs;
 					}
 
 					yield line;
@@ -54,7 +54,7 @@ function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 
 async function isStillAllowed(request: ApiRequest): Promise<boolean> {
 	try {
-		await request.checkAgain();
+		await request.reauthorize();
 		return true;
 	} catch (error) {
 		if (error instanceof DiscoError) return false;

@@ -29,7 +29,7 @@ export const agentPoolRoutes: readonly Route[] = [
 
 async function join({ item, query }: ApiRequest, { local, pool }: Context): Promise<Reply> {
 	if (query.has("wan")) {
-		await wanPool({ local, pool }, "Must be a server to join WAN cluster").join(item);
+		await requireWanPool({ local, pool }, "Must be a server to join WAN cluster").join(item);
 		return empty();
 	}
 
@@ -56,7 +56,7 @@ function isMemberAddress(
  * Returns the WAN pool. Fails with `notServerMessage` (Consul's text) on a client agent, and with a different message
  * on a server that has no WAN pool.
  */
-function wanPool(
+function requireWanPool(
 	{ local, pool }: { local: LocalAgent; pool: MemberPool | undefined },
 	notServerMessage: string,
 ): WanPool {
@@ -71,7 +71,7 @@ async function forceLeave({ item, query }: ApiRequest, { local, pool }: Context)
 	const prune = query.has("prune");
 	if (query.has("wan")) {
 		const text = "Must be a server to force-leave a node from the WAN cluster";
-		await wanPool({ local, pool }, text).forceLeave(item, { prune });
+		await requireWanPool({ local, pool }, text).forceLeave(item, { prune });
 		return empty();
 	}
 

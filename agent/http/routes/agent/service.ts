@@ -31,7 +31,7 @@ export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/deregister/",
 		about: { PUT: { summary: "Deregister a service", item: "service_id" } },
-		methods: { PUT: { permission: { resource: "service", access: "write", of: serviceName }, handle: deregister } },
+		methods: { PUT: { permission: { resource: "service", access: "write", of: lookUpServiceName }, handle: deregister } },
 	},
 	{
 		path: "/v1/agent/service/maintenance/",
@@ -42,7 +42,7 @@ export const agentServiceRoutes: readonly Route[] = [
 				query: ["enable", "reason"],
 			},
 		},
-		methods: { PUT: { permission: "filtered", handle: maintenance } },
+		methods: { PUT: { permission: "filtered", handle: setMaintenance } },
 	},
 	{
 		path: "/v1/agent/services/register",
@@ -64,12 +64,12 @@ export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/",
 		about: { GET: { summary: "Read one of the agent's services", item: "service_id", query: ["hash", "wait"] } },
-		methods: { GET: { permission: { resource: "service", access: "read", of: serviceName }, handle: show } },
+		methods: { GET: { permission: { resource: "service", access: "read", of: lookUpServiceName }, handle: readService } },
 	},
 ];
 
 /** Returns the name of the service with the requested ID, because ACL rules refer to names. */
-function serviceName(request: ApiRequest, { local }: Context): string | undefined {
+function lookUpServiceName(request: ApiRequest, { local }: Context): string | undefined {
 	return local.services().get(request.item)?.content.service;
 }
 
@@ -108,7 +108,7 @@ function registerOne(
 	{ service, checks, token }: ServiceRegistration,
 ): Promise<void> {
 	return local.registerService(service, checks, {
-		token: token || request.ownToken,
+		token: token || request.explicitToken,
 		// As observed in Consul, this parameter takes effect only if it has no value or is `true`.
 		replaceExistingChecks: ["", "true"].includes(request.query.first("replace-existing-checks") ?? "false"),
 	});
@@ -128,7 +128,7 @@ async function drain(request: ApiRequest, context: Context): Promise<Reply> {
 	if (service === undefined) return unknownService(request.item);
 	authorize(request, { resource: "service", access: "write" }, service.content.service);
 
-	await local.serviceMaintenance(request.item, true, reason, request.ownToken);
+	await local.serviceMaintenance(request.item, true, reason, request.explicitToken);
 	return empty();
 }
 
@@ -138,7 +138,7 @@ async function deregister(request: ApiRequest, { local }: Context): Promise<Repl
 	return empty();
 }
 
-async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
+async function setMaintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service ID");
 	const enable = parseEnableParam(request);
 
@@ -146,7 +146,7 @@ async function maintenance(request: ApiRequest, { local }: Context): Promise<Rep
 	if (service === undefined) return unknownService(request.item);
 	authorize(request, { resource: "service", access: "write" }, service.content.service);
 
-	await local.serviceMaintenance(request.item, enable, request.query.first("reason") ?? "", request.ownToken);
+	await local.serviceMaintenance(request.item, enable, request.query.first("reason") ?? "", request.explicitToken);
 	return empty();
 }
 
@@ -161,7 +161,7 @@ function unknownService(id: string): Reply {
 }
 
 /** Returns a service. With `?hash`, blocks until the content hash differs from the given one, for at most `?wait`. */
-async function show(request: ApiRequest, context: Context): Promise<Reply> {
+async function readService(request: ApiRequest, context: Context): Promise<Reply> {
 	const knownHash = request.query.first("hash") ?? "";
 	const deadlineMs = context.clock.monotonicMs() + parseWaitParam(request);
 
@@ -179,7 +179,7 @@ async function show(request: ApiRequest, context: Context): Promise<Reply> {
 		}
 
 		await waitForLocalChange(context, remainingMs, request.signal());
-		await request.checkAgain();
+		await request.reauthorize();
 	}
 }
 

@@ -5,18 +5,18 @@ import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index
 import type { KvChange } from "../../../endpoints/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { checkedKey, keyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { validateKey, readKeyName, keyWriteOptions } from "../../handler/key-name.ts";
 import { json, type Reply } from "../../handler/reply.ts";
-import { filteredHeader } from "../../handler/response-headers.ts";
+import { filteredByAclsHeader } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { parseInTurn } from "../../wire/large-body.ts";
+import { parseLargeBody } from "../../wire/large-body.ts";
 import { requireKvMethod } from "../families.ts";
 
 const namesBody = listOf(text);
 
 /** `/v1/disco/kv-...` changes several keys atomically: either all changes are applied at one index, or none is. */
 export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
-	const common = ["dc", "dry", "author", "note"] as const;
+	const commonParameters = ["dc", "dry", "author", "note"] as const;
 	return [
 		{
 			path: "/v1/disco/kv-copy/",
@@ -24,7 +24,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 				PUT: {
 					summary: "Copy or move a key, or everything under a prefix",
 					item: "key",
-					query: ["to", "recurse", "move", "overwrite", "key", ...common],
+					query: ["to", "recurse", "move", "overwrite", "key", ...commonParameters],
 				},
 			},
 			methods: { PUT: changeOperation(parseCopy) },
@@ -35,7 +35,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 				PUT: {
 					summary: "Import keys in the format of kv export or the KV API, adding a prefix to their names",
 					item: "prefix",
-					query: ["overwrite", "key", ...common],
+					query: ["overwrite", "key", ...commonParameters],
 					bodyType: "application/json",
 				},
 			},
@@ -43,13 +43,13 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 		},
 		{
 			path: "/v1/disco/kv-delete",
-			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: common } },
+			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: commonParameters } },
 			methods: { PUT: { ...changeOperation(parseDelete), body: namesBody } },
 		},
 		{
 			path: "/v1/disco/kv-undo",
 			about: {
-				PUT: { summary: "Undo the changes to all keys that were written at an index", query: ["index", ...common] },
+				PUT: { summary: "Undo the changes to all keys that were written at an index", query: ["index", ...commonParameters] },
 			},
 			methods: { PUT: changeOperation(parseUndo) },
 		},
@@ -59,29 +59,29 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 function changeOperation(parseChange: (request: ApiRequest, context: Context) => KvChange | Promise<KvChange>) {
 	return {
 		permission: "guarded",
-		asks: ["kv.change"],
+		calls: ["kv.change"],
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
 			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
-			const changed = await requireKvMethod(context.endpoints, "change")(await parseChange(request, context), options);
+			const result = await requireKvMethod(context.endpoints, "change")(await parseChange(request, context), options);
 
 			const summary = {
-				Index: changed.index,
-				New: changed.created,
-				Changed: changed.changed,
-				Equal: changed.equal,
-				Deleted: changed.deleted,
+				Index: result.index,
+				New: result.created,
+				Changed: result.changed,
+				Equal: result.equal,
+				Deleted: result.deleted,
 			} satisfies KvChanges;
-			return json(summary, filteredHeader(changed));
+			return json(summary, filteredByAclsHeader(result));
 		},
 	} as const;
 }
 
 function parseCopy(request: ApiRequest, context: Context): KvChange {
 	const { query } = request;
-	const from = keyName(request, context);
+	const from = readKeyName(request, context);
 	const to = query.first("to");
 	if (to === undefined) throw badRequest("Missing query parameter ?to= (the destination key or prefix)");
-	checkedKey(to, context);
+	validateKey(to, context);
 
 	const isPrefix = query.has("recurse") || from.endsWith("/");
 	if (from === "" && !isPrefix) throw badRequest("Missing key name");
@@ -89,17 +89,17 @@ function parseCopy(request: ApiRequest, context: Context): KvChange {
 }
 
 async function parseImport(request: ApiRequest, context: Context, valueBytesMax: number): Promise<KvChange> {
-	const prefix = keyName(request, context);
-	const exported = await parseInTurn(request.body, (text) => readExport(text, "the body", bodyLimits));
+	const prefix = readKeyName(request, context);
+	const exported = await parseLargeBody(request.body, (text) => readExport(text, "the body", bodyLimits));
 	const entries = exported.map((entry) => ({
 		...entry,
-		key: checkedKey(prefix + entry.key, context),
+		key: validateKey(prefix + entry.key, context),
 	}));
 
 	const tooLarge = entries.find(({ value }) => value.length > valueBytesMax);
 	if (tooLarge !== undefined) {
-		const why = `the value of key ${tooLarge.key} is ${tooLarge.value.length} bytes, but the limit is ${valueBytesMax}`;
-		throw new DiscoError("HTTP_TOO_LARGE", `${why}; nothing was written`);
+		const reason = `the value of key ${tooLarge.key} is ${tooLarge.value.length} bytes, but the limit is ${valueBytesMax}`;
+		throw new DiscoError("HTTP_TOO_LARGE", `${reason}; nothing was written`);
 	}
 
 	return { kind: "import", entries, overwrites: request.query.has("overwrite") };

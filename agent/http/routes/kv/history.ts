@@ -1,7 +1,7 @@
 import type { Encodable } from "../../../../lib/json/index.ts";
 import type { KvRevision } from "../../../endpoints/index.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { keyName } from "../../handler/key-name.ts";
+import { readKeyName } from "../../handler/key-name.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
@@ -16,16 +16,16 @@ export const kvHistoryRoutes: readonly Route[] = [
 			GET: { summary: "List the previous values of a key, oldest first", item: "key", query: ["blocking", "key"] },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["kv.history"], handle: history },
+			GET: { permission: "guarded", calls: ["kv.history"], handle: listRevisions },
 		},
 	},
 ];
 
-async function history(request: ApiRequest, context: Context): Promise<Reply> {
-	const key = keyName(request, context);
+async function listRevisions(request: ApiRequest, context: Context): Promise<Reply> {
+	const key = readKeyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
-	const response = await requireKvMethod(context.endpoints, "history")(key, readOptions(request));
-	return json(response.value.map(revisionJson), indexHeaders(response));
+	const result = await requireKvMethod(context.endpoints, "history")(key, readOptions(request));
+	return json(result.value.map(revisionJson), indexHeaders(result));
 }
 
 function revisionJson(revision: KvRevision): Encodable {

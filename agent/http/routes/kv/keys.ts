@@ -1,7 +1,7 @@
 import type { KvPage as KvPageJson } from "../../../../lib/api/index.ts";
 import type { KvPageEntry } from "../../../endpoints/index.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { keyName } from "../../handler/key-name.ts";
+import { readKeyName } from "../../handler/key-name.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
@@ -23,29 +23,29 @@ export const discoKeysRoutes: readonly Route[] = [
 				query: ["blocking", "key", "search", "values", "after", "limit"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["kv.page"], handle: page } },
+		methods: { GET: { permission: "guarded", calls: ["kv.page"], handle: listPage } },
 	},
 ];
 
-async function page(request: ApiRequest, context: Context): Promise<Reply> {
+async function listPage(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	const search = query.first("search") ?? "";
 	if (search.length > searchCharactersMax) {
 		throw badRequest(`search must be at most ${searchCharactersMax} characters long (got ${search.length})`);
 	}
 
-	const question = {
-		prefix: keyName(request, context),
+	const pageQuery = {
+		prefix: readKeyName(request, context),
 		search,
 		inValues: query.has("values"),
 		after: query.first("after") ?? "",
 		limit: parseLimit(query.first("limit")),
 	};
-	const response = await requireKvMethod(context.endpoints, "page")(question, readOptions(request));
+	const result = await requireKvMethod(context.endpoints, "page")(pageQuery, readOptions(request));
 
-	const { entries, next, total } = response.value;
+	const { entries, next, total } = result.value;
 	const body = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
-	return json(body, indexHeaders(response));
+	return json(body, indexHeaders(result));
 }
 
 function parseLimit(text: string | undefined): number {

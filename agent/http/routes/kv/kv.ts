@@ -3,7 +3,7 @@ import { encodeJson } from "../../../../lib/json/index.ts";
 import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { keyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { readKeyName, keyWriteOptions } from "../../handler/key-name.ts";
 import { parseUint64 } from "../../handler/numbers.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
@@ -40,9 +40,9 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 			bodyBytesMax: valueBytesMax,
 			isQuick: true,
 			methods: {
-				GET: { permission: "guarded", asks: ["kv.get", "kv.list", "kv.keys"], handle: get },
-				PUT: { permission: "guarded", asks: ["kv.write"], handle: put },
-				DELETE: { permission: "guarded", asks: ["kv.write"], handle: remove },
+				GET: { permission: "guarded", calls: ["kv.get", "kv.list", "kv.keys"], handle: get },
+				PUT: { permission: "guarded", calls: ["kv.write"], handle: put },
+				DELETE: { permission: "guarded", calls: ["kv.write"], handle: remove },
 			},
 		},
 	];
@@ -67,12 +67,12 @@ function get(request: ApiRequest, context: Context): Promise<Reply> {
 
 async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const key = keyName(request, context);
+	const key = readKeyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
 
-	const response = await context.endpoints.kv.get(key, read);
-	const headers = indexHeaders(response);
-	const record = response.value;
+	const result = await context.endpoints.kv.get(key, read);
+	const headers = indexHeaders(result);
+	const record = result.value;
 	if (record === undefined) return empty(404, headers);
 
 	if (request.query.has("raw")) {
@@ -85,30 +85,30 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 
 	// The reply has no `shared` option, so its encoded bytes are not cached. For a single key, looking them up would cost
 	// as much as encoding them again, and would use memory too.
-	return jsonList([record], encodeRecord, { headers, keyOf: recordKey });
+	return jsonList([record], encodeRecord, { headers, getKey: recordKey });
 }
 
 async function getList(request: ApiRequest, context: Context): Promise<Reply> {
-	const response = await context.endpoints.kv.list(keyName(request, context), readOptions(request));
-	const headers = indexHeaders(response);
+	const result = await context.endpoints.kv.list(readKeyName(request, context), readOptions(request));
+	const headers = indexHeaders(result);
 
-	const { value } = response;
+	const { value } = result;
 	if (value.length === 0) return empty(404, headers);
-	return jsonList(value, encodeRecord, { headers, keyOf: recordKey, shared: { source: value, view: "kv" } });
+	return jsonList(value, encodeRecord, { headers, getKey: recordKey, shared: { source: value, view: "kv" } });
 }
 
 async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
-	const prefix = keyName(request, context);
+	const prefix = readKeyName(request, context);
 	// Consul also accepts the misspelling `seperator`.
 	const separator = query.first("separator") || query.first("seperator") || "";
 
-	const response = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
-	const headers = indexHeaders(response);
-	const { value } = response;
+	const result = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
+	const headers = indexHeaders(result);
+	const { value } = result;
 	// As in Consul, an unknown prefix returns 404, but an empty store returns an empty list.
 	if (value.length === 0 && prefix !== "") return empty(404, headers);
-	return jsonList(value, encodeKey, { headers, keyOf: (name) => name, shared: { source: value, view: "keys" } });
+	return jsonList(value, encodeKey, { headers, getKey: (name) => name, shared: { source: value, view: "keys" } });
 }
 
 async function put(request: ApiRequest, context: Context): Promise<Reply> {
@@ -117,18 +117,18 @@ async function put(request: ApiRequest, context: Context): Promise<Reply> {
 	readOptions(request);
 	rejectConflicts(request, ["acquire", "cas", "release"]);
 
-	const key = keyName(request, context);
+	const key = readKeyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
 	const flags = query.has("flags") ? parseUint64(query.first("flags") ?? "", "flags") : 0n;
 
 	const written = await context.endpoints.kv.write(
-		putOperation(request, key, flags),
+		parsePutOperation(request, key, flags),
 		keyWriteOptions(request, context),
 	);
 	return json(written);
 }
 
-function putOperation(request: ApiRequest, key: string, flags: bigint): KvWrite {
+function parsePutOperation(request: ApiRequest, key: string, flags: bigint): KvWrite {
 	const { query, body } = request;
 	const content = { key, value: body, flags };
 	if (query.has("cas"))
@@ -150,13 +150,13 @@ async function remove(request: ApiRequest, context: Context): Promise<Reply> {
 	readOptions(request);
 	rejectConflicts(request, ["cas", "recurse"]);
 
-	const key = keyName(request, context);
+	const key = readKeyName(request, context);
 	if (key === "" && !query.has("recurse")) throw badRequest("Missing key name");
 
-	return json(await context.endpoints.kv.write(removeOperation(request, key), keyWriteOptions(request, context)));
+	return json(await context.endpoints.kv.write(parseDeleteOperation(request, key), keyWriteOptions(request, context)));
 }
 
-function removeOperation({ query }: ApiRequest, key: string): KvWrite {
+function parseDeleteOperation({ query }: ApiRequest, key: string): KvWrite {
 	if (query.has("recurse")) return { operation: "delete-tree", prefix: key };
 	if (query.has("cas")) {
 		return { operation: "delete-cas", key, index: Number(parseUint64(query.first("cas") ?? "", "cas")) };
@@ -166,8 +166,8 @@ function removeOperation({ query }: ApiRequest, key: string): KvWrite {
 
 /** Rejects a request that has more than one of these parameters. */
 function rejectConflicts({ query }: ApiRequest, names: readonly string[]): void {
-	const given = names.filter((name) => query.has(name));
-	if (given.length < 2) return;
-	const listed = given.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
+	const present = names.filter((name) => query.has(name));
+	if (present.length < 2) return;
+	const listed = present.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
 	throw badRequest(`Conflicting flags: ${listed}; specify only one of ${names.join(", ")}`);
 }

@@ -15,7 +15,7 @@ import {
 } from "../../../../lib/json/index.ts";
 import type { TxnOperation } from "../../../endpoints/index.ts";
 import {
-	catalogService,
+	buildCatalogService,
 	completeCheck,
 	completeService,
 	localityField,
@@ -23,16 +23,16 @@ import {
 	serviceObject,
 } from "../../../registration/index.ts";
 import { checkInput, emptyCheck } from "../../../structs/index.ts";
-import { decodeBodyOr } from "../../handler/body.ts";
+import { decodeBodyWithPrefix } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 
 /** Decodes base64 (RFC 4648 section 4) like Go: padding is required, and line breaks are ignored. */
-const bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "base64" }, (value, field) => {
-	const given = text(value, field);
+const base64Bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "base64" }, (value, field) => {
+	const input = text(value, field);
 	// Fast path for valid input without line breaks.
-	if (given.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(given)) return Buffer.from(given, "base64");
+	if (input.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(input)) return Buffer.from(input, "base64");
 
-	const encoded = given.replace(/[\r\n]/g, "");
+	const encoded = input.replace(/[\r\n]/g, "");
 	const illegalAt = encoded.search(/[^A-Za-z0-9+/=]/);
 	const isPaddingValid = illegalAt < 0 && /^[^=]*={0,2}$/.test(encoded) && encoded.length % 4 === 0;
 	if (isPaddingValid) return Buffer.from(encoded, "base64");
@@ -47,7 +47,7 @@ const bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "ba
 const kvShape = {
 	Verb: text,
 	Key: text,
-	Value: bytes,
+	Value: base64Bytes,
 	Flags: unsigned64,
 	Index: unsigned64,
 	Session: text,
@@ -69,7 +69,7 @@ const nodeShape = {
 	PeerName: anything,
 } as const;
 
-const indexOnly = objectOf({ ModifyIndex: unsigned64 }, { ignoreUnknown: true });
+const modifyIndexField = objectOf({ ModifyIndex: unsigned64 }, { ignoreUnknown: true });
 
 const operationObject = objectOf({
 	KV: objectOf(kvShape),
@@ -82,7 +82,7 @@ const operationObject = objectOf({
 function withIndex<Fields>(decode: Decoder<Fields>): Decoder<{ readonly fields: Fields; readonly index: number }> {
 	return withSchema(schemaOf(decode), (value, field) => ({
 		fields: decode(value, field),
-		index: Number(indexOnly(value, field).ModifyIndex ?? 0n),
+		index: Number(modifyIndexField(value, field).ModifyIndex ?? 0n),
 	}));
 }
 
@@ -96,7 +96,7 @@ export const operationList = listOf(operationObject);
 export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
 	if (/^\s*null/.test(bodyText(body))) return [];
-	return decodeBodyOr("Failed to parse body", body, operationList)
+	return decodeBodyWithPrefix("Failed to parse body", body, operationList)
 		.map((fields) => toOperation(fields, datacenter))
 		.filter((operation) => operation !== undefined);
 }
@@ -122,7 +122,7 @@ function toOperation(
 			kind: "service",
 			verb: service.Verb ?? "",
 			node: service.Node ?? "",
-			service: completeService(catalogService(fields, badRequest)),
+			service: completeService(buildCatalogService(fields, badRequest)),
 			index,
 		};
 	}

@@ -12,7 +12,7 @@ import { keyJson, nodeJson } from "../../../structs/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonMembers, plainText, type Reply } from "../../handler/reply.ts";
-import { readBodyFields } from "../../handler/response-headers.ts";
+import { queryMetaFields } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { bareCheckJson, bareServiceJson } from "../../handler/shapes.ts";
 import { requireFamily } from "../families.ts";
@@ -32,7 +32,7 @@ export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 			about: { PUT: { summary: "Run up to 128 operations atomically", query: ["modes"] } },
 			bodyBytesMax,
 			isQuick: true,
-			methods: { PUT: { permission: "guarded", asks: ["txn.run"], handle: run, body: operationList } },
+			methods: { PUT: { permission: "guarded", calls: ["txn.run"], handle: run, body: operationList } },
 		},
 	];
 }
@@ -48,13 +48,13 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
 
 	const outcome = await requireFamily(context.endpoints, "txn").run(operations, txnOptions(request, operations));
 	const headers = outcome.readOnly ? readHeaders(outcome) : {};
-	const meta = outcome.readOnly ? readBodyFields(outcome, "") : {};
+	const queryMeta = outcome.readOnly ? queryMetaFields(outcome, "") : {};
 	// A read-only transaction without a known leader was rejected before it read anything, so it reports index 0.
-	const index = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
+	const indexOverride = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
 
-	if (outcome.errors.length > 0) return json({ ...errorsJson(outcome.errors), ...meta, ...index }, headers, 409);
+	if (outcome.errors.length > 0) return json({ ...errorsJson(outcome.errors), ...queryMeta, ...indexOverride }, headers, 409);
 	if (!outcome.readOnly) return jsonMembers([outcome.results], encodeWriteResults, { headers });
-	return json({ Results: outcome.results.map(resultJson), Errors: null, ...meta }, headers);
+	return json({ Results: outcome.results.map(resultJson), Errors: null, ...queryMeta }, headers);
 }
 
 /**

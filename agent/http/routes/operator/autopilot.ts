@@ -2,7 +2,7 @@ import { formatDuration } from "../../../../lib/duration.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { LostServer, ServerHealth } from "../../../endpoints/index.ts";
 import { autopilotInput, autopilotJson } from "../../../structs/index.ts";
-import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { parseUint64 } from "../../handler/numbers.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
@@ -19,10 +19,10 @@ export const operatorAutopilotRoutes: readonly Route[] = [
 			PUT: { summary: "Change the autopilot configuration", query: ["dc", "cas"] },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["operator.autopilotConfiguration"], handle: configuration },
+			GET: { permission: "guarded", calls: ["operator.autopilotConfiguration"], handle: readConfiguration },
 			PUT: {
 				permission: "guarded",
-				asks: ["operator.setAutopilotConfiguration"],
+				calls: ["operator.setAutopilotConfiguration"],
 				handle: setConfiguration,
 				body: autopilotInput,
 			},
@@ -31,23 +31,23 @@ export const operatorAutopilotRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/autopilot/health",
 		about: { GET: { summary: "Read the health of the servers; returns 429 if any is unhealthy", query: ["modes"] } },
-		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: health } },
+		methods: { GET: { permission: "guarded", calls: ["operator.autopilotHealth"], handle: readHealth } },
 	},
 	{
 		path: "/v1/operator/autopilot/state",
 		about: { GET: { summary: "Read the autopilot state", query: ["modes", "lost"] } },
-		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: state } },
+		methods: { GET: { permission: "guarded", calls: ["operator.autopilotHealth"], handle: readState } },
 	},
 ];
 
-async function configuration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function readConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { value } = await requireFamily(endpoints, "operator").autopilotConfiguration(readOptions(request));
 	return json(autopilotJson.shape(value));
 }
 
 /** Replaces the configuration. Omitted fields are reset to zero instead of keeping their value. */
 async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
+	const content = decodeBodyWithPrefix("Error parsing autopilot config", jsonBody(request), autopilotInput);
 	const index = parseCas(request);
 	return json(
 		await requireFamily(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)),
@@ -64,7 +64,7 @@ function parseCas({ query }: ApiRequest): number | undefined {
 }
 
 /** Returns 429 if a server is unhealthy, so that a load balancer's health check does not have to parse JSON. */
-async function health(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function readHealth(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const report = await requireFamily(endpoints, "operator").autopilotHealth(readOptions(request));
 
 	const body = {
@@ -90,7 +90,7 @@ async function health(request: ApiRequest, { endpoints }: Context): Promise<Repl
 }
 
 /** Returns the autopilot state. Gossip tags identify the read replicas, which never vote. */
-async function state(request: ApiRequest, { endpoints, local }: Context): Promise<Reply> {
+async function readState(request: ApiRequest, { endpoints, local }: Context): Promise<Reply> {
 	const report = await requireFamily(endpoints, "operator").autopilotHealth(readOptions(request));
 	const leader = report.servers.find((server) => server.leader);
 

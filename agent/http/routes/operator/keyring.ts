@@ -24,13 +24,13 @@ export const operatorKeyringRoutes: readonly Route[] = [
 			PUT: { summary: "Make a gossip key the primary key", query: ["relay-factor"] },
 			DELETE: { summary: "Remove a gossip key", query: ["relay-factor"] },
 		},
-		methods: { GET: operation("GET"), POST: operation("POST"), PUT: operation("PUT"), DELETE: operation("DELETE") },
+		methods: { GET: keyringOperation("GET"), POST: keyringOperation("POST"), PUT: keyringOperation("PUT"), DELETE: keyringOperation("DELETE") },
 	},
 ];
 
-const operations = { GET: "list-keys", POST: "install-key", PUT: "use-key", DELETE: "remove-key" } as const;
+const operationByMethod = { GET: "list-keys", POST: "install-key", PUT: "use-key", DELETE: "remove-key" } as const;
 
-function operation(method: keyof typeof operations): Operation {
+function keyringOperation(method: keyof typeof operationByMethod): Operation {
 	const access = method === "GET" ? "read" : "write";
 	return {
 		// The endpoint checks the token too, but an agent without encryption never calls it, so the permission is also
@@ -45,7 +45,7 @@ function operation(method: keyof typeof operations): Operation {
 				return "";
 			},
 		},
-		asks: ["operator.keyring"],
+		calls: ["operator.keyring"],
 		...(access === "write" ? { body: keyObject } : {}),
 		handle: async (request, context) => {
 			const body = access === "write" ? decodeBody(jsonBody(request), keyObject) : {};
@@ -53,14 +53,14 @@ function operation(method: keyof typeof operations): Operation {
 
 			const { pool, endpoints } = context;
 			if (pool?.isEncrypted !== true)
-				throw notEncrypted(context, access === "read" ? "Keyring is empty" : "No keyring to modify");
+				throw notEncryptedError(context, access === "read" ? "Keyring is empty" : "No keyring to modify");
 			const keyring = endpoints.operator?.keyring;
 			if (keyring === undefined)
 				throw new DiscoError("SERVERS_UNKNOWN", "no known servers; join the cluster with -retry-join");
 
 			const reports = await keyring(
 				{
-					operation: operations[method],
+					operation: operationByMethod[method],
 					...(access === "write" ? { key: decodeKey(body.Key ?? "") } : {}),
 					relayFactor,
 					localOnly: isLocalOnly(request),
@@ -137,7 +137,7 @@ function checkParameters({ query }: ApiRequest): number {
  * Returns the error for an agent without encryption. It imitates Consul's text, which reports the failure once for the
  * WAN pool and once for the LAN pool.
  */
-function notEncrypted({ config }: Context, reason: string): DiscoError {
+function notEncryptedError({ config }: Context, reason: string): DiscoError {
 	const { nodeName, datacenter } = config;
 	return new DiscoError(
 		"KEYRING_OFF",

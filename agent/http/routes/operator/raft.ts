@@ -10,26 +10,26 @@ export const operatorRaftRoutes: readonly Route[] = [
 		path: "/v1/operator/raft/configuration",
 		about: { GET: { summary: "List the Raft servers", query: ["modes"] } },
 		methods: {
-			GET: { permission: "guarded", asks: ["operator.raftConfiguration"], handle: configuration },
+			GET: { permission: "guarded", calls: ["operator.raftConfiguration"], handle: listServers },
 		},
 	},
 	{
 		path: "/v1/operator/raft/peer",
 		about: { DELETE: { summary: "Remove a Raft server", query: ["dc", "id", "address"] } },
 		methods: {
-			DELETE: { permission: "guarded", asks: ["operator.removePeer"], handle: removePeer },
+			DELETE: { permission: "guarded", calls: ["operator.removePeer"], handle: removePeer },
 		},
 	},
 	{
 		path: "/v1/operator/raft/transfer-leader",
 		about: { POST: { summary: "Transfer leadership to another server", query: ["dc", "id"] } },
 		methods: {
-			POST: { permission: "guarded", asks: ["operator.transferLeadership"], handle: transferLeader },
+			POST: { permission: "guarded", calls: ["operator.transferLeadership"], handle: transferLeader },
 		},
 	},
 ];
 
-async function configuration(request: ApiRequest, { endpoints, config }: Context): Promise<Reply> {
+async function listServers(request: ApiRequest, { endpoints, config }: Context): Promise<Reply> {
 	const { servers, index } = await requireFamily(endpoints, "operator").raftConfiguration(readOptions(request));
 
 	return json({

@@ -11,7 +11,7 @@ export const operatorUsageRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/usage",
 		about: { GET: { summary: "Count nodes, services and instances", query: ["modes", "global"] } },
-		methods: { GET: { permission: "guarded", asks: ["operator.usage"], handle: usage } },
+		methods: { GET: { permission: "guarded", calls: ["operator.usage"], handle: readUsage } },
 	},
 ];
 
@@ -19,15 +19,15 @@ export const operatorUsageRoutes: readonly Route[] = [
  * Returns the usage of one datacenter, or of all datacenters with `?global`. Datacenters that do not respond are logged
  * and omitted.
  */
-async function usage(request: ApiRequest, { endpoints, config, logger }: Context): Promise<Reply> {
+async function readUsage(request: ApiRequest, { endpoints, config, logger }: Context): Promise<Reply> {
 	const operator = requireFamily(endpoints, "operator");
 	const read = readOptions(request);
 	const requestedDatacenter = read.datacenter || config.datacenter;
-	const own = await operator.usage(read);
+	const result = await operator.usage(read);
 
-	const others = request.query.has("global") ? await endpoints.catalog.datacenters() : [];
+	const allDatacenters = request.query.has("global") ? await endpoints.catalog.datacenters() : [];
 	const otherUsages = await Promise.all(
-		others
+		allDatacenters
 			.filter((datacenter) => datacenter !== requestedDatacenter)
 			.map(async (datacenter) => {
 				try {
@@ -41,8 +41,8 @@ async function usage(request: ApiRequest, { endpoints, config, logger }: Context
 	);
 
 	return json(
-		{ Usage: new Map([[requestedDatacenter, usageJson(own.value)], ...otherUsages.flat()]) },
-		indexHeaders(own),
+		{ Usage: new Map([[requestedDatacenter, usageJson(result.value)], ...otherUsages.flat()]) },
+		indexHeaders(result),
 	);
 }
 

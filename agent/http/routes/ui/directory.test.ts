@@ -23,7 +23,7 @@ afterEach(closeAgents);
 
 describe("a user-supplied directory", () => {
 	it("is served with index.html for all other paths", async () => {
-		const { base } = await agent({}, { ui: { dir, contentPath: "/my/", users } });
+		const { base } = await agent({}, { ui: { dir, contentPath: "/my/", custom: users } });
 		const script = await fetch(`${base}/my/assets/a.js`);
 		expect(script.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
 		expect(await script.text()).toBe("{{.ContentPath}}");
@@ -35,7 +35,7 @@ describe("a user-supplied directory", () => {
 	});
 
 	it("that has no page is reported", async () => {
-		const { base } = await agent({}, { ui: { dir: join(dir, "assets"), contentPath: "/ui/", users } });
+		const { base } = await agent({}, { ui: { dir: join(dir, "assets"), contentPath: "/ui/", custom: users } });
 		expect((await fetch(`${base}/ui/`)).status).toBe(500);
 	});
 });

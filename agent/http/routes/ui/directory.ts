@@ -74,14 +74,14 @@ async function resolveFile(dir: string, item: string): Promise<string | undefine
 }
 
 /** Returns the values that Consul passes to its page template. */
-function pageData({ contentPath, users, metrics }: UiOptions, { config, permissions }: HttpServerOptions): PageData {
+function pageData({ contentPath, custom, metrics }: UiOptions, { config, permissions }: HttpServerOptions): PageData {
 	return {
 		ACLsEnabled: permissions !== undefined,
 		ContentPath: contentPath,
 		HCPEnabled: false,
 		LocalDatacenter: config.datacenter,
 		PeeringEnabled: false,
-		PrimaryDatacenter: users?.primaryDatacenter ?? config.datacenter,
+		PrimaryDatacenter: custom?.primaryDatacenter ?? config.datacenter,
 		UIConfig: {
 			dashboard_url_templates: null,
 			metrics_provider: metrics?.provider ?? "",

@@ -17,7 +17,7 @@ type Piece =
 	| { readonly kind: "json" }
 	| { readonly kind: "if" | "range"; readonly name: string; readonly body: readonly Piece[] };
 
-const expression = /\{\{-?\s*(.*?)\s*-?\}\}/;
+const expressionPattern = /\{\{-?\s*(.*?)\s*-?\}\}/;
 
 /**
  * Evaluates the template expressions that the `index.html` of Consul's UI uses: `{{.Name}}`, `{{jsonEncode .}}`,
@@ -27,8 +27,8 @@ const expression = /\{\{-?\s*(.*?)\s*-?\}\}/;
 export function renderPage(html: string, data: PageData): string {
 	// The pattern has a capture group, so `parts` alternates between text and the code inside `{{ }}`. `originals` holds
 	// each expression together with its braces.
-	const parts = html.split(new RegExp(expression, "g"));
-	const originals = html.match(new RegExp(expression, "g")) ?? [];
+	const parts = html.split(new RegExp(expressionPattern, "g"));
+	const originals = html.match(new RegExp(expressionPattern, "g")) ?? [];
 	let at = 0;
 
 	/** Parses pieces up to the next `{{end}}`, or to the end of the page. */

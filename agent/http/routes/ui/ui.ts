@@ -42,7 +42,7 @@ const assetHeaders = {
  * The content encodings in which each file is precompressed, with their file extensions. The one that compresses best
  * comes first.
  */
-const codings = [
+const encodings = [
 	["br", "br"],
 	["gzip", "gz"],
 ] as const;
@@ -69,19 +69,19 @@ export function uiRoutes(
 		return `The agent does not accept changes from ${visitor ?? address} (http_config.allow_write_http_from).`;
 	};
 
-	let reading: Promise<UiFiles> | undefined;
+	let filesPromise: Promise<UiFiles> | undefined;
 	const handle = async (request: ApiRequest): Promise<Reply> => {
 		const { item, url, headers } = request;
 		// A UI at the root would otherwise serve its page for mistyped API paths.
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
 
-		reading ??= readFiles(dir);
+		filesPromise ??= readFiles(dir);
 		let files: UiFiles;
 		try {
-			files = await reading;
+			files = await filesPromise;
 		} catch (error) {
 			// Do not cache the failure, so that the next request tries again.
-			reading = undefined;
+			filesPromise = undefined;
 			return plainText(500, `Failed to read the files of the web UI: ${errorMessage(error)}. Run npm run build.\n`);
 		}
 
@@ -146,7 +146,7 @@ function assetReply(name: string, { assets }: UiFiles, acceptEncoding: string | 
 	const bytes = assets.get(name);
 	if (contentType === undefined || bytes === undefined) return plainText(404, "The web UI has no such file.\n");
 
-	for (const [coding, extension] of codings) {
+	for (const [coding, extension] of encodings) {
 		const compressed = acceptsEncoding(coding, acceptEncoding) ? assets.get(`${name}.${extension}`) : undefined;
 		if (compressed === undefined) continue;
 		const headers = { ...assetHeaders, "Content-Encoding": coding };

@@ -37,12 +37,12 @@ export interface Node {
 	/** The name under which tests address this server. */
 	readonly id: string;
 	/** The ID that the server reports in its replies. It differs from `id` after `wipe`. */
-	readonly ownId: string;
+	readonly reportedId: string;
 	raft: Raft;
 	stored: StoredState;
 	running: boolean;
 	/** While true, the disk does not complete writes, so `batch` stays pending. */
-	diskHeld: boolean;
+	isDiskPaused: boolean;
 	batch: Batch | undefined;
 	nowMs: number;
 	appliedIndex: number;
@@ -94,16 +94,16 @@ export class Cluster {
 	}
 
 	/** Restarts the server at the address of `id` without its data, by default with a new ID. */
-	wipe(id: string, ownId = `${id}'`): void {
+	wipe(id: string, reportedId = `${id}'`): void {
 		this.crash(id);
-		this.boot(id, { hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined }, ownId);
+		this.boot(id, { hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined }, reportedId);
 	}
 
-	boot(id: string, stored: StoredState, ownId = id): Node {
+	boot(id: string, stored: StoredState, reportedId = id): Node {
 		const previous = this.nodes.get(id);
 		const nowMs = previous?.nowMs ?? 0;
 		const options: RaftOptions = {
-			self: { id: ownId, address: address(id) },
+			self: { id: reportedId, address: address(id) },
 			timings,
 			limits: this.#limits,
 			random: this.#random,
@@ -112,11 +112,11 @@ export class Cluster {
 
 		const node: Node = {
 			id,
-			ownId,
+			reportedId,
 			raft: new Raft(options, stored, nowMs),
 			stored,
 			running: true,
-			diskHeld: false,
+			isDiskPaused: false,
 			batch: undefined,
 			nowMs,
 			appliedIndex: stored.snapshot?.index ?? 0,
@@ -149,23 +149,23 @@ export class Cluster {
 		this.node(id).running = false;
 		this.#inFlight = this.#inFlight.filter((message) => message.from !== id);
 
-		const broken = this.#awaitingReply.filter(({ at }) => at === id);
+		const unanswered = this.#awaitingReply.filter(({ at }) => at === id);
 		this.#awaitingReply = this.#awaitingReply.filter(({ at }) => at !== id);
-		for (const { message } of broken) this.#fail(message);
+		for (const { message } of unanswered) this.#fail(message);
 	}
 
 	restart(id: string): Node {
-		const { stored, ownId } = this.node(id);
-		return this.boot(id, stored, ownId);
+		const { stored, reportedId } = this.node(id);
+		return this.boot(id, stored, reportedId);
 	}
 
 	/** Advances the server's clock by `ms`, or to the next time at which its core has something to do. */
 	tick(id: string, ms?: number): void {
 		const node = this.node(id);
 		node.nowMs = ms === undefined ? Math.max(node.nowMs, node.raft.nextDueMs()) : node.nowMs + ms;
-		const before = node.raft.role;
+		const previousRole = node.raft.role;
 		node.raft.tick(node.nowMs);
-		if (before === "leader" && node.raft.role !== "leader") this.say(`${id} steps down`);
+		if (previousRole === "leader" && node.raft.role !== "leader") this.record(`${id} steps down`);
 		this.settle(node);
 	}
 
@@ -186,14 +186,14 @@ export class Cluster {
 		for (;;) {
 			this.#handleOutputs(node, node.raft.takeOutputs());
 			if (node.batch === undefined) node.batch = node.raft.takeBatch();
-			if (node.batch === undefined || node.diskHeld) break;
+			if (node.batch === undefined || node.isDiskPaused) break;
 
 			const { batch } = node;
 			node.batch = undefined;
 			storeBatch(node.stored, batch);
-			const before = node.raft.role;
+			const previousRole = node.raft.role;
 			node.raft.batchStored(batch);
-			if (before !== "leader" && node.raft.role === "leader") this.say(`${node.id} leads term ${node.raft.term}`);
+			if (previousRole !== "leader" && node.raft.role === "leader") this.record(`${node.id} leads term ${node.raft.term}`);
 			this.#handleOutputs(node, batch.outputs);
 		}
 
@@ -201,10 +201,10 @@ export class Cluster {
 	}
 
 	/** Delivers messages in order, including any that they cause, until none are left or `countMax` is reached. */
-	deliver(countMax = 100_000, only: (message: Message) => boolean = () => true): number {
+	deliver(countMax = 100_000, matches: (message: Message) => boolean = () => true): number {
 		let count = 0;
 		while (count < countMax) {
-			const at = this.#inFlight.findIndex(only);
+			const at = this.#inFlight.findIndex(matches);
 			const [message] = at < 0 ? [] : this.#inFlight.splice(at, 1);
 			if (message === undefined) return count;
 			count++;
@@ -214,9 +214,9 @@ export class Cluster {
 	}
 
 	/** Drops messages. With `notifySenders`, their senders learn that no reply will come. */
-	drop(notifySenders = true, only: (message: Message) => boolean = () => true): void {
-		const lost = this.#inFlight.filter(only);
-		this.#inFlight = this.#inFlight.filter((message) => !only(message));
+	drop(notifySenders = true, matches: (message: Message) => boolean = () => true): void {
+		const lost = this.#inFlight.filter(matches);
+		this.#inFlight = this.#inFlight.filter((message) => !matches(message));
 		for (const message of lost) if (notifySenders) this.#fail(message);
 	}
 
@@ -255,10 +255,10 @@ export class Cluster {
 		node.stored.snapshot = meta;
 		node.stored.entries = node.stored.entries.filter((entry) => entry.index > compactIndex);
 
-		this.say(`${id} snapshots ${index}/${term}, log from ${compactIndex + 1}`);
+		this.record(`${id} snapshots ${index}/${term}, log from ${compactIndex + 1}`);
 	}
 
-	say(line: string): void {
+	record(line: string): void {
 		this.transcript.push(line);
 	}
 
@@ -273,15 +273,15 @@ export class Cluster {
 				node.applied = [...(this.#snapshots.get(snapshot.index) ?? [])];
 				node.appliedIndex = snapshot.index;
 				node.raft.installed(output.token, output.request);
-				this.say(`${node.id} installs ${snapshot.index}/${snapshot.term}`);
-			} else if (output.kind === "verified") this.say(`${node.id} may read ${output.token} at ${output.readIndex}`);
-			else if (output.kind === "not-leader") this.say(`${node.id} may not read ${output.token}`);
-			else this.say(`${node.id} transfer ${output.success ? "done" : "given up"}`);
+				this.record(`${node.id} installs ${snapshot.index}/${snapshot.term}`);
+			} else if (output.kind === "verified") this.record(`${node.id} may read ${output.token} at ${output.readIndex}`);
+			else if (output.kind === "not-leader") this.record(`${node.id} may not read ${output.token}`);
+			else this.record(`${node.id} transfer ${output.success ? "done" : "given up"}`);
 		}
 	}
 
-	#reply(node: Node, request: Extract<Message, { kind: "request" }>, given: Response): void {
-		const response = { ...given, from: node.ownId };
+	#reply(node: Node, request: Extract<Message, { kind: "request" }>, reply: Response): void {
+		const response = { ...reply, from: node.reportedId };
 		this.#awaitingReply = this.#awaitingReply.filter(({ message }) => message !== request);
 		this.#inFlight.push({ kind: "response", from: node.id, to: request.from, call: request.call, response });
 	}
@@ -297,17 +297,17 @@ export class Cluster {
 		const isHidden = this.quietHeartbeats && request.kind === "append" && isHeartbeat(request);
 		if (!isHidden) {
 			const text = message.kind === "request" ? formatRequest(request) : formatReply(request, message.response);
-			this.say(`${message.from}->${to.id} ${text}`);
+			this.record(`${message.from}->${to.id} ${text}`);
 		}
 
-		const before = to.raft.role;
+		const previousRole = to.raft.role;
 		if (message.kind === "request") {
 			this.#awaitingReply.push({ at: to.id, message });
 			to.raft.receive(request, message);
-		} else to.raft.answered(message.call.id, message.response);
+		} else to.raft.callReplied(message.call.id, message.response);
 
-		if (before === "leader" && to.raft.role !== "leader") this.say(`${to.id} steps down`);
-		if (before !== "leader" && to.raft.role === "leader") this.say(`${to.id} leads term ${to.raft.term}`);
+		if (previousRole === "leader" && to.raft.role !== "leader") this.record(`${to.id} steps down`);
+		if (previousRole !== "leader" && to.raft.role === "leader") this.record(`${to.id} leads term ${to.raft.term}`);
 		this.settle(to);
 	}
 
@@ -325,7 +325,7 @@ export class Cluster {
 			if (entry === undefined) throw new Error(`${node.id} has no entry ${node.appliedIndex}`);
 			if (entry.type !== "command") continue;
 			node.applied.push(decodeText(entry.data));
-			this.say(`${node.id} applies ${entry.index} ${decodeText(entry.data)}`);
+			this.record(`${node.id} applies ${entry.index} ${decodeText(entry.data)}`);
 		}
 	}
 }

@@ -7,7 +7,7 @@ import {
 	namedResources,
 	PermissionsCache,
 	type Resource,
-	wholeResources,
+	unnamedResources,
 } from "../../../security/policy/index.ts";
 
 interface PermissionQuery {
@@ -18,7 +18,7 @@ interface PermissionQuery {
 }
 
 const accessLevels: readonly string[] = ["read", "list", "write"] satisfies readonly Access[];
-const resources: readonly string[] = [...namedResources, ...wholeResources];
+const resources: readonly string[] = [...namedResources, ...unnamedResources];
 
 /**
  * Checks, for each query, whether the token has the permission. Fails for unknown resources and access levels, as
@@ -37,8 +37,8 @@ export async function checkPermissions(
 
 	// The identity and template lists can stay empty, because the expanded token's policies already include the ones
 	// generated from them.
-	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
-	const permissions = await inSlices(cache.permissionsInSteps(granted), nodeClock);
+	const grants = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+	const permissions = await inSlices(cache.permissionsInSteps(grants), nodeClock);
 
 	return queries.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {

@@ -6,7 +6,7 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
-import { generatedPolicies } from "../../../security/authorization/index.ts";
+import { generatePolicies } from "../../../security/authorization/index.ts";
 import type { TokenUses } from "../../../security/policy/index.ts";
 import type { AclGrants, AclRoleRecord, AclTokenRecord } from "../../../state/index.ts";
 import { type LinksMessage, type RoleMessage, type TokenMessage, withoutHash } from "../../../structs/index.ts";
@@ -59,7 +59,7 @@ export function wireReferences(references: readonly AclReference[]): LinksMessag
 
 /** Returns links to the policies that are generated from templated policies. */
 function templateLinks({ templatedPolicies }: Pick<AclGrants, "templatedPolicies">): readonly AclLink[] {
-	return generatedPolicies({ serviceIdentities: [], nodeIdentities: [], templatedPolicies });
+	return generatePolicies({ serviceIdentities: [], nodeIdentities: [], templatedPolicies });
 }
 
 /**

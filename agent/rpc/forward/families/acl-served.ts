@@ -7,13 +7,13 @@ import {
 	policyMessage,
 	type ReadOptions,
 	type Result,
-	requestedRole,
-	requestedToken,
+	toRoleInput,
+	toTokenInput,
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
-import { recordContent, timeBytes, withoutHash } from "../../../structs/index.ts";
+import { recordContent, encodeTimeMs, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
@@ -45,14 +45,14 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 				ReplicatedIndex: status.replicatedIndex,
 				ReplicatedRoleIndex: status.replicatedRoleIndex,
 				ReplicatedTokenIndex: status.replicatedTokenIndex,
-				LastSuccess: timeBytes(status.lastSuccessMs),
-				LastError: timeBytes(status.lastErrorMs),
+				LastSuccess: encodeTimeMs(status.lastSuccessMs),
+				LastError: encodeTimeMs(status.lastErrorMs),
 				LastErrorMessage: status.lastError,
 			};
 		}),
 		served(methods.authorize, async (argument, call) => {
 			const { value } = await acl.expandedToken(undefined, toReadOptions(argument, call));
-			if (value === undefined) throw notFound();
+			if (value === undefined) throw aclNotFoundError();
 			return checkPermissions(value, datacenter, argument.Requests ?? []);
 		}),
 		served(methods.reportAclUses, async (argument) => {
@@ -73,7 +73,7 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 	];
 }
 
-function notFound(): DiscoError {
+function aclNotFoundError(): DiscoError {
 	return new DiscoError("ACL_NOT_FOUND", "ACL not found");
 }
 
@@ -88,21 +88,21 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 	return [
 		served(methods.tokenRead, async (argument, call) => {
 			const { TokenID, TokenIDType, Expanded } = argument;
-			const isSecret = TokenIDType !== "accessor";
+			const isBySecret = TokenIDType !== "accessor";
 
 			const options = toReadOptions(argument, call);
 			// A token that is requested by its secret is read with that same secret, as the request's own token.
-			const tokenOptions = isSecret ? { ...options, token: TokenID } : options;
+			const tokenOptions = isBySecret ? { ...options, token: TokenID } : options;
 			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
-				? await acl.expandedToken(isSecret ? undefined : TokenID, tokenOptions)
-				: await (isSecret ? acl.ownToken(tokenOptions) : acl.token(TokenID, tokenOptions));
+				? await acl.expandedToken(isBySecret ? undefined : TokenID, tokenOptions)
+				: await (isBySecret ? acl.ownToken(tokenOptions) : acl.token(TokenID, tokenOptions));
 
 			// Only an expanded token has a `token` property.
 			const { value } = reply;
 			const expanded = value !== undefined && "token" in value ? value : undefined;
 			const token = value !== undefined && "token" in value ? value.token : value;
 			// Agents read tokens by secret to compute permissions, so they need the form that also links generated policies.
-			const toMessage = isSecret ? tokenForAgents : tokenMessage;
+			const toMessage = isBySecret ? tokenForAgents : tokenMessage;
 
 			return {
 				...toQueryMeta(reply),
@@ -144,7 +144,7 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			}),
 		),
 		served(methods.tokenSet, async (argument) =>
-			tokenMessage(await acl.setToken(requestedToken(argument.ACLToken), argument.Create, toWriteOptions(argument))),
+			tokenMessage(await acl.setToken(toTokenInput(argument.ACLToken), argument.Create, toWriteOptions(argument))),
 		),
 		served(methods.tokenClone, async (argument) => {
 			const { accessorId, description } = argument.ACLToken;
@@ -171,7 +171,7 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 function resolveMethodsServed(acl: AclEndpoints): ServedMethod[] {
 	async function readExpandedToken(options: ReadOptions): Promise<Result<AclExpandedToken>> {
 		const reply = await acl.expandedToken(undefined, options);
-		if (reply.value === undefined) throw notFound();
+		if (reply.value === undefined) throw aclNotFoundError();
 		return { ...reply, value: reply.value };
 	}
 
@@ -212,10 +212,10 @@ function requireLinked<Item extends { readonly id: string }>(
 function filterByIds<Item>(
 	reply: Result<readonly Item[]>,
 	ids: readonly string[] | null,
-	idOf: (item: Item) => string,
+	getId: (item: Item) => string,
 ): Result<readonly Item[]> {
-	const wanted = new Set(ids ?? []);
-	return { ...reply, value: reply.value.filter((item) => wanted.has(idOf(item))) };
+	const requestedIds = new Set(ids ?? []);
+	return { ...reply, value: reply.value.filter((item) => requestedIds.has(getId(item))) };
 }
 
 function policiesServed(acl: AclEndpoints): ServedMethod[] {
@@ -265,7 +265,7 @@ function rolesServed(acl: AclEndpoints): ServedMethod[] {
 			(roles) => ({ Roles: roles.map((role) => roleMessage(role)) }),
 		),
 		served(methods.roleSet, async (argument) => {
-			return roleMessage(await acl.setRole(requestedRole(argument.Role), toWriteOptions(argument)));
+			return roleMessage(await acl.setRole(toRoleInput(argument.Role), toWriteOptions(argument)));
 		}),
 		served(methods.roleDelete, async (argument) => {
 			await acl.deleteRole(argument.RoleID, toWriteOptions(argument));

@@ -14,7 +14,7 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 	return {
 		async act(node, action, options) {
 			try {
-				await sendWrite(caller, methods.agentAct, { Node: node, ...wireAction(action) }, options);
+				await sendWrite(caller, methods.agentAct, { Node: node, ...actionToWire(action) }, options);
 			} catch (error) {
 				// "rpc: can't find" begins the error for an RPC method that the server does not have.
 				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
@@ -47,7 +47,7 @@ export function agentsServed({ agents }: Endpoints): ServedMethod[] {
 		served(methods.agentTake, async (argument) => {
 			const actions = await agents.take(argument.Node, toWriteOptions(argument));
 			return {
-				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...wireAction(each) })),
+				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...actionToWire(each) })),
 			};
 		}),
 		served(methods.agentReport, async (argument) => {
@@ -65,7 +65,7 @@ interface ActionFields {
 	readonly Reason: string;
 }
 
-function wireAction({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
+function actionToWire({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
 	return { Kind: kind, ServiceID: serviceId, Enable: enable, Reason: reason };
 }
 

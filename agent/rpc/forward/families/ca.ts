@@ -1,11 +1,11 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { type CaEndpoints, type CaRoots, type Endpoints, rootDetails } from "../../../endpoints/index.ts";
-import { timeBytes } from "../../../structs/index.ts";
+import { type CaEndpoints, type CaRoots, type Endpoints, parseRootDetails } from "../../../endpoints/index.ts";
+import { encodeTimeMs } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 import { signConsulCsr } from "./signing-requests.ts";
-import { autoEncryptOff } from "./unsupported-methods.ts";
+import { autoEncryptDisabledMessage } from "./unsupported-methods.ts";
 
 /**
  * The TLS settings that a server sends to Consul's client agents together with their first certificate
@@ -64,7 +64,7 @@ export function caServed(
 	if (ca === undefined) return [];
 
 	return [
-		servedRead(methods.roots, (_argument, options) => ca.roots(options), wireRoots),
+		servedRead(methods.roots, (_argument, options) => ca.roots(options), rootsToWire),
 		served(methods.signService, async (argument) => {
 			const request = { service: argument.Service, publicKey: argument.PublicKey };
 			const { certificate, uri, index } = await ca.signService(request, toWriteOptions(argument));
@@ -85,11 +85,11 @@ export function caServed(
 function autoEncryptServed(
 	ca: CaEndpoints,
 	datacenter: string,
-	settings: () => AutoEncryptSettings | undefined,
+	getSettings: () => AutoEncryptSettings | undefined,
 ): ServedMethod {
 	return served(methods.autoEncryptSign, async (argument) => {
-		const current = settings();
-		if (current === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
+		const currentSettings = getSettings();
+		if (currentSettings === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptDisabledMessage);
 
 		const options = toWriteOptions(argument);
 		const certificate = await signConsulCsr(ca, { csr: argument.CSR, datacenter }, options);
@@ -97,10 +97,10 @@ function autoEncryptServed(
 
 		return {
 			IssuedCert: certificate,
-			ConnectCARoots: { ...toQueryMeta(roots), ...wireRoots(roots.value) },
-			ManualCARoots: [...current.authorities],
+			ConnectCARoots: { ...toQueryMeta(roots), ...rootsToWire(roots.value) },
+			ManualCARoots: [...currentSettings.authorities],
 			GossipKey: "",
-			VerifyServerHostname: current.verifyServerHostname,
+			VerifyServerHostname: currentSettings.verifyServerHostname,
 		};
 	});
 }
@@ -108,26 +108,26 @@ function autoEncryptServed(
 /**
  * Converts the root certificates to Consul's message. The first root is the active one. Private keys are never sent.
  */
-function wireRoots(caRoots: CaRoots | undefined) {
+function rootsToWire(caRoots: CaRoots | undefined) {
 	if (caRoots === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 
 	const { trustDomain, roots } = caRoots;
 	const messages = roots.map((root, position) => {
-		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
+		const { id, serialNumber, notBeforeMs, notAfterMs } = parseRootDetails(root.certificate);
 		return {
 			ID: id,
 			Name: rootName,
 			SerialNumber: serialNumber,
 			SigningKeyID: root.signingKeyId,
 			ExternalTrustDomain: trustDomain.replace(/\.consul$/, ""),
-			NotBefore: timeBytes(notBeforeMs),
-			NotAfter: timeBytes(notAfterMs),
+			NotBefore: encodeTimeMs(notBeforeMs),
+			NotAfter: encodeTimeMs(notAfterMs),
 			RootCert: root.certificate,
 			IntermediateCerts: null,
 			SigningCert: "",
 			SigningKey: "",
 			Active: position === 0,
-			RotatedOutAt: timeBytes(undefined),
+			RotatedOutAt: encodeTimeMs(undefined),
 			PrivateKeyType: "ec",
 			PrivateKeyBits: 256,
 			CreateIndex: root.createIndex,

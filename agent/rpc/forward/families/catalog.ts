@@ -13,9 +13,9 @@ import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
-import { listedInstance } from "./convert.ts";
-import { nearestFirst } from "./near.ts";
-import { deregistrationFromWire, registrationFromWire, wireDeregistration, wireRegistration } from "./registration.ts";
+import { withNonNullMeta } from "./convert.ts";
+import { sortByDistance } from "./near.ts";
+import { deregistrationFromWire, registrationFromWire, deregistrationToWire, registrationToWire } from "./registration.ts";
 import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
 /**
@@ -24,10 +24,10 @@ import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 export function catalogClient(caller: Caller): CatalogEndpoints {
 	return {
 		register: async (registration, options) => {
-			await sendWrite(caller, methods.register, wireRegistration(registration), options);
+			await sendWrite(caller, methods.register, registrationToWire(registration), options);
 		},
 		deregister: async (deregistration, options) => {
-			await sendWrite(caller, methods.deregister, wireDeregistration(deregistration), options);
+			await sendWrite(caller, methods.deregister, deregistrationToWire(deregistration), options);
 		},
 		datacenters: async () =>
 			(await caller.call(methods.datacenters, methods.datacenters.argument.zero, { isRead: true, waitMs: 0 })) ?? [],
@@ -77,11 +77,11 @@ export function catalogServed(
 	const { catalog, health } = endpoints;
 
 	const readNode = async (argument: { readonly Node: string; readonly Filter: string }, options: ReadOptions) => {
-		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
+		const matchesFilter = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
 		const reply = await catalog.node(argument.Node, options);
-		if (reply.value === undefined || keep === undefined) return reply;
+		if (reply.value === undefined || matchesFilter === undefined) return reply;
 
-		const services = await inSlices(filterInSteps(reply.value.services, keep), nodeClock);
+		const services = await inSlices(filterInSteps(reply.value.services, matchesFilter), nodeClock);
 		return { ...reply, value: { ...reply.value, services } };
 	};
 
@@ -100,18 +100,18 @@ export function catalogServed(
 			async (argument, options) => {
 				const pending = catalog.nodes({ ...options, ...nodeMetaOption(argument.NodeMetaFilters) });
 				const reply = await filterResult(pending, argument, filters?.node);
-				return nearestFirst(endpoints, argument, reply, (each) => each.node);
+				return sortByDistance(endpoints, argument, reply, (each) => each.node);
 			},
 			(nodes) => ({ Nodes: nodes }),
 		),
 		servedRead(
 			methods.services,
 			async ({ NodeMetaFilters, Filter: expression }, options) => {
-				const keep = expression === "" ? undefined : filters?.listedService(expression);
+				const matchesFilter = expression === "" ? undefined : filters?.listedService(expression);
 				const listOptions = { ...options, ...nodeMetaOption(NodeMetaFilters) };
 				const reply = await catalog.services(listOptions);
-				if (keep === undefined) return reply;
-				return { ...reply, value: await filterServices(catalog, reply.value, keep, listOptions) };
+				if (matchesFilter === undefined) return reply;
+				return { ...reply, value: await filterServices(catalog, reply.value, matchesFilter, listOptions) };
 			},
 			(services) => ({ Services: services }),
 		),
@@ -130,9 +130,9 @@ export function catalogServed(
 						: health.byAddress(ServiceAddress, options);
 
 				const reply = await filterResult(pending, argument, filters?.catalogService);
-				return nearestFirst(endpoints, argument, reply, (each) => each.node.node);
+				return sortByDistance(endpoints, argument, reply, (each) => each.node.node);
 			},
-			(instances) => ({ ServiceNodes: instances.map(listedInstance) }),
+			(instances) => ({ ServiceNodes: instances.map(withNonNullMeta) }),
 		),
 		// Disco has no service mesh gateways, so the list is always empty. The read only supplies the query metadata and
 		// the blocking behavior.
@@ -159,17 +159,17 @@ export function catalogServed(
 async function filterServices(
 	catalog: CatalogEndpoints,
 	services: readonly TaggedService[],
-	keep: (instance: InstanceRecord) => boolean,
+	matchesFilter: (instance: InstanceRecord) => boolean,
 	options: ReadOptions,
 ): Promise<readonly TaggedService[]> {
 	const matching: TaggedService[] = [];
 	for (const [name] of services) {
 		const { value } = await catalog.service(name, { ...options, minIndex: 0 });
-		const kept = await inSlices(
-			filterInSteps(value, (instance) => instance.service.service === name && keep(instance)),
+		const matchingInstances = await inSlices(
+			filterInSteps(value, (instance) => instance.service.service === name && matchesFilter(instance)),
 			nodeClock,
 		);
-		if (kept.length > 0) matching.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
+		if (matchingInstances.length > 0) matching.push([name, [...new Set(matchingInstances.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 
 	return matching;

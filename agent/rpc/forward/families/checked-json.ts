@@ -24,8 +24,8 @@ export function objectWith(required: Fields, optional: Fields = {}): Decoder<unk
  * must receive the value exactly as the server sent it, including nulls, unknown fields and the order of fields. Fails
  * with `JSON_INVALID` or `JSON_FIELD_INVALID`.
  */
-export function parseCheckedJson<Value>(json: string, check: Decoder<unknown>): Value {
-	check(parseFirstJson(json), "");
+export function parseCheckedJson<Value>(json: string, validate: Decoder<unknown>): Value {
+	validate(parseFirstJson(json), "");
 	return JSON.parse(json) as Value;
 }
 

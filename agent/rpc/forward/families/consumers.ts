@@ -31,7 +31,7 @@ import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 const tracesMax = 1_000;
 
 const fileFields = typedFields(text, "Name", "Destination", "State", "ChangedAt");
-const consumer = objectWith({
+const consumerDecoder = objectWith({
 	...typedFields(
 		text,
 		"Kind",
@@ -48,18 +48,18 @@ const consumer = objectWith({
 	Files: listOf(objectWith(fileFields)),
 });
 
-const toolFile = objectWith({
+const toolFileDecoder = objectWith({
 	...fileFields,
 	...typedFields(text, "Cause", "Error", "Diff"),
 	WaitsFor: listOf(text),
 	Uses: listOf(objectWith({ Kind: text, Name: text })),
 });
 
-const tool = objectWith(
+const toolDecoder = objectWith(
 	{
 		...typedFields(text, "Name", "ID", "Host", "Version", "StartedAt", "Summary", "Node", "Address"),
 		Ready: boolean,
-		Files: listOf(toolFile),
+		Files: listOf(toolFileDecoder),
 	},
 	{
 		Changes: listOf(objectWith({ Service: text })),
@@ -72,44 +72,44 @@ const tool = objectWith(
 	},
 );
 
-const step = objectWith({
+const traceStepDecoder = objectWith({
 	...typedFields(text, "Name", "Program", "Host", "Node", "Target"),
 	StartMs: number,
 	DurationMs: number,
 });
 
-const trace = objectWith(
+const traceDecoder = objectWith(
 	{
 		...typedFields(text, "ID", "Time", "Kind", "Service", "Instance", "Node", "Check"),
 		Index: number,
 		TotalMs: number,
-		Steps: listOf(step),
+		Steps: listOf(traceStepDecoder),
 	},
 	{ Before: text, After: text },
 );
 
-const loggedRequest = objectWith({
+const loggedRequestDecoder = objectWith({
 	...typedFields(text, "Time", "Node", "Client", "Method", "Host", "Path", "Route", "Service", "Instance", "Cause"),
 	...typedFields(number, "Status", "DurationMs"),
 });
 
-const requestLog = objectWith({
-	Requests: listOf(loggedRequest),
+const requestLogDecoder = objectWith({
+	Requests: listOf(loggedRequestDecoder),
 	Cursor: text,
 	HasGap: boolean,
 	Balancers: listOf(objectWith({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
 	Silent: listOf(text),
 });
 
-const trafficQuery = objectWith({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
-const trafficReport = objectWith({
+const trafficQueryDecoder = objectWith({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
+const trafficReportDecoder = objectWith({
 	Balancers: listOf(objectWith({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
 });
 
-const question = objectWith(
+const balancerQueryDecoder = objectWith(
 	{ Address: text, Route: text, Follow: boolean, ...typedFields(number, "ID", "After", "Limit") },
-	{ Traffic: trafficQuery },
+	{ Traffic: trafficQueryDecoder },
 );
 
 /** Returns consumer endpoints that send each call to a server. */
@@ -122,38 +122,38 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 			sendRead(caller, methods.consumers, {
 				fields: { Kind, Name },
 				options,
-				extract: ({ Consumers }) => parseCheckedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
+				extract: ({ Consumers }) => parseCheckedJson<readonly Consumer[]>(Consumers, listOf(consumerDecoder)),
 			}).catch(explainUnknownMethod),
 		requests: (fields, options) =>
 			sendRead(caller, methods.requestLog, {
 				fields,
 				options,
-				extract: ({ Log }) => parseCheckedJson<RequestLog>(Log, requestLog),
+				extract: ({ Log }) => parseCheckedJson<RequestLog>(Log, requestLogDecoder),
 			}).catch(explainUnknownMethod),
 		traffic: (query, options) =>
 			sendRead(caller, methods.traffic, {
 				fields: { Question: JSON.stringify(query) },
 				options,
-				extract: ({ Traffic }) => parseCheckedJson<TrafficReport>(Traffic, trafficReport),
+				extract: ({ Traffic }) => parseCheckedJson<TrafficReport>(Traffic, trafficReportDecoder),
 			}).catch(explainUnknownMethod),
 		// A balancer's long poll: it delivers the result of the previous query (the turn), and waits for the next query.
 		balancerTurn: (node, turn, options) =>
 			sendRead(caller, methods.balancerTurn, {
 				fields: { Node: node, Turn: JSON.stringify(turn) },
 				options,
-				extract: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, question)),
+				extract: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, balancerQueryDecoder)),
 			}).catch(explainUnknownMethod),
 		tools: (options) =>
 			sendRead(caller, methods.tools, {
 				fields: {},
 				options,
-				extract: ({ Tools }) => parseCheckedJson<readonly Tool[]>(Tools, listOf(tool)),
+				extract: ({ Tools }) => parseCheckedJson<readonly Tool[]>(Tools, listOf(toolDecoder)),
 			}).catch(explainUnknownMethod),
 		traces: ({ service = "", sinceMs = 0, limit }, options) =>
 			sendRead(caller, methods.traces, {
 				fields: { Service: service, SinceMs: sinceMs, Limit: limit },
 				options,
-				extract: ({ Traces }) => parseCheckedJson<readonly Trace[]>(Traces, listOf(trace)),
+				extract: ({ Traces }) => parseCheckedJson<readonly Trace[]>(Traces, listOf(traceDecoder)),
 			}).catch(explainUnknownMethod),
 	};
 }
@@ -187,7 +187,7 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 		servedRead(
 			methods.traffic,
 			async ({ Question }, options) => {
-				const { Routes, Services, View, Probe } = parseCheckedJson<TrafficQuestion>(Question, trafficQuery);
+				const { Routes, Services, View, Probe } = parseCheckedJson<TrafficQuestion>(Question, trafficQueryDecoder);
 				return consumers.traffic(parseTrafficQuestion(Routes, Services, View, Probe), options);
 			},
 			(value) => ({ Traffic: JSON.stringify(value) }),

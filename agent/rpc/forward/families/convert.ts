@@ -6,7 +6,7 @@ import type { WireCheckServiceNode } from "../../wire/catalog-structs.ts";
  * message, it does not.
  */
 
-export function wireInstance({ node, service, checks }: InstanceRecord): WireCheckServiceNode {
+export function instanceToWire({ node, service, checks }: InstanceRecord): WireCheckServiceNode {
 	return { Node: node, Service: service, Checks: checks.length === 0 ? null : checks };
 }
 
@@ -14,7 +14,7 @@ export function wireInstance({ node, service, checks }: InstanceRecord): WireChe
  * Converts a message to a record. The result is a list for use with `flatMap`: it is empty if the message has no node
  * or no service.
  */
-export function instanceRecord({ Node: node, Service: service, Checks }: WireCheckServiceNode): InstanceRecord[] {
+export function instanceFromWire({ Node: node, Service: service, Checks }: WireCheckServiceNode): InstanceRecord[] {
 	if (node === null || service === null) return [];
 	return [{ node, service: { ...service, node: node.node }, checks: Checks ?? [] }];
 }
@@ -23,7 +23,7 @@ export function instanceRecord({ Node: node, Service: service, Checks }: WireChe
  * Replaces null service metadata with an empty map, because Consul never sends nil metadata when it lists a service's
  * instances.
  */
-export function listedInstance(instance: InstanceRecord): InstanceRecord {
+export function withNonNullMeta(instance: InstanceRecord): InstanceRecord {
 	const { service } = instance;
 	return service.meta === null ? { ...instance, service: { ...service, meta: {} } } : instance;
 }

@@ -28,7 +28,7 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 				servers: toCoordinateRecords(Coordinates),
 			}));
 		},
-		async sortNear(near, list, nodeOf, token) {
+		async sortNear(near, list, getNodeName, token) {
 			const { value } = await nodes({ datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0 });
 
 			const byNode = new Map<string, CoordinateRecord[]>();
@@ -37,7 +37,7 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 				byNode.set(key, [...(byNode.get(key) ?? []), record]);
 			}
 
-			return sortNear(list, nodeOf, near, (node) => byNode.get(node.toLowerCase()) ?? []);
+			return sortNear(list, getNodeName, near, (node) => byNode.get(node.toLowerCase()) ?? []);
 		},
 	};
 }
@@ -60,8 +60,8 @@ export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 				Coordinates: servers,
 			})),
 		),
-		servedRead(methods.coordinates, (_, options) => coordinate.nodes(options), wireCoordinates),
-		servedRead(methods.nodeCoordinates, ({ Node }, options) => coordinate.node(Node, options), wireCoordinates),
+		servedRead(methods.coordinates, (_, options) => coordinate.nodes(options), coordinatesToWire),
+		servedRead(methods.nodeCoordinates, ({ Node }, options) => coordinate.node(Node, options), coordinatesToWire),
 	];
 }
 
@@ -69,6 +69,6 @@ function coordinatesFromWire({ Coordinates }: { readonly Coordinates: readonly C
 	return toCoordinateRecords(Coordinates);
 }
 
-function wireCoordinates(Coordinates: readonly CoordinateRecord[]) {
+function coordinatesToWire(Coordinates: readonly CoordinateRecord[]) {
 	return { Coordinates };
 }

@@ -5,8 +5,8 @@ import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, servedRead } from "../caller.ts";
 import { nodeMetaOption } from "./catalog.ts";
-import { instanceRecord, wireInstance } from "./convert.ts";
-import { nearestFirst } from "./near.ts";
+import { instanceFromWire, instanceToWire } from "./convert.ts";
+import { sortByDistance } from "./near.ts";
 import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
 /**
@@ -30,7 +30,7 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				fields: Object.assign(serviceFields(name, options), { CallerFilters: options.filter !== undefined }),
 				options,
 				*extractInSteps({ Nodes }) {
-					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
+					const all = yield* flatMapInSteps(Nodes ?? [], instanceFromWire);
 					// The request has no field for `passing`, so filter here, as Consul's agents do.
 					return options.passing === true ? all.filter(isPassing) : all;
 				},
@@ -67,7 +67,7 @@ function checksFromWire({
  * Lists of up to this many instances are sent unfiltered if the caller applies the filter itself (`CallerFilters`). The
  * server and the caller can then cache a single list for all filters.
  */
-const unfilteredMax = 32;
+const unfilteredInstancesMax = 32;
 
 /** Returns the RPC methods that receive the calls of `healthClient` on a server. */
 export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
@@ -76,7 +76,7 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 		servedRead(
 			methods.nodeChecks,
 			(argument, options) => filterResult(health.node(argument.Node, options), argument, filters?.check),
-			wireChecks,
+			checksToWire,
 		),
 		servedRead(
 			methods.serviceChecks,
@@ -84,9 +84,9 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 				const { ServiceName, NodeMetaFilters } = argument;
 				const pending = health.checks(ServiceName, { ...options, ...nodeMetaOption(NodeMetaFilters) });
 				const reply = await filterResult(pending, argument, filters?.check);
-				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
+				return sortByDistance(endpoints, argument, reply, ({ node }) => node);
 			},
-			wireChecks,
+			checksToWire,
 		),
 		servedRead(
 			methods.checksInState,
@@ -94,9 +94,9 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 				const { State, NodeMetaFilters } = argument;
 				const pending = health.state(State, { ...options, ...nodeMetaOption(NodeMetaFilters) });
 				const reply = await filterResult(pending, argument, filters?.check);
-				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
+				return sortByDistance(endpoints, argument, reply, ({ node }) => node);
 			},
-			wireChecks,
+			checksToWire,
 		),
 		servedRead(
 			methods.healthServiceNodes,
@@ -107,15 +107,15 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 					Object.assign(options, nodeMetaOption(NodeMetaFilters), requestedTags(argument)),
 				);
 
-				const skipsFilter = argument.CallerFilters && (await pending).value.length <= unfilteredMax;
+				const skipsFilter = argument.CallerFilters && (await pending).value.length <= unfilteredInstancesMax;
 				const reply = await (skipsFilter ? pending : filterResult(pending, argument, filters?.instance));
-				return nearestFirst(endpoints, argument, reply, ({ node }) => node.node);
+				return sortByDistance(endpoints, argument, reply, ({ node }) => node.node);
 			},
-			(instances) => ({ Nodes: instances.map(wireInstance) }),
+			(instances) => ({ Nodes: instances.map(instanceToWire) }),
 		),
 	];
 }
 
-function wireChecks(checks: readonly CheckRecord[]) {
+function checksToWire(checks: readonly CheckRecord[]) {
 	return { HealthChecks: checks };
 }

@@ -15,7 +15,7 @@ import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.t
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, servedRead, toQueryMeta } from "../caller.ts";
-import { instanceRecord, wireInstance } from "./convert.ts";
+import { instanceFromWire, instanceToWire } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
 import { summariesClient, summariesServed } from "./summaries.ts";
 
@@ -34,7 +34,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				fields: {},
 				options,
 				*extractInSteps({ Nodes }) {
-					return groupByService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
+					return groupByService(yield* flatMapInSteps(Nodes ?? [], instanceFromWire));
 				},
 			}),
 		nodeDump: (options) =>
@@ -122,30 +122,30 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 		servedRead(
 			methods.nodeInfo,
 			({ Node }, options) => internal.nodeInfo(Node, options),
-			(found) => ({ ...noImports, Dump: found === undefined ? null : [wireNodeInfo(found)] }),
+			(found) => ({ ...noImports, Dump: found === undefined ? null : [nodeInfoToWire(found)] }),
 		),
 		servedRead(
 			methods.nodeDump,
 			(argument, options) => filterResult(internal.nodeDump(options), argument, filters?.nodeInfo),
-			(nodes) => ({ ...noImports, Dump: nodes.map(wireNodeInfo) }),
+			(nodes) => ({ ...noImports, Dump: nodes.map(nodeInfoToWire) }),
 		),
 		servedRead(
 			methods.serviceDump,
 			async ({ Filter: expression }, options) => {
-				const keep = expression === "" ? undefined : filters?.instance(expression);
+				const matchesFilter = expression === "" ? undefined : filters?.instance(expression);
 				const reply = await internal.serviceDump(options);
-				if (keep === undefined) return reply;
-				return { ...reply, value: await inSlices(filterGroupsInSteps(reply.value, keep), nodeClock) };
+				if (matchesFilter === undefined) return reply;
+				return { ...reply, value: await inSlices(filterGroupsInSteps(reply.value, matchesFilter), nodeClock) };
 			},
-			(services) => ({ Nodes: services.flat().map(wireInstance), ImportedNodes: null, Gateways: [] }),
+			(services) => ({ Nodes: services.flat().map(instanceToWire), ImportedNodes: null, Gateways: [] }),
 		),
 		servedRead(
 			methods.catalogOverview,
 			(_, options) => internal.catalogOverview(options),
 			({ nodes, services, checks }) => ({
-				Nodes: nodes.map(wireCount),
-				Services: services.map(wireCount),
-				Checks: checks.map(wireCount),
+				Nodes: nodes.map(countToWire),
+				Services: services.map(countToWire),
+				Checks: checks.map(countToWire),
 			}),
 		),
 	];
@@ -182,7 +182,7 @@ function nodeInfoFromWire(info: WireNodeInfo, datacenter: string): NodeInfoRecor
 	};
 }
 
-function wireCount({ name, total, passing, warning, critical }: HealthCount): WireHealthCount {
+function countToWire({ name, total, passing, warning, critical }: HealthCount): WireHealthCount {
 	return { Name: name, Total: total, Passing: passing, Warning: warning, Critical: critical };
 }
 
@@ -190,7 +190,7 @@ function countFromWire({ Name, Total, Passing, Warning, Critical }: WireHealthCo
 	return { name: Name, total: Total, passing: Passing, warning: Warning, critical: Critical };
 }
 
-function wireNodeInfo({ node, services, checks }: NodeInfoRecord): WireNodeInfo {
+function nodeInfoToWire({ node, services, checks }: NodeInfoRecord): WireNodeInfo {
 	return {
 		ID: node.id,
 		Node: node.node,

@@ -71,9 +71,9 @@ export function createKeyringEndpoint(deps: {
 	async function queryPool(
 		pool: KeyringPool,
 		kind: "lan" | "wan",
-		question: KeyringQuestion,
+		request: KeyringQuestion,
 	): Promise<KeyringPoolReport> {
-		const { operation, key, relayFactor } = question;
+		const { operation, key, relayFactor } = request;
 		const isWan = kind === "wan";
 		const report = { ...emptyReport, isWan, datacenter: ownDatacenter };
 
@@ -91,30 +91,30 @@ export function createKeyringEndpoint(deps: {
 		return { ...report, memberCount: 1, messages, error: "1/1 nodes reported failure" };
 	}
 
-	async function queryDatacenter(datacenter: string, question: KeyringQuestion, options: WriteOptions) {
+	async function queryDatacenter(datacenter: string, request: KeyringQuestion, options: WriteOptions) {
 		try {
 			const remoteKeyring = deps.operatorOf(datacenter).keyring;
-			return (await remoteKeyring?.({ ...question, isForwarded: true }, { ...options, datacenter })) ?? [];
+			return (await remoteKeyring?.({ ...request, isForwarded: true }, { ...options, datacenter })) ?? [];
 		} catch (error) {
 			return [{ ...emptyReport, datacenter, error: errorMessage(error) }];
 		}
 	}
 
-	return async (question, options) => {
-		const { localOnly, isForwarded } = question;
+	return async (request, options) => {
+		const { localOnly, isForwarded } = request;
 		const lan = deps.pool();
 		if (lan === undefined) return [];
 
 		const { wan } = lan;
 		// A forwarded request covers only this LAN pool, because the server that forwarded it handles all other pools.
-		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, "lan", question)];
+		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, "lan", request)];
 
 		const removed = removedNodes();
-		const others = deps.datacenters().filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
+		const otherDatacenters = deps.datacenters().filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
 		const [wanReport, lanReport, ...remoteReports] = await Promise.all([
-			queryPool(wan, "wan", question),
-			queryPool(lan, "lan", question),
-			...others.map((each) => queryDatacenter(each, question, options)),
+			queryPool(wan, "wan", request),
+			queryPool(lan, "lan", request),
+			...otherDatacenters.map((each) => queryDatacenter(each, request, options)),
 		] as const);
 		return [wanReport, lanReport, ...remoteReports.flat()];
 	};
@@ -195,7 +195,7 @@ export function keyringServed(
 			if (!isValidBase64) {
 				// Use Consul's error text, which does not reveal the key.
 				const failure = { ...emptyReport, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" };
-				return { ...meta, Responses: [wireReport(failure)] };
+				return { ...meta, Responses: [reportToWire(failure)] };
 			}
 
 			const request = {
@@ -206,12 +206,12 @@ export function keyringServed(
 				isForwarded,
 			};
 			const reports = await keyring(request, toWriteOptions(argument));
-			return { ...meta, Responses: reports.map(wireReport) };
+			return { ...meta, Responses: reports.map(reportToWire) };
 		}),
 	];
 }
 
-function wireReport({ isWan, datacenter, memberCount, messages, keys, primaryKeys, error }: KeyringPoolReport) {
+function reportToWire({ isWan, datacenter, memberCount, messages, keys, primaryKeys, error }: KeyringPoolReport) {
 	return {
 		WAN: isWan,
 		Datacenter: datacenter,

@@ -22,7 +22,7 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
 				}),
 			}).catch(explainUnknownMethod),
 		async change(change, options) {
-			const fields = { ...wireChange(change), IsDry: options.isDry, ...originFields(options) };
+			const fields = { ...changeToWire(change), IsDry: options.isDry, ...originFields(options) };
 			const reply = await sendWrite(caller, methods.kvChange, fields, options).catch(explainUnknownMethod);
 			return {
 				index: reply.Index,
@@ -56,18 +56,18 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 			methods.kvPage,
 			({ Prefix, Search, InValues, After, Limit }, options) =>
 				page({ prefix: Prefix, search: Search, inValues: InValues, after: After, limit: Limit }, options),
-			({ entries, next = "", total }) => ({ Entries: entries.map(wireEntry), Next: next, Total: total }),
+			({ entries, next = "", total }) => ({ Entries: entries.map(entryToWire), Next: next, Total: total }),
 		),
 		served(methods.kvChange, async (argument) => {
 			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDry: argument.IsDry };
-			const changed = await change(changeFromWire(argument), options);
+			const result = await change(changeFromWire(argument), options);
 			return {
-				Index: changed.index,
-				Created: changed.created,
-				Changed: changed.changed,
-				Equal: changed.equal,
-				Deleted: changed.deleted,
-				ResultsFilteredByACLs: changed.filteredByAcls === true,
+				Index: result.index,
+				Created: result.created,
+				Changed: result.changed,
+				Equal: result.equal,
+				Deleted: result.deleted,
+				ResultsFilteredByACLs: result.filteredByAcls === true,
 			};
 		}),
 	];
@@ -105,7 +105,7 @@ function entryFromWire(entry: WireKvPageEntry): KvPageEntry {
 
 const emptyEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, HasLine: false, Line: "" };
 
-function wireEntry(entry: KvPageEntry): WireKvPageEntry {
+function entryToWire(entry: KvPageEntry): WireKvPageEntry {
 	if ("count" in entry) return { ...emptyEntry, Name: entry.name, IsFolder: true, Count: entry.count };
 
 	const { name, sizeBytes, flags, session = "", modifyIndex, line } = entry;
@@ -122,7 +122,7 @@ function wireEntry(entry: KvPageEntry): WireKvPageEntry {
 	};
 }
 
-function wireChange(change: KvChange): Partial<WireKvChange> {
+function changeToWire(change: KvChange): Partial<WireKvChange> {
 	switch (change.kind) {
 		case "copy": {
 			const { kind, from, to, isPrefix, isMove, overwrites } = change;

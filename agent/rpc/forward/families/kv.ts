@@ -24,7 +24,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 			const reply = await sendWrite(
 				caller,
 				methods.kvApply,
-				{ Op, DirEnt: wireWrite(write), ...originFields(options) },
+				{ Op, DirEnt: writeToWire(write), ...originFields(options) },
 				options,
 			);
 			return conditionalOperations.has(Op) ? reply : true;
@@ -137,7 +137,7 @@ function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
 }
 
 /** Converts a write to the entry that Consul's request carries. A `delete-tree` sends its prefix as the key. */
-function wireWrite(write: KvWrite): KvEntry {
+function writeToWire(write: KvWrite): KvEntry {
 	return {
 		...keyMsgpack.zero,
 		key: write.operation === "delete-tree" ? write.prefix : write.key,

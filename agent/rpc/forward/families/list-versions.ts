@@ -22,7 +22,7 @@ type Changes<Item> = Pick<ListDelta<Item>, "items" | "removed">;
  * each list a version ID and remembers the most recent lists. Elements are compared by identity, so an unchanged
  * element must be the same object in the next list.
  */
-export function createListVersions<Item extends object>(keyOf: (item: Item) => string) {
+export function createListVersions<Item extends object>(getKey: (item: Item) => string) {
 	const lists = new BoundedMap<string, readonly Item[]>({ entriesMax: versionsMax });
 	const versions = new WeakMap<readonly Item[], string>();
 	/** Caches the most recently computed changes for each list, because callers usually have the same base version. */
@@ -43,7 +43,7 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 		if (baseList === undefined) return { version, base: "", items: list, removed: [] };
 
 		const last = lastChanges.get(list);
-		const changes = last?.base === base ? last.changes : diffLists(baseList, list, keyOf);
+		const changes = last?.base === base ? last.changes : diffLists(baseList, list, getKey);
 		lastChanges.set(list, { base, changes });
 		return { version, base, ...changes };
 	};
@@ -52,21 +52,21 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 function diffLists<Item>(
 	before: readonly Item[],
 	after: readonly Item[],
-	keyOf: (item: Item) => string,
+	getKey: (item: Item) => string,
 ): Changes<Item> {
-	const changed = after.filter((item, at) => item !== before[at]);
+	const changed = after.filter((item, index) => item !== before[index]);
 	// Fast path: if every position still has the same key, nothing was added, removed or moved.
-	const isInPlace =
+	const hasSameKeys =
 		before.length === after.length &&
-		after.every((item, at) => item === before[at] || keyOf(item) === keyOf(before[at] as Item));
-	if (isInPlace) return { items: changed, removed: [] };
+		after.every((item, index) => item === before[index] || getKey(item) === getKey(before[index] as Item));
+	if (hasSameKeys) return { items: changed, removed: [] };
 
 	// Elements may have shifted, so exclude those that only changed their position.
-	const old = new Set(before);
-	const keys = new Set(after.map(keyOf));
+	const previousItems = new Set(before);
+	const keys = new Set(after.map(getKey));
 	return {
-		items: changed.filter((item) => !old.has(item)),
-		removed: before.map(keyOf).filter((key) => !keys.has(key)),
+		items: changed.filter((item) => !previousItems.has(item)),
+		removed: before.map(getKey).filter((key) => !keys.has(key)),
 	};
 }
 
@@ -74,15 +74,15 @@ function diffLists<Item>(
 export function applyListChanges<Item>(
 	baseList: readonly Item[],
 	{ items, removed }: Changes<Item>,
-	{ keyOf, compare }: { readonly keyOf: (item: Item) => string; readonly compare: (a: string, b: string) => number },
+	{ getKey, compare }: { readonly getKey: (item: Item) => string; readonly compare: (a: string, b: string) => number },
 ): readonly Item[] {
 	if (items.length === 0 && removed.length === 0) return baseList;
 
-	const changed = new Map(items.map((item) => [keyOf(item), item]));
+	const changed = new Map(items.map((item) => [getKey(item), item]));
 	const removedKeys = new Set(removed);
 	const list: Item[] = [];
 	for (const item of baseList) {
-		const key = keyOf(item);
+		const key = getKey(item);
 		if (removedKeys.has(key)) continue;
 		list.push(changed.get(key) ?? item);
 		changed.delete(key);
@@ -91,7 +91,7 @@ export function applyListChanges<Item>(
 	// The remaining items had no counterpart in the base list, so they are new.
 	if (changed.size > 0) {
 		list.push(...changed.values());
-		list.sort((a, b) => compare(keyOf(a), keyOf(b)));
+		list.sort((a, b) => compare(getKey(a), getKey(b)));
 	}
 
 	return Object.freeze(list);

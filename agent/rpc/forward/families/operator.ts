@@ -3,7 +3,7 @@ import { decodeTime } from "../../../../lib/msgpack/index.ts";
 import { autopilotDefaults } from "../../../datacenter/index.ts";
 import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../../endpoints/index.ts";
 import type { CatalogUsage } from "../../../state/index.ts";
-import { newRecord, timeBytes } from "../../../structs/index.ts";
+import { newRecord, encodeTimeMs } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
@@ -120,20 +120,20 @@ export function operatorServed(
 			return argument.CAS && wasApplied;
 		}),
 		served(methods.autopilotState, async (argument, call) =>
-			wireState(await operator.autopilotHealth(toReadOptions(argument, call))),
+			stateToWire(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 		servedRead(
 			methods.usage,
 			(_argument, options) => operator.usage(options),
-			(value) => ({ Usage: { [datacenter]: wireUsage(value) } }),
+			(value) => ({ Usage: { [datacenter]: usageToWire(value) } }),
 		),
 		served(methods.serverHealth, async (argument, call) =>
-			wireHealth(await operator.autopilotHealth(toReadOptions(argument, call))),
+			healthToWire(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 	];
 }
 
-function wireHealth({ healthy, failureTolerance, servers, lostServers }: AutopilotHealth): WireHealth {
+function healthToWire({ healthy, failureTolerance, servers, lostServers }: AutopilotHealth): WireHealth {
 	return {
 		LostServers:
 			lostServers?.map((lost) => ({
@@ -158,12 +158,12 @@ function wireHealth({ healthy, failureTolerance, servers, lostServers }: Autopil
 			LastIndex: server.lastIndex,
 			Healthy: server.healthy,
 			Voter: server.voter,
-			StableSince: timeBytes(server.stableSinceMs),
+			StableSince: encodeTimeMs(server.stableSinceMs),
 		})),
 	};
 }
 
-function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): WireState {
+function stateToWire({ healthy, failureTolerance, servers }: AutopilotHealth): WireState {
 	return {
 		Healthy: healthy,
 		FailureTolerance: failureTolerance,
@@ -190,7 +190,7 @@ function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): Wir
 						LastTerm: server.lastTerm,
 						LastIndex: server.lastIndex,
 					},
-					Health: { Healthy: server.healthy, StableSince: timeBytes(server.stableSinceMs) },
+					Health: { Healthy: server.healthy, StableSince: encodeTimeMs(server.stableSinceMs) },
 				},
 			]),
 		),
@@ -204,7 +204,7 @@ function formatRaftRole({ leader, voter }: { readonly leader: boolean; readonly 
 
 type WireUsage = NonNullable<Infer<typeof usage>["Usage"]>[string];
 
-function wireUsage(value: CatalogUsage): WireUsage {
+function usageToWire(value: CatalogUsage): WireUsage {
 	return {
 		Services: value.services,
 		ServiceInstances: value.instances,

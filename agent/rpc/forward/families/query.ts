@@ -7,12 +7,12 @@ import { querySource } from "../../wire/common.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
-import { instanceRecord, wireInstance } from "./convert.ts";
+import { instanceFromWire, instanceToWire } from "./convert.ts";
 
 type WireSource = Infer<typeof querySource>;
 
 /** Consul's error text for reading or executing a query that does not exist. */
-const notFound = "Query not found";
+const notFoundMessage = "Query not found";
 
 /** Returns the endpoints for prepared queries, which send each call to a server. */
 export function queryClient(caller: Caller): QueryEndpoints {
@@ -43,12 +43,12 @@ export function queryClient(caller: Caller): QueryEndpoints {
 		execute: (idOrName, source, options) =>
 			catchNotFound(
 				sendRead(caller, methods.queryExecute, {
-					fields: { QueryIDOrName: idOrName, Limit: source.limit ?? 0, ...wireSource(source, caller.datacenter) },
+					fields: { QueryIDOrName: idOrName, Limit: source.limit ?? 0, ...sourceToWire(source, caller.datacenter) },
 					options,
 					*extractInSteps({ Service, Nodes, DNS, Datacenter, Failovers }) {
 						return {
 							service: Service,
-							instances: yield* flatMapInSteps(Nodes ?? [], instanceRecord),
+							instances: yield* flatMapInSteps(Nodes ?? [], instanceFromWire),
 							dnsTtl: DNS.TTL,
 							datacenter: Datacenter,
 							failovers: Failovers,
@@ -60,7 +60,7 @@ export function queryClient(caller: Caller): QueryEndpoints {
 			sendRead(caller, methods.queryExecuteRemote, {
 				fields: { Query: { ...queryMsgpack.zero, service }, Limit: limit },
 				options,
-				extractInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceRecord),
+				extractInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceFromWire),
 			}),
 		explain: (idOrName, options) =>
 			catchNotFound(
@@ -116,7 +116,7 @@ export function queryServed(
 			return {
 				...toQueryMeta(reply),
 				Service: service,
-				Nodes: instances.map(wireInstance),
+				Nodes: instances.map(instanceToWire),
 				DNS: { TTL: dnsTtl },
 				Datacenter: datacenter,
 				PeerName: "",
@@ -130,7 +130,7 @@ export function queryServed(
 			return {
 				...toQueryMeta(reply),
 				Service: service.service,
-				Nodes: reply.value.map(wireInstance),
+				Nodes: reply.value.map(instanceToWire),
 				DNS: { TTL: dnsTtl },
 				Datacenter: ownDatacenter,
 				PeerName: "",
@@ -147,7 +147,7 @@ export function queryServed(
 
 /** Throws if the query does not exist, because the RPC protocol reports that as an error. */
 function requireFound<Value>(value: Value | undefined): Value {
-	if (value === undefined) throw new DiscoError("QUERY_NOT_FOUND", notFound);
+	if (value === undefined) throw new DiscoError("QUERY_NOT_FOUND", notFoundMessage);
 	return value;
 }
 
@@ -168,7 +168,7 @@ const notFoundResult = { value: undefined, index: 1, knownLeader: true, lastCont
  * Returns the request fields for the node to sort by (`Source`) and for the calling agent's node (`Agent`). Both
  * include the datacenter, because Consul's servers sort by distance only from nodes in their own datacenter.
  */
-function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datacenter: string) {
+function sourceToWire({ agentNode, near = "", sourceIp = "" }: QuerySource, Datacenter: string) {
 	return {
 		Source: { ...querySource.zero, Datacenter, Node: near, Ip: sourceIp },
 		Agent: { ...querySource.zero, Datacenter, Node: agentNode },

@@ -8,7 +8,7 @@ type RegisterRequest = Infer<typeof registerRequest>;
 type DeregisterRequest = Infer<typeof deregisterRequest>;
 
 /** Converts a catalog registration to the fields of a `Catalog.Register` request. */
-export function wireRegistration(registration: Registration): Partial<RegisterRequest> {
+export function registrationToWire(registration: Registration): Partial<RegisterRequest> {
 	const { node, service, checks } = registration;
 	return {
 		ID: registration.id,
@@ -43,7 +43,7 @@ export function registrationFromWire(request: RegisterRequest, datacenter: strin
 	});
 }
 
-export function wireDeregistration({ node, serviceId, checkId }: Deregistration): Partial<DeregisterRequest> {
+export function deregistrationToWire({ node, serviceId, checkId }: Deregistration): Partial<DeregisterRequest> {
 	return { Node: node, ServiceID: serviceId ?? "", CheckID: checkId ?? "" };
 }
 

@@ -18,7 +18,7 @@ const nodeChecksDefault = ["serfHealth"];
 export function sessionClient(caller: Caller): SessionEndpoints {
 	return {
 		create: (request, options) =>
-			sendWrite(caller, methods.sessionApply, { Op: "create", Session: wireRequest(request) }, options),
+			sendWrite(caller, methods.sessionApply, { Op: "create", Session: requestToWire(request) }, options),
 		async destroy(id, options) {
 			const Session = { ...sessionMsgpack.zero, id };
 			await sendWrite(caller, methods.sessionApply, { Op: "destroy", Session }, options);
@@ -74,9 +74,9 @@ export function sessionServed({ session }: Endpoints): ServedMethod[] {
 			(argument, options) => session.get(readSessionId(argument), options),
 			(found) => ({ Sessions: found === undefined ? null : [found] }),
 		),
-		servedRead(methods.sessionList, (_, options) => session.list(options), wireSessions),
-		servedRead(methods.sessionLocks, (_, options) => session.locks(options), wireLocks),
-		servedRead(methods.sessionsOfNode, ({ Node }, options) => session.node(Node, options), wireSessions),
+		servedRead(methods.sessionList, (_, options) => session.list(options), sessionsToWire),
+		servedRead(methods.sessionLocks, (_, options) => session.locks(options), locksToWire),
+		servedRead(methods.sessionsOfNode, ({ Node }, options) => session.node(Node, options), sessionsToWire),
 	];
 }
 
@@ -93,7 +93,7 @@ function allSessions({ Sessions }: Sessions): readonly SessionRecord[] {
 
 type WireLocks = Pick<Infer<typeof indexedLocks>, "Sessions">;
 
-function wireLocks(sessions: readonly SessionLocks[]): WireLocks {
+function locksToWire(sessions: readonly SessionLocks[]): WireLocks {
 	return {
 		Sessions: sessions.map((session) => ({
 			ID: session.id,
@@ -123,7 +123,7 @@ function locksFromWire({ Sessions }: WireLocks): readonly SessionLocks[] {
 	}));
 }
 
-function wireSessions(sessions: readonly SessionRecord[]): Sessions {
+function sessionsToWire(sessions: readonly SessionRecord[]): Sessions {
 	return { Sessions: sessions };
 }
 
@@ -136,7 +136,7 @@ function readSessionId({ SessionID, Session }: { readonly SessionID: string; rea
 	return SessionID || Session;
 }
 
-function wireRequest(request: SessionRequest): SessionMessage {
+function requestToWire(request: SessionRequest): SessionMessage {
 	return { ...sessionMsgpack.zero, ...request, nodeChecks: request.nodeChecks ?? nodeChecksDefault };
 }
 

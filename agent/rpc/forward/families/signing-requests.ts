@@ -15,8 +15,8 @@ interface Subject {
  * These match the path of a SPIFFE ID, such as `/agent/client/dc/dc1/id/node1` or `/ns/default/dc/dc1/svc/web`. An
  * optional `/ap/NAME` prefix specifies an admin partition.
  */
-const agentPath = /^(?:\/ap\/[^/]+)?\/agent\/client\/dc\/(?<datacenter>[^/]+)\/id\/(?<name>[^/]+)$/;
-const servicePath = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc\/(?<name>[^/]+)$/;
+const agentPathPattern = /^(?:\/ap\/[^/]+)?\/agent\/client\/dc\/(?<datacenter>[^/]+)\/id\/(?<name>[^/]+)$/;
+const servicePathPattern = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc\/(?<name>[^/]+)$/;
 
 /**
  * Signs a certificate signing request (CSR) from a Consul client agent, for the agent itself or for a service. The
@@ -40,7 +40,7 @@ export async function signConsulCsr(
 	const signed = isAgent
 		? await ca.signAgent({ node: name, publicKey, dnsNames, ipAddresses }, options)
 		: await ca.signService({ service: name, publicKey }, options);
-	return wireCertificate(signed, { isAgent, name });
+	return certificateToWire(signed, { isAgent, name });
 }
 
 function parseSubject(uri: string): Subject {
@@ -48,8 +48,8 @@ function parseSubject(uri: string): Subject {
 	if (parsed?.protocol !== "spiffe:") throw invalidRequest(`its URI "${uri}" is not a SPIFFE ID`);
 
 	for (const [kind, pattern] of [
-		["agent", agentPath],
-		["service", servicePath],
+		["agent", agentPathPattern],
+		["service", servicePathPattern],
 	] as const) {
 		const { datacenter, name } = pattern.exec(parsed.pathname)?.groups ?? {};
 		if (datacenter !== undefined && name !== undefined)
@@ -67,7 +67,7 @@ function decodePathSegment(part: string): string {
 	}
 }
 
-function wireCertificate(
+function certificateToWire(
 	{ certificate, uri }: SignedCertificate,
 	{ isAgent, name }: { readonly isAgent: boolean; readonly name: string },
 ) {

@@ -21,7 +21,7 @@ const connectTimeoutMs = 10_000;
  * Limits the size of a request or reply, not counting the archive that follows it. They are usually a few hundred
  * bytes.
  */
-const headBytesMax = 64 * 1024;
+const messageBytesMax = 64 * 1024;
 /** A restore can take a long time, because the leader waits until a quorum has the state. */
 const restoreTimeoutMs = 300_000;
 const saveTimeoutMs = 60_000;
@@ -55,7 +55,7 @@ export function snapshotClient(deps: {
 			if (archive !== undefined) await connection.endWrite?.();
 
 			const incoming = new Incoming(connection.incoming);
-			const reply = await incoming.value(messageParser(snapshotReply), headBytesMax);
+			const reply = await incoming.value(messageParser(snapshotReply), messageBytesMax);
 			if (reply === undefined)
 				throw new DiscoError("CONNECTION_LOST", "the server closed the connection without replying", {
 					retryable: true,
@@ -106,7 +106,7 @@ async function* readAll(connection: Connection, incoming: Incoming): AsyncGenera
  */
 export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Connection) => Promise<void> {
 	async function handleRequest(connection: Connection, incoming: Incoming): Promise<void> {
-		const request = await incoming.value(messageParser(snapshotRequest), headBytesMax);
+		const request = await incoming.value(messageParser(snapshotRequest), messageBytesMax);
 		if (request === undefined || snapshot === undefined) return;
 
 		const { Datacenter: datacenter, Token: token, AllowStale, Op } = request;

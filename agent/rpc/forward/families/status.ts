@@ -6,7 +6,7 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
-const readCall = { isRead: true, waitMs: 0 };
+const nonBlockingRead = { isRead: true, waitMs: 0 };
 
 /** Returns status endpoints that send each call to a server. */
 export function statusClient(caller: Caller): StatusEndpoints {
@@ -16,8 +16,8 @@ export function statusClient(caller: Caller): StatusEndpoints {
 	});
 
 	return {
-		leader: (datacenter) => caller.call(methods.leader, buildArgument(datacenter), readCall),
-		peers: async (datacenter) => (await caller.call(methods.peers, buildArgument(datacenter), readCall)) ?? [],
+		leader: (datacenter) => caller.call(methods.leader, buildArgument(datacenter), nonBlockingRead),
+		peers: async (datacenter) => (await caller.call(methods.peers, buildArgument(datacenter), nonBlockingRead)) ?? [],
 	};
 }
 

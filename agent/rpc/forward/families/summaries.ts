@@ -28,10 +28,10 @@ const cachedListsMax = 32;
 type SummariesMethod = typeof methods.serviceSummaries;
 type Dumps = Pick<InternalEndpoints, "serviceDump" | "nodeDump">;
 
-const serviceName = ({ Name }: ServiceDigest) => Name;
-const nodeName = ({ Node }: BriefNodeSummary) => Node;
+const getServiceName = ({ Name }: ServiceDigest) => Name;
+const getNodeName = ({ Node }: BriefNodeSummary) => Node;
 
-const serviceSummary = objectWith(
+const serviceSummaryDecoder = objectWith(
 	{
 		...typedFields(text, "Name", "Datacenter", "Status", "Reason"),
 		...typedFields(number, "InstanceCount", "NodeCount", "ChecksPassing", "ChecksWarning", "ChecksCritical"),
@@ -48,7 +48,7 @@ const serviceSummary = objectWith(
 	{ Kind: text, ChangedAt: text, Tags: listOf(text), ExternalSources: listOf(text) },
 );
 
-const nodeSummary = objectWith(
+const nodeSummaryDecoder = objectWith(
 	{ ...typedFields(text, "ID", "Node", "Address", "Status", "Reason"), ServiceCount: number, ServicesCritical: number },
 	{ ChangedAt: text, Meta: mapOf(text) },
 );
@@ -64,16 +64,16 @@ export function summariesClient(
 ): Pick<InternalEndpoints, "serviceSummaries" | "nodeSummaries"> {
 	return {
 		serviceSummaries: createSummariesReader<ServiceDigest>(caller, methods.serviceSummaries, {
-			keyOf: serviceName,
-			check: serviceSummary,
+			getKey: getServiceName,
+			decoder: serviceSummaryDecoder,
 			fallback: async (options) => {
 				const reply = await dumps.serviceDump(options);
 				return { ...reply, value: await serviceDigests.all(reply.value) };
 			},
 		}),
 		nodeSummaries: createSummariesReader<BriefNodeSummary>(caller, methods.nodeSummaries, {
-			keyOf: nodeName,
-			check: nodeSummary,
+			getKey: getNodeName,
+			decoder: nodeSummaryDecoder,
 			// Servers sort nodes case-insensitively.
 			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
 			fallback: async (options) => {
@@ -96,16 +96,16 @@ function createSummariesReader<Item extends object>(
 	caller: Caller,
 	method: SummariesMethod,
 	settings: {
-		readonly keyOf: (item: Item) => string;
+		readonly getKey: (item: Item) => string;
 		// Validates the JSON of one summary.
-		readonly check: Decoder<unknown>;
+		readonly decoder: Decoder<unknown>;
 		/** Orders the keys as the server does. The default is byte order. */
 		readonly compare?: (a: string, b: string) => number;
 		/** Reads the list if the server does not have the method, because it runs Consul or an older disco. */
 		readonly fallback: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
 	},
 ): (options: ReadOptions) => Promise<Result<readonly Item[]>> {
-	const { keyOf, check, compare = compareUtf8, fallback } = settings;
+	const { getKey, decoder, compare = compareUtf8, fallback } = settings;
 	const cache = new BoundedMap<string, CachedList<Item>>({ entriesMax: cachedListsMax });
 
 	function applyDelta(cacheKey: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
@@ -115,7 +115,7 @@ function createSummariesReader<Item extends object>(
 		const isCached = latest?.version === delta.version;
 		// An empty base means that the server sent the complete list.
 		const before = delta.base === "" ? [] : (base?.list ?? []);
-		const list = isCached ? latest.list : applyListChanges(before, delta, { keyOf, compare });
+		const list = isCached ? latest.list : applyListChanges(before, delta, { getKey, compare });
 
 		cache.set(cacheKey, { version: delta.version, list });
 		return list;
@@ -130,7 +130,7 @@ function createSummariesReader<Item extends object>(
 			const reply = await sendRead(caller, method, { fields, options, extract: (reply) => reply });
 			const { Version: version, Base: base, Items, Removed } = reply.value;
 
-			const parse = (json: string) => [Object.freeze(parseCheckedJson<Item>(json, check))];
+			const parse = (json: string) => [Object.freeze(parseCheckedJson<Item>(json, decoder))];
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
 			return { ...reply, value: applyDelta(cacheKey, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
@@ -144,23 +144,23 @@ function createSummariesReader<Item extends object>(
 /** Returns the RPC methods that receive the calls of `summariesClient` on a server. */
 export function summariesServed(internal: InternalEndpoints): ServedMethod[] {
 	return [
-		serveSummaries(methods.serviceSummaries, internal.serviceSummaries, serviceName),
-		serveSummaries(methods.nodeSummaries, internal.nodeSummaries, nodeName),
+		serveSummaries(methods.serviceSummaries, internal.serviceSummaries, getServiceName),
+		serveSummaries(methods.nodeSummaries, internal.nodeSummaries, getNodeName),
 	];
 }
 
 function serveSummaries<Item extends object>(
 	method: SummariesMethod,
 	read: (options: ReadOptions) => Promise<Result<readonly Item[]>>,
-	keyOf: (item: Item) => string,
+	getKey: (item: Item) => string,
 ): ServedMethod {
-	const computeDelta = createListVersions(keyOf);
+	const computeDelta = createListVersions(getKey);
 
 	return servedRead(
 		method,
-		async ({ Known: known }, options) => {
+		async ({ Known: callerVersion }, options) => {
 			const reply = await read(options);
-			return { ...reply, value: computeDelta(reply.value, known) };
+			return { ...reply, value: computeDelta(reply.value, callerVersion) };
 		},
 		({ version, base, items, removed }) => ({
 			Version: version,

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { bodyValue, decodeBody, listOf, number, objectOf, plainData, text } from "../../../../lib/json/index.ts";
+import { bodyValue, decodeBody, listOf, number, objectOf, toPlainData, text } from "../../../../lib/json/index.ts";
 import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
 import type { TimelineQuery, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
@@ -11,7 +11,7 @@ import { type Caller, sendRead, servedRead } from "../caller.ts";
 
 // Unknown fields are ignored, because newer agents may send additional ones.
 const lenient = { ignoreUnknown: true };
-const position = objectOf({ index: number, order: number }, lenient);
+const positionDecoder = objectOf({ index: number, order: number }, lenient);
 
 const queryDecoder = objectOf(
 	{
@@ -22,13 +22,13 @@ const queryDecoder = objectOf(
 		session: text,
 		kinds: listOf(text),
 		search: text,
-		before: position,
+		before: positionDecoder,
 		limit: number,
 	},
 	lenient,
 );
 
-const change = objectOf(
+const changeDecoder = objectOf(
 	{
 		index: number,
 		order: number,
@@ -52,14 +52,14 @@ const change = objectOf(
 	lenient,
 );
 
-const page = objectOf({ sinceMs: number, changes: listOf(change), next: text }, lenient);
+const pageDecoder = objectOf({ sinceMs: number, changes: listOf(changeDecoder), next: text }, lenient);
 
 /** Returns timeline endpoints that send each call to a server. */
 export function timelineClient(caller: Caller): TimelineEndpoints {
 	return {
-		changes: (question, options) =>
+		changes: (query, options) =>
 			sendRead(caller, methods.timeline, {
-				fields: { Question: JSON.stringify(question) },
+				fields: { Question: JSON.stringify(query) },
 				options,
 				extract: ({ Answer }) => parseReply(Answer),
 			}),
@@ -72,14 +72,14 @@ export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 	return [
 		servedRead(
 			methods.timeline,
-			({ Question }, options) => timeline.changes(parseQuestion(Question), options),
+			({ Question }, options) => timeline.changes(parseQuery(Question), options),
 			(reply) => ({ Answer: JSON.stringify(reply) }),
 		),
 	];
 }
 
 /** Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
-function parseQuestion(json: string): TimelineQuery {
+function parseQuery(json: string): TimelineQuery {
 	const { limit, before, ...filters } = decodeBody(json, queryDecoder);
 	if (limit === undefined) throw missingField("limit");
 	if (before === undefined) return { ...filters, limit };
@@ -89,13 +89,13 @@ function parseQuestion(json: string): TimelineQuery {
 	return { ...filters, limit, before: { index, order } };
 }
 
-/** Fails with the same errors as `parseQuestion`. */
+/** Fails with the same errors as `parseQuery`. */
 function parseReply(json: string): TimelineRecord {
 	const value = bodyValue(json);
-	if (page(value, "").changes === undefined) throw missingField("changes");
+	if (pageDecoder(value, "").changes === undefined) throw missingField("changes");
 	// Return the parsed JSON rather than the decoder's output, because the decoder drops null members. In a change, null
 	// means that the value is unknown.
-	return plainData(value) as unknown as TimelineRecord;
+	return toPlainData(value) as unknown as TimelineRecord;
 }
 
 function missingField(field: string): DiscoError {

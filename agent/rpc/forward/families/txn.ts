@@ -25,7 +25,7 @@ const noBytes = new Uint8Array();
 export function txnClient(caller: Caller): TxnEndpoints {
 	return {
 		async run(operations, options): Promise<TxnResponse> {
-			const Ops = operations.map(wireOperation);
+			const Ops = operations.map(operationToWire);
 			if (!isReadOnlyTxn(operations)) {
 				const reply = await sendWrite(caller, methods.txnApply, { Ops }, options);
 				return { readOnly: false, ...outcomeFromWire(reply), knownLeader: true, lastContactMs: 0 };
@@ -50,7 +50,7 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.txnApply, async (argument) => {
 			const options = { ...toWriteOptions(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-			return wireOutcome(await txn.run((argument.Ops ?? []).map(operationFromWire), options));
+			return outcomeToWire(await txn.run((argument.Ops ?? []).map(operationFromWire), options));
 		}),
 		served(methods.txnRead, async (argument, call) => {
 			const operations = (argument.Ops ?? []).map(operationFromWire);
@@ -58,7 +58,7 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 				throw new DiscoError("TXN_INVALID", "Txn.Read accepts only read operations; use Txn.Apply");
 
 			const reply = await txn.run(operations, { ...toReadOptions(argument, call), minIndex: 0 });
-			return { ...toQueryMeta({ ...reply, index: 1 }), ...wireOutcome(reply) };
+			return { ...toQueryMeta({ ...reply, index: 1 }), ...outcomeToWire(reply) };
 		}),
 	];
 }
@@ -73,7 +73,7 @@ const noOperation: WireTxnOperation = {
 	Session: null,
 };
 
-function wireOperation(operation: TxnOperation): WireTxnOperation {
+function operationToWire(operation: TxnOperation): WireTxnOperation {
 	const { verb: Verb } = operation;
 	switch (operation.kind) {
 		case "kv": {
@@ -141,9 +141,9 @@ type WireOutcome = {
 	readonly Errors: readonly { readonly OpIndex: number; readonly What: string }[] | null;
 };
 
-function wireOutcome({ results, errors }: TxnOutcome): WireOutcome {
+function outcomeToWire({ results, errors }: TxnOutcome): WireOutcome {
 	return {
-		Results: errors.length > 0 ? null : results.map(wireResult),
+		Results: errors.length > 0 ? null : results.map(resultToWire),
 		Errors: errors.length === 0 ? null : errors.map(({ operation, what }) => ({ OpIndex: operation, What: what })),
 	};
 }
@@ -161,7 +161,7 @@ const noResult: WireTxnResult = { KV: null, Node: null, Service: null, Check: nu
  * Converts the result of one operation to its message. A key's value is sent only if the operation read it; otherwise
  * it is nil. An empty value that was read stays empty, so that the receiver can tell the two cases apart.
  */
-function wireResult(result: TxnResult): WireTxnResult {
+function resultToWire(result: TxnResult): WireTxnResult {
 	switch (result.kind) {
 		case "kv":
 			return { ...noResult, KV: result.withValue ? result.record : { ...result.record, value: null } };

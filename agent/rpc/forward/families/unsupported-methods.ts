@@ -1,10 +1,10 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { ignoredArgument, type ServedMethod } from "../../wire/rpc.ts";
 
-const aclDisabled = "ACL support disabled";
-const connectDisabled = "Connect must be enabled in order to use this endpoint";
-export const autoEncryptOff = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
-const meshUnsupported = "disco has no service mesh, config entries or peering";
+const aclDisabledMessage = "ACL support disabled";
+const connectDisabledMessage = "Connect must be enabled in order to use this endpoint";
+export const autoEncryptDisabledMessage = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
+const meshUnsupportedMessage = "disco has no service mesh, config entries or peering";
 
 /**
  * The methods that Consul's clients may call but disco rejects. Each entry has an RPC service, its space-separated
@@ -18,20 +18,20 @@ const unsupported: readonly (readonly [service: string, methods: string, text: s
 			"PolicyDelete PolicyList PolicyResolve RoleRead RoleBatchRead RoleSet RoleDelete RoleList RoleResolve BindingRuleRead " +
 			"BindingRuleSet BindingRuleDelete BindingRuleList AuthMethodRead AuthMethodSet AuthMethodDelete AuthMethodList Login " +
 			"Logout Authorize ReplicationStatus",
-		aclDisabled,
+		aclDisabledMessage,
 	],
 	["AutoConfig", "InitialConfiguration", "Auto Config is disabled"],
-	["AutoEncrypt", "Sign", autoEncryptOff],
-	["ConnectCA", "ConfigurationGet ConfigurationSet SignIntermediate", connectDisabled],
-	["Intention", "Apply Get List Match Check", connectDisabled],
-	["DiscoveryChain", "Get", connectDisabled],
-	["ConfigEntry", "Apply Get List ListAll Delete ResolveServiceConfig", meshUnsupported],
-	["FederationState", "Apply Get List ListMeshGateways", meshUnsupported],
+	["AutoEncrypt", "Sign", autoEncryptDisabledMessage],
+	["ConnectCA", "ConfigurationGet ConfigurationSet SignIntermediate", connectDisabledMessage],
+	["Intention", "Apply Get List Match Check", connectDisabledMessage],
+	["DiscoveryChain", "Get", connectDisabledMessage],
+	["ConfigEntry", "Apply Get List ListAll Delete ResolveServiceConfig", meshUnsupportedMessage],
+	["FederationState", "Apply Get List ListMeshGateways", meshUnsupportedMessage],
 	[
 		"Internal",
 		"ServiceTopology IntentionUpstreams IntentionUpstreamsDestination GatewayServiceDump GatewayIntentions MatchGateway " +
 			"ExportedPeeredServices ExportedServicesForPeer PeeredUpstreams ServiceGateways",
-		meshUnsupported,
+		meshUnsupportedMessage,
 	],
 ];
 
@@ -39,6 +39,6 @@ export const unsupportedMethods: readonly ServedMethod[] = unsupported.flatMap((
 	methods.split(" ").map((method) => ({
 		name: `${service}.${method}`,
 		argument: ignoredArgument,
-		answer: () => Promise.reject(new DiscoError("NOT_SUPPORTED", text)),
+		handle: () => Promise.reject(new DiscoError("NOT_SUPPORTED", text)),
 	})),
 );

@@ -62,7 +62,7 @@ export function createClientEndpoints(
 		random,
 		logger: silentLogger,
 		datacenter: "dc1",
-		own: undefined,
+		ownEndpoints: undefined,
 		leads: () => false,
 		leaderAddress: () => "",
 		servers: () => servers,
@@ -89,7 +89,7 @@ export async function startPair(options: Parameters<typeof startServer>[0] = {})
 		client,
 		network,
 		clientNetwork,
-		during: <Value>(promise: Promise<Value>) => during(clock, promise),
+		during: <Value>(promise: Promise<Value>) => advanceUntilSettled(clock, promise),
 	};
 }
 
@@ -97,7 +97,7 @@ export async function startPair(options: Parameters<typeof startServer>[0] = {})
  * Advances the clock step by step until the promise settles, and returns its value. Throws if it is still pending after
  * `limitMs`.
  */
-export async function during<Value>(
+export async function advanceUntilSettled<Value>(
 	clock: FakeClock,
 	promise: Promise<Value>,
 	{ limitMs = 1_000, stepMs = 1 }: { readonly limitMs?: number; readonly stepMs?: number } = {},

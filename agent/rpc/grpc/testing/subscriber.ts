@@ -23,7 +23,7 @@ export class Subscriber {
 	index = 0;
 	view: View = new Map();
 	/** Every complete view so far, in order. */
-	readonly told: { readonly index: number; readonly view: View }[] = [];
+	readonly history: { readonly index: number; readonly view: View }[] = [];
 	/** The kind of every event so far: `new-snapshot`, `part` (of a snapshot), `end-of-snapshot` or `change`. */
 	readonly kinds: string[] = [];
 	/** The view that is being built while a snapshot arrives. */
@@ -61,7 +61,7 @@ export class Subscriber {
 	#publish(view: View, index: number): void {
 		this.index = index;
 		this.view = view;
-		this.told.push({ index, view });
+		this.history.push({ index, view });
 	}
 }
 
@@ -87,7 +87,7 @@ export class PulledSubscriber extends Subscriber {
 		this.#request = request;
 	}
 
-	get isTaking(): boolean {
+	get isPulling(): boolean {
 		return this.#pending !== undefined;
 	}
 

@@ -16,7 +16,7 @@ export interface StageFollower {
 }
 
 export function followStage(
-	{ kind, stage: first }: Identity,
+	{ kind, stage: initialStage }: Identity,
 	parts: {
 		readonly dataDir: string;
 		/** Makes the agent use the changed identity. */
@@ -26,7 +26,7 @@ export function followStage(
 	},
 ): StageFollower {
 	const { dataDir, onChanged, connections, logger } = parts;
-	let current = first;
+	let current = initialStage;
 
 	return {
 		report: () => ({

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
 import {
-	askToJoin,
+	requestJoin,
 	decodeJoinToken,
 	forgetNewAgent,
 	joinedIdentity,
@@ -30,26 +30,26 @@ export async function joinCluster(
 	const { active, nodeId, enrollment, pool } = parts;
 	const { config } = active.current();
 	const { dataDir, nodeName: node, server } = config;
-	if (dataDir === "") throw refused("it has no data directory");
+	if (dataDir === "") throw joinError("it has no data directory");
 
 	const token = decodeJoinToken(encodedToken);
 	const kind = server ? "server" : "client";
 	if (token.kind !== kind)
-		throw refused(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
+		throw joinError(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
 
 	// The token must belong to this cluster; otherwise the agent would trust foreign servers.
 	const stageReport = await enrollment?.stage(readOptions);
 	const tokenCaId = Buffer.from(token.authorityHash).toString("hex");
-	if (stageReport?.authorityIds.includes(tokenCaId) !== true) throw refused("the token is for a different cluster");
+	if (stageReport?.authorityIds.includes(tokenCaId) !== true) throw joinError("the token is for a different cluster");
 
 	// An agent that has an identity may join again only if the leader lists it as stuck. This happens to a server that
 	// was killed while creating a CA: its identity is from that CA, but the cluster may since have created another one.
 	const listed = stageReport.agents.find((each) => each.node === node);
 	const isStuck = listed !== undefined && listed.lacks !== "" && !listed.isMoving;
-	if (config.identity !== undefined && !isStuck) throw refused("it has already joined");
+	if (config.identity !== undefined && !isStuck) throw joinError("it has already joined");
 
 	const agent = await loadOrCreateNewAgent(dataDir, nodeId);
-	const identity = joinedIdentity(node, agent, await askToJoin(token, { node, ...agent }));
+	const identity = joinedIdentity(node, agent, await requestJoin(token, { node, ...agent }));
 	await writeIdentity(dataDir, identity);
 	await forgetNewAgent(dataDir);
 
@@ -58,6 +58,6 @@ export async function joinCluster(
 	if (config.identity !== undefined) await pool?.rejoin(identity.gossipKey, identity.join);
 }
 
-function refused(why: string): DiscoError {
+function joinError(why: string): DiscoError {
 	return new DiscoError("JOIN_REFUSED", `the local agent cannot join: ${why}`);
 }

@@ -4,23 +4,23 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { requireDataFormat } from "../../../endpoints/index.ts";
 import {
 	createSigner,
-	firstIdentity,
-	type GivenCa,
-	givenSigner,
+	createFirstIdentity,
+	type ExistingCa,
+	signerFromExistingCa,
 	writeIdentity,
 } from "../../../security/identity/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";
 import type { RunningServer } from "../../server.ts";
 
 /** The longest time to wait until the CA has been written to the state. */
-const foundedMsMax = 30_000;
+const initializationMsMax = 30_000;
 const pollMs = 50;
 
 export interface SecureRequest {
 	/** The secret of the cluster's first management token. */
 	readonly managementToken: string;
 	/** An existing CA to use. If undefined, a new CA is created. */
-	readonly authority: GivenCa | undefined;
+	readonly authority: ExistingCa | undefined;
 }
 
 /**
@@ -42,28 +42,28 @@ export async function secureCluster(
 	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
 
 	if (server?.engine.leadership === undefined || config.dataDir === "")
-		throw refused("this agent is not a server with a data directory; run the command on a server");
+		throw secureError("this agent is not a server with a data directory; run the command on a server");
 
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
-		throw refused("the cluster already has a CA; run disco cluster secure -next to begin the next stage");
-	if (!leadership.leads()) throw refused(`this server is not the leader; run the command on ${describeLeader(server)}`);
+		throw secureError("the cluster already has a CA; run disco cluster secure -next to begin the next stage");
+	if (!leadership.leads()) throw secureError(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 
-	const others = server.datacenters.names().filter((name) => name !== datacenter);
-	if (others.length > 0)
-		throw refused(`the cluster is connected to other datacenters (${others.join(", ")}), which is not supported`);
+	const otherDatacenters = server.datacenters.names().filter((name) => name !== datacenter);
+	if (otherDatacenters.length > 0)
+		throw secureError(`the cluster is connected to other datacenters (${otherDatacenters.join(", ")}), which is not supported`);
 
 	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
 	if (usesTls && authority === undefined)
-		throw refused("the cluster's agents already use TLS; specify their CA with -ca-file and -ca-key-file");
+		throw secureError("the cluster's agents already use TLS; specify their CA with -ca-file and -ca-key-file");
 
 	// If an earlier call was interrupted, the identity already exists, and the agent resumes on its own.
 	if (config.identity === undefined) {
 		const nowMs = clock.nowMs();
 		const signer =
-			authority === undefined ? createSigner(`disco ${datacenter}`, { nowMs, servers: {} }) : givenSigner(authority);
-		const identity = firstIdentity({
+			authority === undefined ? createSigner(`disco ${datacenter}`, { nowMs, servers: {} }) : signerFromExistingCa(authority);
+		const identity = createFirstIdentity({
 			datacenter,
 			domain: dns.domain,
 			node,
@@ -81,7 +81,7 @@ export async function secureCluster(
 	}
 
 	// Reloading with the new identity makes the server write the CA to the state in the background.
-	const deadlineMs = clock.monotonicMs() + foundedMsMax;
+	const deadlineMs = clock.monotonicMs() + initializationMsMax;
 	while (store.enrollment.get().value === undefined) {
 		if (clock.monotonicMs() > deadlineMs)
 			throw new DiscoError(
@@ -101,6 +101,6 @@ function describeLeader({ cluster }: RunningServer): string {
 	);
 }
 
-function refused(why: string): DiscoError {
+function secureError(why: string): DiscoError {
 	return new DiscoError("SECURE_REFUSED", `cannot secure the cluster from this agent: ${why}`);
 }

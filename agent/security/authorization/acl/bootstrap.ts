@@ -4,13 +4,13 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
 import type { AclTokenContent } from "../../../state/index.ts";
 import { globalManagement } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
-import type { AclFamily } from "./family.ts";
-import { isReserved, isUuid, reservedIdMessage } from "./ids.ts";
+import type { AclContext } from "./family.ts";
+import { isReservedId, isUuid, reservedIdMessage } from "./ids.ts";
 import { resolveTokenLinks } from "./links.ts";
 import { requireWritten } from "./policies.ts";
 
 /** Returns a token that has every permission. */
-export function managementToken(ids: {
+export function buildManagementToken(ids: {
 	readonly accessorId: string;
 	readonly secretId: string;
 	readonly description: string;
@@ -29,8 +29,8 @@ export function managementToken(ids: {
 }
 
 /** Returns the endpoint that creates the first management token. */
-export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootstrap"> {
-	const { settings, tables, change, clock, random, logger } = family;
+export function bootstrapEndpoint(context: AclContext): Pick<AclEndpoints, "bootstrap"> {
+	const { settings, tables, change, clock, random, logger } = context;
 
 	/**
 	 * Returns the index of the last bootstrap, or 0 if there has been none. If there has been one, this fails unless an
@@ -53,13 +53,13 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 	return {
 		async bootstrap(secretId, options) {
 			const index = await readResetIndex();
-			if (secretId !== "") requireSecret(secretId);
+			if (secretId !== "") requireValidSecret(secretId);
 
 			// Remove the file before the write, so that it cannot be left behind. Otherwise it could allow another bootstrap
 			// after an older snapshot is restored.
 			if (index !== 0) await settings.resetFile.remove();
 
-			const token = managementToken({
+			const token = buildManagementToken({
 				accessorId: uuid(random),
 				secretId: secretId || uuid(random),
 				description: "Bootstrap Token (Global Management)",
@@ -73,7 +73,7 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 	};
 }
 
-function requireSecret(secretId: string): void {
-	if (isReserved(secretId)) throw aclInvalid(`invalid token: ${reservedIdMessage()}`);
+function requireValidSecret(secretId: string): void {
+	if (isReservedId(secretId)) throw aclInvalid(`invalid token: ${reservedIdMessage()}`);
 	if (!isUuid(secretId)) throw aclInvalid("invalid token: not a valid UUID");
 }

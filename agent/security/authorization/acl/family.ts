@@ -36,7 +36,7 @@ export interface PrimaryDatacenter {
 	/** Returns the replication token. It needs `acl:write` if tokens are replicated, and `acl:read` otherwise. */
 	readonly token: () => string;
 	/** Whether tokens are replicated too. If not, global tokens are looked up in the primary datacenter. */
-	readonly copiesTokens: boolean;
+	readonly replicatesTokens: boolean;
 }
 
 /** The file `acl-bootstrap-reset` in the data directory. It contains the index of the last bootstrap. */
@@ -47,7 +47,7 @@ export interface ResetFile {
 }
 
 /** The dependencies shared by all ACL endpoints. */
-export interface AclFamily {
+export interface AclContext {
 	readonly server: Server;
 	readonly settings: AclSettings;
 	readonly datacenter: string;

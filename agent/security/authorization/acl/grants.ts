@@ -5,8 +5,8 @@ import { aclInvalid } from "./errors.ts";
 type Identities = Omit<AclGrants, "policies">;
 
 /** Validates the identities and templates of a token or role, and merges duplicates. */
-export function validateIdentities(given: Identities, owner: "token" | "role", isLocal: boolean): Identities {
-	for (const { service, datacenters } of given.serviceIdentities) {
+export function validateIdentities(identities: Identities, owner: "token" | "role", isLocal: boolean): Identities {
+	for (const { service, datacenters } of identities.serviceIdentities) {
 		if (service === "") throw aclInvalid(`Service identity is missing the service name field on this ${owner}`);
 		if (isLocal && datacenters.length > 0) {
 			const name = JSON.stringify(service);
@@ -15,18 +15,18 @@ export function validateIdentities(given: Identities, owner: "token" | "role", i
 		if (!isIdentityName(service)) throw aclInvalid(`Service identity ${JSON.stringify(service)} ${invalidName}`);
 	}
 
-	for (const { node, datacenter } of given.nodeIdentities) {
+	for (const { node, datacenter } of identities.nodeIdentities) {
 		if (node === "") throw aclInvalid(`Node identity is missing the node name field on this ${owner}`);
 		if (datacenter === "") throw aclInvalid(`Node identity is missing the datacenter field on this ${owner}`);
 		if (!isIdentityName(node)) throw aclInvalid(`Node identity ${invalidName}`);
 	}
 
-	for (const { template, name } of given.templatedPolicies) requireTemplate(template, name, owner);
+	for (const { template, name } of identities.templatedPolicies) requireTemplate(template, name, owner);
 
 	return {
-		serviceIdentities: mergeServiceIdentities(given.serviceIdentities),
-		nodeIdentities: unique(given.nodeIdentities),
-		templatedPolicies: unique(given.templatedPolicies),
+		serviceIdentities: mergeServiceIdentities(identities.serviceIdentities),
+		nodeIdentities: unique(identities.nodeIdentities),
+		templatedPolicies: unique(identities.templatedPolicies),
 	};
 }
 
@@ -51,9 +51,9 @@ function requireTemplate(template: string, name: string, owner: "token" | "role"
  * Merges identities of the same service by combining their datacenters. An empty list of datacenters means all of them,
  * so if one of the identities has an empty list, so does the result.
  */
-function mergeServiceIdentities(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
+function mergeServiceIdentities(identities: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
 	const merged = new Map<string, ReadonlySet<string>>();
-	for (const { service, datacenters } of given) {
+	for (const { service, datacenters } of identities) {
 		const known = merged.get(service);
 		const isEverywhere = datacenters.length === 0 || known?.size === 0;
 		merged.set(service, new Set(isEverywhere ? [] : [...(known ?? []), ...datacenters]));

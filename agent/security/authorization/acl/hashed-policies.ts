@@ -9,9 +9,9 @@ type Policies = Parameters<typeof hashPolicies>[0];
  * Waits for a value, then precomputes the hashes of its policies in time slices, so that `policyHash` does not block
  * the event loop.
  */
-async function withHashes<Value>(value: Promise<Value>, policiesOf: (value: Value) => Policies): Promise<Value> {
+async function withHashes<Value>(value: Promise<Value>, getPolicies: (value: Value) => Policies): Promise<Value> {
 	const resolved = await value;
-	await inSlices(hashPolicies(policiesOf(resolved)), nodeClock);
+	await inSlices(hashPolicies(getPolicies(resolved)), nodeClock);
 	return resolved;
 }
 

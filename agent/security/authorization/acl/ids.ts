@@ -2,16 +2,16 @@ import { aclInvalid } from "./errors.ts";
 
 export type AclKind = "policy" | "role" | "token" | "binding rule";
 
-const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+const uuidPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 /** Built-in policies and tokens have IDs with this prefix. */
 const reservedPrefix = "00000000-0000-0000-0000-0000000000";
 
 export function isUuid(id: string): boolean {
-	return uuid.test(id);
+	return uuidPattern.test(id);
 }
 
-export function isReserved(id: string): boolean {
+export function isReservedId(id: string): boolean {
 	return id.startsWith(reservedPrefix);
 }
 

@@ -3,17 +3,17 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { AclEndpoints, AclReplicationStatus, Leadership, Server, ServerPool } from "../../../endpoints/index.ts";
 import { bootstrapEndpoint } from "./bootstrap.ts";
-import type { AclFamily, AclSettings } from "./family.ts";
+import type { AclContext, AclSettings } from "./family.ts";
 import { runLeaderDuties } from "./leader-duties.ts";
-import { authMethodEndpoints, createValidators } from "./login/auth-methods.ts";
+import { authMethodEndpoints, createValidatorCache } from "./login/auth-methods.ts";
 import { bindingRuleEndpoints } from "./login/binding-rules.ts";
 import { loginEndpoints } from "./login/login.ts";
 import { policyEndpoints } from "./policies.ts";
-import { withPrimary } from "./primary/global-writes.ts";
+import { forwardGlobalWrites } from "./primary/global-writes.ts";
 import { startReplication } from "./primary/replication.ts";
 import { roleEndpoints } from "./roles.ts";
-import { tokenEndpoints, tokenWriter } from "./tokens.ts";
-import { useEndpoints } from "./uses.ts";
+import { tokenEndpoints, createTokenWriter } from "./tokens.ts";
+import { tokenUseEndpoints } from "./uses.ts";
 
 export type { AclSettings, ResetFile } from "./family.ts";
 export type { Claims, SelectorFilter } from "./login/claims.ts";
@@ -46,7 +46,7 @@ export function aclEndpoints(
 	},
 ): AclEndpoints {
 	const { pool, leadership, clock } = deps;
-	const family: AclFamily = {
+	const context: AclContext = {
 		...deps,
 		server,
 		tables: () => server.store.acl,
@@ -59,26 +59,26 @@ export function aclEndpoints(
 		},
 	};
 
-	const writer = tokenWriter(family);
-	const getValidator = createValidators(clock);
+	const writer = createTokenWriter(context);
+	const getValidator = createValidatorCache(clock);
 
-	runLeaderDuties(family, leadership);
+	runLeaderDuties(context, leadership);
 	const { primary } = deps.settings;
-	const replication = primary === undefined ? undefined : startReplication(family, primary, leadership);
+	const replication = primary === undefined ? undefined : startReplication(context, primary, leadership);
 
 	const localEndpoints: AclEndpoints = {
-		...bootstrapEndpoint(family),
+		...bootstrapEndpoint(context),
 		replication: async (options) => {
 			await server.admit(options);
 			return replication?.status() ?? noReplication;
 		},
-		...policyEndpoints(family),
-		...roleEndpoints(family),
-		...tokenEndpoints(family, writer),
-		...authMethodEndpoints(family),
-		...bindingRuleEndpoints(family, getValidator),
-		...loginEndpoints(family, getValidator, writer),
-		...useEndpoints(family),
+		...policyEndpoints(context),
+		...roleEndpoints(context),
+		...tokenEndpoints(context, writer),
+		...authMethodEndpoints(context),
+		...bindingRuleEndpoints(context, getValidator),
+		...loginEndpoints(context, getValidator, writer),
+		...tokenUseEndpoints(context),
 	};
-	return primary === undefined ? localEndpoints : withPrimary(localEndpoints, primary, family);
+	return primary === undefined ? localEndpoints : forwardGlobalWrites(localEndpoints, primary, context);
 }

@@ -3,8 +3,8 @@ import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Leadership } from "../../../endpoints/index.ts";
 import type { AclChange } from "../../../state/index.ts";
 import { anonymousToken, globalManagement, globalReadOnly } from "../../policy/index.ts";
-import { managementToken } from "./bootstrap.ts";
-import type { AclFamily } from "./family.ts";
+import { buildManagementToken } from "./bootstrap.ts";
+import type { AclContext } from "./family.ts";
 
 /** Pause between sweeps for expired tokens, and before retrying a failed attempt. */
 const pauseMs = 1_000;
@@ -17,37 +17,37 @@ const shortPauseMs = 100;
 const shortRetriesMsMax = 10_000;
 /** Maximum number of expired tokens that one command deletes. */
 const deletedMax = 1_000;
-const local = { datacenter: "", token: "" };
+const writeOptions = { datacenter: "", token: "" };
 
 /** While this server is the leader, creates the built-in policies and tokens and deletes expired tokens. */
-export function runLeaderDuties(family: AclFamily, leadership: Leadership | undefined): void {
-	const { tables, change, clock, isClockCompared, logger } = family;
+export function runLeaderDuties(context: AclContext, leadership: Leadership | undefined): void {
+	const { tables, change, clock, isClockCompared, logger } = context;
 	const isLeader = () => leadership?.leads() ?? true;
 	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
 	let failures = 0;
 
-	async function runOnce(isFirst: boolean): Promise<void> {
+	async function runOnce(needsBuiltins: boolean): Promise<void> {
 		// Other datacenters replicate the built-ins from the primary one.
-		if (isFirst && family.settings.primary === undefined) {
-			const missing = missingBuiltins(family);
-			if (missing.length > 0) await change(local, ...missing);
+		if (needsBuiltins && context.settings.primary === undefined) {
+			const missing = missingBuiltins(context);
+			if (missing.length > 0) await change(writeOptions, ...missing);
 		}
 
 		if (!isClockCompared()) return;
 		const expired = tables().tokens.expired(clock.nowMs(), deletedMax);
 		if (expired.length === 0) return;
 
-		await change(local, ...expired.map(({ accessorId }): AclChange => ({ kind: "token-delete", accessorId })));
+		await change(writeOptions, ...expired.map(({ accessorId }): AclChange => ({ kind: "token-delete", accessorId })));
 		logger.info("deleted expired tokens", { count: expired.length });
 	}
 
-	async function run(ownTerm: number, isFirst: boolean): Promise<void> {
-		if (ownTerm !== term || !isLeader()) return;
+	async function run(loopTerm: number, needsBuiltins: boolean): Promise<void> {
+		if (loopTerm !== term || !isLeader()) return;
 
 		let failed = false;
 		try {
-			await runOnce(isFirst);
+			await runOnce(needsBuiltins);
 			failures = 0;
 		} catch (error) {
 			failed = true;
@@ -60,33 +60,33 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 		}
 
 		const delayMs = failed && failures * shortPauseMs < shortRetriesMsMax ? shortPauseMs : pauseMs;
-		clock.after(delayMs, () => void run(ownTerm, isFirst && failed));
+		clock.after(delayMs, () => void run(loopTerm, needsBuiltins && failed));
 	}
 
-	function begin(): void {
+	function restartLoop(): void {
 		term++;
 		failures = 0;
 		void run(term, true);
 	}
 
-	leadership?.observe(begin);
+	leadership?.observe(restartLoop);
 	// A restored snapshot may come from a datacenter without ACLs, so the built-ins may have to be created again.
-	family.server.store.observe({ restored: begin });
-	begin();
+	context.server.store.observe({ restored: restartLoop });
+	restartLoop();
 }
 
 /** Returns the changes that create the built-in policies and tokens that every datacenter with ACLs needs. */
-function missingBuiltins({ tables, settings, clock, random }: AclFamily): readonly AclChange[] {
+function missingBuiltins({ tables, settings, clock, random }: AclContext): readonly AclChange[] {
 	const { policies, tokens, bootstrapIndex } = tables();
 	const changes: AclChange[] = [];
 
 	for (const builtin of settings.hasReadOnlyPolicy ? [globalManagement, globalReadOnly] : [globalManagement]) {
-		const known = policies.get(builtin.id).value;
+		const existing = policies.get(builtin.id).value;
 		// Update the rules, because a newer version may cover more resources. Keep the name and description, which the
 		// operator may have changed.
-		if (known?.rules === builtin.rules) continue;
+		if (existing?.rules === builtin.rules) continue;
 		const { id, rules } = builtin;
-		const { name, description } = known ?? builtin;
+		const { name, description } = existing ?? builtin;
 		changes.push({ kind: "policy-set", policy: { id, name, description, rules, datacenters: [] } });
 	}
 
@@ -94,7 +94,7 @@ function missingBuiltins({ tables, settings, clock, random }: AclFamily): readon
 	const { initialManagement: secretId } = settings;
 	if (secretId !== "" && tokens.withSecret(secretId).value === undefined) {
 		const description = "Initial Management Token";
-		const token = managementToken({ accessorId: uuid(random), secretId, description, createdMs });
+		const token = buildManagementToken({ accessorId: uuid(random), secretId, description, createdMs });
 		// The initial management token also counts as the bootstrap, unless there has already been one.
 		changes.push(
 			bootstrapIndex === 0
@@ -105,7 +105,7 @@ function missingBuiltins({ tables, settings, clock, random }: AclFamily): readon
 
 	if (tokens.get(anonymousToken.accessorId).value === undefined) {
 		// The anonymous token starts without any policy.
-		const token = { ...managementToken({ ...anonymousToken, createdMs }), policies: [] };
+		const token = { ...buildManagementToken({ ...anonymousToken, createdMs }), policies: [] };
 		changes.push({ kind: "token-set", token, expectedIndex: 0 });
 	}
 

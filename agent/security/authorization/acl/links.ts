@@ -4,7 +4,7 @@ import { aclInvalid } from "./errors.ts";
 import { requireValidAclId } from "./ids.ts";
 
 /** Resolves a token's references to policies or roles, by name or ID, to distinct IDs. Fails if one does not exist. */
-export function linkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
+export function resolveLinkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
 	const table = kind === "policy" ? tables.policies : tables.roles;
 	const ids = links.map((link) => {
 		if ("name" in link) {
@@ -32,9 +32,9 @@ export function linkedIds(tables: AclTables, kind: "policy" | "role", links: rea
  * Resolves a role's references to policies to distinct IDs. This is separate from `resolveLinkedIds` because Consul's
  * error messages for roles differ from those for tokens.
  */
-export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[]): string[] {
+export function resolveRolePolicyIds(tables: AclTables, links: readonly AclReference[]): string[] {
 	const ids = links.map((link) => {
-		if ("name" in link) return linkedIds(tables, "policy", [link])[0] as string;
+		if ("name" in link) return resolveLinkedIds(tables, "policy", [link])[0] as string;
 
 		try {
 			requireValidAclId(link.id, "policy");

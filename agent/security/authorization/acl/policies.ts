@@ -5,12 +5,12 @@ import { errorMessage } from "../../../../lib/errors.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { AclEndpoints, AclPolicyInput } from "../../../endpoints/index.ts";
 import type { AclPolicyRecord } from "../../../state/index.ts";
-import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../policy/index.ts";
+import { globalManagement, globalReadOnly, isPolicyName, parsePolicyInSteps } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
-import type { AclFamily } from "./family.ts";
+import type { AclContext } from "./family.ts";
 import { isUuid, requireValidAclId } from "./ids.ts";
 
-const builtin = [globalManagement, globalReadOnly];
+const builtinPolicies = [globalManagement, globalReadOnly];
 
 /** Returns the endpoints for policies. */
 export function policyEndpoints({
@@ -18,7 +18,7 @@ export function policyEndpoints({
 	tables,
 	change,
 	random,
-}: AclFamily): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
+}: AclContext): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
 	/** Validates the name and ID, and returns the policy that the input replaces, or undefined for a new policy. */
 	function findPrevious({ id, name }: AclPolicyInput): AclPolicyRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Policy: no Name is set");
@@ -27,15 +27,15 @@ export function policyEndpoints({
 		}
 		if (id !== "" && !isUuid(id)) throw aclInvalid("Policy ID invalid UUID");
 
-		const holder = tables().policies.named(name).value;
+		const sameName = tables().policies.named(name).value;
 		if (id === "") {
-			if (holder === undefined) return undefined;
+			if (sameName === undefined) return undefined;
 			throw aclInvalid(`Invalid Policy: A Policy with Name ${JSON.stringify(name)} already exists`);
 		}
 
 		const previous = tables().policies.get(id).value;
 		if (previous === undefined) throw aclInvalid(`cannot find policy ${id}`);
-		if (holder !== undefined && holder.id !== previous.id) {
+		if (sameName !== undefined && sameName.id !== previous.id) {
 			throw aclInvalid(`Invalid Policy: A policy with name ${JSON.stringify(name)} already exists`);
 		}
 		return previous;
@@ -71,7 +71,7 @@ export function policyEndpoints({
 			const found = tables().policies.get(id).value;
 			if (found === undefined) return;
 
-			const name = builtin.find((each) => each.id === found.id)?.name;
+			const name = builtinPolicies.find((each) => each.id === found.id)?.name;
 			if (name !== undefined) throw aclInvalid(`Delete operation not permitted on the builtin ${name} policy`);
 			await change(options, { kind: "policy-delete", id });
 		},
@@ -85,7 +85,7 @@ export function requireWritten<Value>(record: Value | undefined, kind: string): 
 }
 
 function requireBuiltinUnchanged(policy: AclPolicyInput, previous: AclPolicyRecord | undefined): void {
-	const name = builtin.find((each) => each.id === previous?.id)?.name;
+	const name = builtinPolicies.find((each) => each.id === previous?.id)?.name;
 	if (name === undefined) return;
 
 	if (policy.datacenters.length > 0) {
@@ -99,7 +99,7 @@ function requireBuiltinUnchanged(policy: AclPolicyInput, previous: AclPolicyReco
 /** Returns why the rules are invalid, or undefined. */
 function* findRulesError(rules: string): Steps<string | undefined> {
 	try {
-		yield* readPolicy(rules, "rules");
+		yield* parsePolicyInSteps(rules, "rules");
 		return undefined;
 	} catch (error) {
 		return errorMessage(error);

@@ -5,16 +5,16 @@ import type { AclTables, AclTokenRecord } from "../../../state/index.ts";
  * Accessor ID of the global token for DNS queries about other datacenters. Agents use local tokens for DNS, so that
  * they can join while the primary datacenter is unavailable, but other datacenters do not know those tokens.
  */
-const accessorId = "d15c0000-0000-4000-8000-000000000053";
+const remoteDnsAccessorId = "d15c0000-0000-4000-8000-000000000053";
 const template = "builtin/dns";
 
 /** Creates the global DNS token in the primary datacenter, unless it exists. The other datacenters replicate it. */
 export async function createRemoteDnsToken(acl: AclEndpoints): Promise<void> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-	if ((await acl.token(accessorId, read)).value !== undefined) return;
+	if ((await acl.token(remoteDnsAccessorId, read)).value !== undefined) return;
 
 	const input = {
-		accessorId,
+		accessorId: remoteDnsAccessorId,
 		secretId: "",
 		name: "",
 		policies: [],
@@ -41,7 +41,7 @@ export function remoteTokenMapper(tables: () => AclTables): (secret: string) => 
 		const { tokens } = tables();
 		const token = tokens.withSecret(secret).value;
 		if (token?.local !== true || !isDnsOnlyToken(token)) return secret;
-		return tokens.get(accessorId).value?.secretId ?? secret;
+		return tokens.get(remoteDnsAccessorId).value?.secretId ?? secret;
 	};
 }
 

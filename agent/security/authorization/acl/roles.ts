@@ -3,10 +3,10 @@ import type { AclEndpoints, AclRoleInput } from "../../../endpoints/index.ts";
 import type { AclRoleRecord } from "../../../state/index.ts";
 import { isRoleName } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
-import type { AclFamily } from "./family.ts";
+import type { AclContext } from "./family.ts";
 import { validateIdentities } from "./grants.ts";
 import { isUuid, requireValidAclId } from "./ids.ts";
-import { linkedPolicyIds, resolveRoleLinks } from "./links.ts";
+import { resolveRolePolicyIds, resolveRoleLinks } from "./links.ts";
 import { requireWritten } from "./policies.ts";
 
 /** Returns the endpoints for roles. */
@@ -15,7 +15,7 @@ export function roleEndpoints({
 	tables,
 	change,
 	random,
-}: AclFamily): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
+}: AclContext): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
 	/** Validates the name and ID, and returns the role that the input replaces, or undefined for a new role. */
 	function findPrevious({ id, name }: AclRoleInput): AclRoleRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Role: no Name is set");
@@ -23,16 +23,16 @@ export function roleEndpoints({
 			throw aclInvalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
 		}
 
-		const holder = tables().roles.named(name).value;
+		const sameName = tables().roles.named(name).value;
 		if (id === "") {
-			if (holder === undefined) return undefined;
+			if (sameName === undefined) return undefined;
 			throw aclInvalid(`Invalid Role: A Role with Name ${JSON.stringify(name)} already exists`);
 		}
 
 		if (!isUuid(id)) throw aclInvalid("Role ID invalid UUID");
 		const previous = tables().roles.get(id).value;
 		if (previous === undefined) throw aclInvalid(`cannot find role ${id}`);
-		if (holder !== undefined && holder.id !== previous.id) {
+		if (sameName !== undefined && sameName.id !== previous.id) {
 			throw aclInvalid(`Invalid Role: A role with name ${JSON.stringify(name)} already exists`);
 		}
 		return previous;
@@ -62,7 +62,7 @@ export function roleEndpoints({
 
 		async setRole(role, options) {
 			const id = findPrevious(role)?.id ?? uuid(random);
-			const policies = linkedPolicyIds(tables(), role.policies);
+			const policies = resolveRolePolicyIds(tables(), role.policies);
 			const isLocal = false;
 			const content = { ...role, ...validateIdentities(role, "role", isLocal), id, policies };
 			await change(options, { kind: "role-set", role: content });

@@ -5,16 +5,16 @@ import type { AclEndpoints, AclToken, AclTokenFilter, AclTokenInput, WriteOption
 import type { AclTokenContent, AclTokenRecord } from "../../../state/index.ts";
 import { anonymousToken } from "../../policy/index.ts";
 import { aclInvalid, aclNotFound } from "./errors.ts";
-import { expandedToken } from "./expanded.ts";
-import type { AclFamily } from "./family.ts";
+import { expandToken } from "./expanded.ts";
+import type { AclContext } from "./family.ts";
 import { validateIdentities } from "./grants.ts";
-import { isReserved, isUuid, requireValidAclId, reservedIdMessage } from "./ids.ts";
-import { linkedIds, resolveTokenLinks } from "./links.ts";
+import { isReservedId, isUuid, requireValidAclId, reservedIdMessage } from "./ids.ts";
+import { resolveLinkedIds, resolveTokenLinks } from "./links.ts";
 import { requireWritten } from "./policies.ts";
 
 /** The shortest and the longest lifetime of a token that expires. */
-export const expiryMsMin = 60_000;
-export const expiryMsMax = 24 * 3600_000;
+export const tokenLifetimeMsMin = 60_000;
+export const tokenLifetimeMsMax = 24 * 3600_000;
 
 /** Names of the root ACLs before Consul 1.4. A token with one of these as its secret could be mistaken for them. */
 const rootSecrets: readonly string[] = ["allow", "deny", "manage"];
@@ -26,25 +26,25 @@ export interface TokenWriter {
 	update(input: AclTokenInput, options: WriteOptions): Promise<AclToken>;
 }
 
-export function tokenWriter({ tables, change, clock, random }: AclFamily): TokenWriter {
+export function createTokenWriter({ tables, change, clock, random }: AclContext): TokenWriter {
 	function isTaken(id: string): boolean {
 		const { tokens } = tables();
 		return tokens.get(id).value !== undefined || tokens.withSecret(id).value !== undefined;
 	}
 
 	/** Validates and returns the ID or secret that the client chose, or generates one if it is empty. */
-	function newId(given: string, field: "AccessorID" | "SecretID"): string {
-		if (given === "") return uuid(random);
-		if (isReserved(given)) throw aclInvalid(`Invalid Token: ${field} - ${reservedIdMessage()}`);
-		if (!isUuid(given)) throw aclInvalid(`Invalid Token: ${field} - not a valid UUID`);
-		if (isTaken(given)) throw aclInvalid(`Invalid Token: ${field} is already in use`);
-		return given;
+	function chooseId(requested: string, field: "AccessorID" | "SecretID"): string {
+		if (requested === "") return uuid(random);
+		if (isReservedId(requested)) throw aclInvalid(`Invalid Token: ${field} - ${reservedIdMessage()}`);
+		if (!isUuid(requested)) throw aclInvalid(`Invalid Token: ${field} - not a valid UUID`);
+		if (isTaken(requested)) throw aclInvalid(`Invalid Token: ${field} is already in use`);
+		return requested;
 	}
 
 	/** Resolves the policy and role references to IDs, and validates the token's other grants. */
 	function resolveGrants(input: AclTokenInput) {
-		const roles = linkedIds(tables(), "role", input.roles);
-		const policies = linkedIds(tables(), "policy", input.policies);
+		const roles = resolveLinkedIds(tables(), "role", input.roles);
+		const policies = resolveLinkedIds(tables(), "policy", input.policies);
 		return { roles, policies, ...validateIdentities(input, "token", input.local) };
 	}
 
@@ -80,8 +80,8 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 
 	return {
 		async create(input, authMethod, options) {
-			const accessorId = newId(input.accessorId, "AccessorID");
-			const secretId = newId(input.secretId, "SecretID");
+			const accessorId = chooseId(input.accessorId, "AccessorID");
+			const secretId = chooseId(input.secretId, "SecretID");
 			const { name, description, local } = input;
 			const createdMs = clock.nowMs();
 			const expiresMs = computeExpiry(input, createdMs);
@@ -108,10 +108,10 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 
 /** Returns the endpoints for tokens. */
 export function tokenEndpoints(
-	family: AclFamily,
+	context: AclContext,
 	writer: TokenWriter,
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken" | "tokens" | "setToken" | "cloneToken" | "deleteToken"> {
-	const { server, tables, change, clock } = family;
+	const { server, tables, change, clock } = context;
 
 	/** Returns a token as clients see it, or undefined if it does not exist or has expired but is not deleted yet. */
 	function visibleToken(token: AclTokenRecord | undefined): AclToken | undefined {
@@ -142,12 +142,12 @@ export function tokenEndpoints(
 						? tokens.withSecret(options.token || anonymousToken.secretId, watchSet)
 						: tokens.get(accessorId, watchSet);
 				const isKnown = value !== undefined && !isExpired(value, clock.nowMs());
-				return { index, value: isKnown ? expandedToken(tables(), value, family.settings) : undefined };
+				return { index, value: isKnown ? expandToken(tables(), value, context.settings) : undefined };
 			});
 		},
 
 		async tokens(filter, options) {
-			const matches = tokenFilter(filter);
+			const matches = compileTokenFilter(filter);
 			return server.read(options, (watchSet) => {
 				const { index, value } = tables().tokens.list(watchSet);
 				const nowMs = clock.nowMs();
@@ -220,15 +220,15 @@ function computeExpiry({ expiresAfterMs = 0, expiresMs }: AclTokenInput, created
 	const lifeMs = expiresMs === undefined ? expiresAfterMs : expiresMs - createdMs;
 	if (lifeMs < 0) throw aclInvalid("ExpirationTime cannot be before CreateTime");
 	const suffix = `in the future (was ${formatDuration(lifeMs)})`;
-	if (lifeMs > expiryMsMax)
-		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(expiryMsMax)} ${suffix}`);
-	if (lifeMs < expiryMsMin)
-		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(expiryMsMin)} ${suffix}`);
+	if (lifeMs > tokenLifetimeMsMax)
+		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(tokenLifetimeMsMax)} ${suffix}`);
+	if (lifeMs < tokenLifetimeMsMin)
+		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(tokenLifetimeMsMin)} ${suffix}`);
 
 	return createdMs + lifeMs;
 }
 
-function tokenFilter(filter: AclTokenFilter): (token: AclTokenRecord) => boolean {
+function compileTokenFilter(filter: AclTokenFilter): (token: AclTokenRecord) => boolean {
 	const { policy, role, authMethod, serviceName, includeLocal = true, includeGlobal = true } = filter;
 	if ([policy, role, authMethod, serviceName].filter((each) => each !== undefined).length > 1) {
 		throw aclInvalid("can only filter by one of policy, role, or methodName at a time");

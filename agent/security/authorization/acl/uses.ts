@@ -1,6 +1,6 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { PermissionsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
-import type { AclFamily } from "./family.ts";
+import type { AclContext } from "./family.ts";
 
 /** Maximum number of cached policies, and of cached policy sets. */
 const cachedMax = 1_000;
@@ -10,12 +10,12 @@ const cachedMax = 1_000;
  * policy allows. `disco acl suggest` turns them into rules. The leader keeps them only in memory, so agents report them
  * again to the next leader. Uses that a token's policies now allow are left out of the list.
  */
-export function useEndpoints({
+export function tokenUseEndpoints({
 	server,
 	settings,
 	datacenter,
 	tables,
-}: AclFamily): Pick<AclEndpoints, "reportUses" | "uses"> {
+}: AclContext): Pick<AclEndpoints, "reportUses" | "uses"> {
 	const log = settings.uses ?? new UseLog();
 	const compiled = new PermissionsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
 
@@ -28,11 +28,11 @@ export function useEndpoints({
 			await server.admit(options);
 
 			const { tokens } = tables();
-			const value = log.list().flatMap((seen) => {
-				const token = tokens.get(seen.accessorId).value;
-				if (token === undefined) return [seen];
-				const uses = usesWithoutRule(seen.uses, compiled.permissionsOf(tables().resolve(token)));
-				return uses.length === 0 ? [] : [{ ...seen, uses }];
+			const value = log.list().flatMap((entry) => {
+				const token = tokens.get(entry.accessorId).value;
+				if (token === undefined) return [entry];
+				const uses = usesWithoutRule(entry.uses, compiled.permissionsOf(tables().resolve(token)));
+				return uses.length === 0 ? [] : [{ ...entry, uses }];
 			});
 			return { value, index: 1, knownLeader: true, lastContactMs: 0 };
 		},

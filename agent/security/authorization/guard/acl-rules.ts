@@ -3,56 +3,56 @@ import type { AclExpandedToken, AclToken } from "../../../endpoints/index.ts";
 import { aclRead, aclWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-const reads = { needs: (requester: Requester) => requester.require(aclRead) };
-const writes = { needs: (requester: Requester) => requester.require(aclWrite) };
+const requiresAclRead = { authorize: (requester: Requester) => requester.require(aclRead) };
+const requiresAclWrite = { authorize: (requester: Requester) => requester.require(aclWrite) };
 
 /** The authorization rule for each ACL endpoint. */
 export const aclRules: FamilyRules<"acl"> = {
-	bootstrap: { open: "it creates the first token, and works only once" },
-	replication: { open: "monitoring reads it without a token, as in Consul" },
-	policy: reads,
-	policies: reads,
-	setPolicy: writes,
-	deletePolicy: writes,
-	role: reads,
-	roles: reads,
-	setRole: writes,
-	deleteRole: writes,
+	bootstrap: { exemptBecause: "it creates the first token, and works only once" },
+	replication: { exemptBecause: "monitoring reads it without a token, as in Consul" },
+	policy: requiresAclRead,
+	policies: requiresAclRead,
+	setPolicy: requiresAclWrite,
+	deletePolicy: requiresAclWrite,
+	role: requiresAclRead,
+	roles: requiresAclRead,
+	setRole: requiresAclWrite,
+	deleteRole: requiresAclWrite,
 	token: {
-		...reads,
-		shows: (requester, result) =>
+		...requiresAclRead,
+		redact: (requester, result) =>
 			result.value === undefined ? result : { ...result, value: withoutSecret(requester, result.value) },
 	},
-	ownToken: { open: "the caller already has the token" },
+	ownToken: { exemptBecause: "the caller already has the token" },
 	expandedToken: {
-		needs: (requester, accessorId) => {
+		authorize: (requester, accessorId) => {
 			// Without an accessor ID, the caller is reading its own token, which needs no permission.
 			if (accessorId !== undefined) requester.require(aclRead);
 		},
-		shows: (requester, result, accessorId) =>
+		redact: (requester, result, accessorId) =>
 			result.value === undefined || accessorId === undefined
 				? result
 				: { ...result, value: expandedWithoutSecret(requester, result.value) },
 	},
 	tokens: {
-		...reads,
-		shows: (requester, result) => ({ ...result, value: result.value.map((each) => withoutSecret(requester, each)) }),
+		...requiresAclRead,
+		redact: (requester, result) => ({ ...result, value: result.value.map((each) => withoutSecret(requester, each)) }),
 	},
-	setToken: writes,
-	cloneToken: writes,
-	deleteToken: writes,
-	authMethod: reads,
-	authMethods: reads,
-	setAuthMethod: writes,
-	deleteAuthMethod: writes,
-	bindingRule: reads,
-	bindingRules: reads,
-	setBindingRule: writes,
-	deleteBindingRule: writes,
-	login: { open: "the caller does not have a token yet" },
-	logout: { open: "it deletes only the caller's own token" },
-	reportUses: { open: "it only affects suggestions, as does any request that relies on the default policy" },
-	uses: reads,
+	setToken: requiresAclWrite,
+	cloneToken: requiresAclWrite,
+	deleteToken: requiresAclWrite,
+	authMethod: requiresAclRead,
+	authMethods: requiresAclRead,
+	setAuthMethod: requiresAclWrite,
+	deleteAuthMethod: requiresAclWrite,
+	bindingRule: requiresAclRead,
+	bindingRules: requiresAclRead,
+	setBindingRule: requiresAclWrite,
+	deleteBindingRule: requiresAclWrite,
+	login: { exemptBecause: "the caller does not have a token yet" },
+	logout: { exemptBecause: "it deletes only the caller's own token" },
+	reportUses: { exemptBecause: "it only affects suggestions, as does any request that relies on the default policy" },
+	uses: requiresAclRead,
 };
 
 /**

@@ -8,11 +8,11 @@ import type { Requester, RuleDependencies } from "./requester.ts";
  * the rule of any method. The `Rules` type has already checked that each rule matches its method.
  */
 export interface AnyRule {
-	readonly open?: string;
-	readonly needs?: (requester: Requester, ...args: unknown[]) => void;
-	readonly shows?: (requester: Requester, result: unknown, ...args: unknown[]) => unknown;
-	readonly runs?: (requester: Requester, method: AnyMethod, ...args: unknown[]) => unknown;
-	readonly finds?: (deps: RuleDependencies, method: AnyMethod, ...args: unknown[]) => unknown;
+	readonly exemptBecause?: string;
+	readonly authorize?: (requester: Requester, ...args: unknown[]) => void;
+	readonly redact?: (requester: Requester, result: unknown, ...args: unknown[]) => unknown;
+	readonly wrap?: (requester: Requester, method: AnyMethod, ...args: unknown[]) => unknown;
+	readonly wrapWithLookup?: (deps: RuleDependencies, method: AnyMethod, ...args: unknown[]) => unknown;
 }
 
 /**
@@ -35,12 +35,12 @@ export function requestToken(args: readonly unknown[]): string {
  */
 export function applyRule(
 	method: AnyMethod,
-	{ needs, shows, runs }: AnyRule,
+	{ authorize, redact, wrap }: AnyRule,
 	requester: Requester,
 	args: unknown[],
 ): unknown {
-	if (runs !== undefined) return runs(requester, method, ...args);
-	needs?.(requester, ...args);
+	if (wrap !== undefined) return wrap(requester, method, ...args);
+	authorize?.(requester, ...args);
 	const result = method(...args);
-	return shows === undefined ? result : andThen(result, (value) => shows(requester, value, ...args));
+	return redact === undefined ? result : andThen(result, (value) => redact(requester, value, ...args));
 }

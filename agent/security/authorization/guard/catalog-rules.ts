@@ -19,9 +19,9 @@ import { cachedView, listView, type View } from "./views.ts";
 
 /** The authorization rule for each catalog endpoint. */
 export const catalogRules: FamilyRules<"catalog"> = {
-	register: { needs: (requester, registration) => requireRegistration(requester, registration) },
+	register: { authorize: (requester, registration) => requireRegistration(requester, registration) },
 	deregister: {
-		needs: (requester, { node, serviceId, checkId }) => {
+		authorize: (requester, { node, serviceId, checkId }) => {
 			// Write permission on a node allows removing anything from it.
 			if (requester.may(nodeWrite, node)) return;
 			if (serviceId !== undefined) requester.require(serviceWrite, requireServiceName(requester, node, serviceId));
@@ -29,26 +29,26 @@ export const catalogRules: FamilyRules<"catalog"> = {
 			else requester.require(nodeWrite, node);
 		},
 	},
-	datacenters: { open: "clients must be able to list the datacenters before they have a token for one" },
+	datacenters: { exemptBecause: "clients must be able to list the datacenters before they have a token for one" },
 	nodes: {
-		shows: (requester, result, { filter: expression }) =>
+		redact: (requester, result, { filter: expression }) =>
 			filterReadable(requester, result, mayReadNode(requester), { expression, compile: requester.deps.filters.node }),
 	},
 	services: {
-		shows: (requester, result, options) =>
+		redact: (requester, result, options) =>
 			andThen(listView(result.value, requester.permissions, mayReadService(requester)), (view) =>
 				withView(requester, result, view, () => hidesInstances(requester, result.value, options)),
 			),
 	},
 	service: {
-		shows: (requester, result, _name, { filter: expression }) =>
+		redact: (requester, result, _name, { filter: expression }) =>
 			filterReadable(requester, result, mayReadInstance(requester), {
 				expression,
 				compile: requester.deps.filters.catalogService,
 			}),
 	},
 	node: {
-		shows: (requester, result, _name, { filter = "" }) => {
+		redact: (requester, result, _name, { filter = "" }) => {
 			const { value } = result;
 			if (value === undefined) return result;
 
@@ -85,11 +85,11 @@ const hiddenNode = { services: [] } as unknown as NodeWithServices;
 const noNode = { value: undefined, isPartial: true } as const;
 
 /** Returns the node with only the services that the requester may read, or `hiddenNode` if it may not read the node. */
-function readableNode(requester: Requester, whole: NodeWithServices): View<NodeWithServices> {
-	if (!requester.may(nodeRead, whole.node.node)) return { value: hiddenNode, isPartial: true };
-	const services = whole.services.filter(({ service }) => requester.may(serviceRead, service));
-	if (services.length === whole.services.length) return { value: whole, isPartial: false };
-	return { value: Object.freeze({ node: whole.node, services: Object.freeze(services) }), isPartial: true };
+function readableNode(requester: Requester, unfiltered: NodeWithServices): View<NodeWithServices> {
+	if (!requester.may(nodeRead, unfiltered.node.node)) return { value: hiddenNode, isPartial: true };
+	const services = unfiltered.services.filter(({ service }) => requester.may(serviceRead, service));
+	if (services.length === unfiltered.services.length) return { value: unfiltered, isPartial: false };
+	return { value: Object.freeze({ node: unfiltered.node, services: Object.freeze(services) }), isPartial: true };
 }
 
 function mayReadService(requester: Requester): (service: TaggedService) => boolean {
@@ -141,10 +141,10 @@ function requireCheck(
 	requester: Requester,
 	node: string,
 	{ serviceId, checkId }: CheckContent,
-	ownService?: string,
+	registeredServiceId?: string,
 ): void {
 	if (serviceId === "") requester.require(nodeWrite, node);
-	else if (serviceId !== ownService) {
+	else if (serviceId !== registeredServiceId) {
 		const service = findServiceName(requester, node, serviceId);
 		if (service === undefined) throw unknownIdError(`service ID '${serviceId}' for check ID '${checkId}'`);
 		requester.require(serviceWrite, service);

@@ -21,9 +21,9 @@ test("the programs that read keys reveal no other keys, services and nodes", asy
 	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { list } = consumerRules;
-	if (!("redact" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in list) || list.redact === undefined) throw new Error("the rule shows a part of the answer");
 
-	expect(await list.shows(by, result, subject, read)).toMatchObject({
+	expect(await list.redact(by, result, subject, read)).toMatchObject({
 		filteredByAcls: true,
 		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
 	});
@@ -38,8 +38,8 @@ test("a balancer's routes reveal no other services and nodes", async () => {
 	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { tools } = consumerRules;
-	if (!("redact" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
-	expect(await tools.shows(by, await endpoints.consumers.tools(read), read)).toMatchObject({
+	if (!("redact" in tools) || tools.redact === undefined) throw new Error("the rule shows a part of the answer");
+	expect(await tools.redact(by, await endpoints.consumers.tools(read), read)).toMatchObject({
 		filteredByAcls: true,
 		value: [{ Routes: [route("shop", "n1")] }],
 	});
@@ -55,9 +55,9 @@ test("the token of a machine sees the state of all tools, but nothing about thei
 	const { tools } = consumerRules;
 
 	const seenBy = async (accessorId: string) => {
-		if (!("redact" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+		if (!("redact" in tools) || tools.redact === undefined) throw new Error("the rule shows a part of the answer");
 		const by = new Requester({ accessorId, permissions }, true, { state } as unknown as RuleDependencies);
-		return tools.shows(by, await endpoints.consumers.tools(read), read);
+		return tools.redact(by, await endpoints.consumers.tools(read), read);
 	};
 
 	const result = await seenBy("machine");
@@ -87,9 +87,9 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { requests } = consumerRules;
-	if (!("redact" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in requests) || requests.redact === undefined) throw new Error("the rule shows a part of the answer");
 
-	const shown = await requests.shows(by, await result, question, read);
+	const shown = await requests.redact(by, await result, question, read);
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|10\.0/);
 });
@@ -113,8 +113,8 @@ test("the traffic reveals no other services and nodes", async () => {
 	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { traffic } = consumerRules;
-	if (!("redact" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
-	const shown = await traffic.shows(by, result, { Routes: ["a"], Services: [], View: "counts" }, read);
+	if (!("redact" in traffic) || traffic.redact === undefined) throw new Error("the rule shows a part of the answer");
+	const shown = await traffic.redact(by, result, { Routes: ["a"], Services: [], View: "counts" }, read);
 
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|secret/);

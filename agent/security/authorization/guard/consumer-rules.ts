@@ -7,7 +7,7 @@ import { agentRead, keyRead, keyWrite, nodeRead, nodeWrite, type Requester, serv
 import type { FamilyRules } from "./rule.ts";
 
 /** The permission that is needed to read each kind of object that a client can use. */
-const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
+const readPermissions = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
 
 const keyPath = "/v1/kv/";
 
@@ -91,11 +91,11 @@ function mayReadTraffic(requester: Requester, { Service, Instances = [], History
  */
 export const consumerRules: FamilyRules<"consumers"> = {
 	// An agent already needs this permission to register its node.
-	report: { needs: (requester, node) => requester.require(nodeWrite, node) },
+	report: { authorize: (requester, node) => requester.require(nodeWrite, node) },
 
 	list: {
-		needs: (requester, { Kind, Name }: Use) => requester.require(subjects[Kind], Name),
-		shows: (requester, result, subject) => {
+		authorize: (requester, { Kind, Name }: Use) => requester.require(readPermissions[Kind], Name),
+		redact: (requester, result, subject) => {
 			const readable = result.value.filter(
 				({ Node: node, Request: request }) =>
 					requester.may(nodeRead, node) && mayReadRequest(requester, request, subject),
@@ -107,8 +107,8 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	},
 
 	traces: {
-		needs: (requester, { service }: { readonly service?: string }) => requester.require(serviceRead, service ?? ""),
-		shows: (requester, result) => {
+		authorize: (requester, { service }: { readonly service?: string }) => requester.require(serviceRead, service ?? ""),
+		redact: (requester, result) => {
 			const readable = result.value.filter(
 				({ Node: node, Service }) => requester.may(nodeRead, node) && requester.may(serviceRead, Service),
 			);
@@ -119,11 +119,11 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	},
 
 	// Only balancers may call this method. They are recognized by their write permission for the routes' state keys.
-	balancerTurn: { needs: (requester) => requester.require(keyWrite, routeKeys.state) },
+	balancerTurn: { authorize: (requester) => requester.require(keyWrite, routeKeys.state) },
 
 	requests: {
-		needs: requireAnyService,
-		shows: (requester, result) => {
+		authorize: requireAnyService,
+		redact: (requester, result) => {
 			const { Requests, Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (requester.may(nodeRead, node) ? node : "a hidden node");
 			// An instance's name ends with `@NODE`. Remove that suffix if the caller may not read the node.
@@ -150,23 +150,23 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	},
 
 	traffic: {
-		needs: requireAnyService,
-		shows: (requester, result) => {
+		authorize: requireAnyService,
+		redact: (requester, result) => {
 			const { Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (requester.may(nodeRead, node) ? node : "a hidden node");
-			const shown = Balancers.map(({ Node, Routes }) => ({
+			const visible = Balancers.map(({ Node, Routes }) => ({
 				Node: nodeName(Node),
 				Routes: Routes.filter((route) => mayReadTraffic(requester, route)),
 			}));
 
-			const value = { Balancers: shown, Silent: Silent.map(nodeName) };
-			const isPartial = shown.some(({ Routes }, at) => Routes.length !== Balancers[at]?.Routes.length);
+			const value = { Balancers: visible, Silent: Silent.map(nodeName) };
+			const isPartial = visible.some(({ Routes }, at) => Routes.length !== Balancers[at]?.Routes.length);
 			return withView(requester, { ...result, value }, { value, isPartial });
 		},
 	},
 
 	tools: {
-		shows: (requester, result) => {
+		redact: (requester, result) => {
 			// A cluster machine's own token may see the file states of every tool, because `disco status` must work with that
 			// token.
 			const maySeeStates = isMachineToken(requester);
@@ -176,7 +176,7 @@ export const consumerRules: FamilyRules<"consumers"> = {
 			});
 
 			const value = readable.map((tool) =>
-				withReadableRoutes(tool, (resource, name) => requester.may(subjects[resource], name)),
+				withReadableRoutes(tool, (resource, name) => requester.may(readPermissions[resource], name)),
 			);
 
 			const isPartial =

@@ -9,21 +9,21 @@ import { listView } from "./views.ts";
 
 /** The authorization rules for network coordinates. */
 export const coordinateRules: FamilyRules<"coordinate"> = {
-	update: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
+	update: { authorize: (requester, { node }) => requester.require(nodeWrite, node) },
 	nodes: {
-		shows: (requester, result) =>
+		redact: (requester, result) =>
 			filterReadable(requester, result, (record: CoordinateRecord) => requester.may(nodeRead, record.node)),
 	},
-	node: { needs: (requester, name) => requester.require(nodeRead, name) },
-	datacenters: { open: "clients must be able to find the nearest datacenter before they have a token for it" },
-	sortNear: { open: "it only changes the order of a list that the caller already has" },
+	node: { authorize: (requester, name) => requester.require(nodeRead, name) },
+	datacenters: { exemptBecause: "clients must be able to find the nearest datacenter before they have a token for it" },
+	sortNear: { exemptBecause: "it only changes the order of a list that the caller already has" },
 };
 
 /** The authorization rules for user events. */
 export const eventRules: FamilyRules<"event"> = {
-	fire: { needs: (requester, { name }) => requireEvent(requester, name) },
+	fire: { authorize: (requester, { name }) => requireEvent(requester, name) },
 	list: {
-		shows: (requester, result) => {
+		redact: (requester, result) => {
 			const view = listView(result.value, requester.permissions, ({ name }) => requester.may(eventRead, name));
 			return andThen(view, ({ value, isPartial }) => {
 				if (!isPartial) return result;
@@ -32,7 +32,7 @@ export const eventRules: FamilyRules<"event"> = {
 			});
 		},
 	},
-	receive: { open: "events arrive by gossip, which is protected by a shared key" },
+	receive: { exemptBecause: "events arrive by gossip, which is protected by a shared key" },
 };
 
 /**

@@ -33,13 +33,13 @@ export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf
  * perform fail with `PERMISSION_DENIED`, and results that it may not read are filtered out. Unknown and expired tokens
  * fail with `ACL_NOT_FOUND`.
  */
-export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDependencies): Own & GuardedEndpoints {
+export function guardEndpoints<Target extends Endpoints>(endpoints: Target, deps: GuardDependencies): Target & GuardedEndpoints {
 	const { permissions, datacenter } = deps;
 	const permissionsOf = (secret: string) => permissions.permissionsOf(secret);
 	const ruleDeps: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
 
 	return {
-		...guardWith(own, { permissions, datacenter, deps: ruleDeps }),
+		...guardAllFamilies(endpoints, { permissions, datacenter, deps: ruleDeps }),
 		[guard]: {
 			// A dry run (`disco acl explain`) uses read-only endpoints, and replaces the token's permissions with
 			// `authorizer`, which can record the permissions that a request needs.
@@ -51,7 +51,7 @@ export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDepen
 					datacenter,
 					deps: { ...ruleDeps, requesterPermissions },
 				};
-				return guardWith(withoutWrites(own), context);
+				return guardAllFamilies(withoutWrites(endpoints), context);
 			},
 		},
 	};
@@ -69,7 +69,7 @@ export function guardEvents(
 
 	// The event rules use only the requester's permissions, so they need no dependencies.
 	const deps = undefined as unknown as RuleDependencies;
-	return { ...guardOwnEvents(events, { permissions, datacenter, deps }), [guard]: {} };
+	return { ...guardLocalEvents(events, { permissions, datacenter, deps }), [guard]: {} };
 }
 
 /** A group of related endpoints, such as `kv` or `catalog`. */
@@ -82,18 +82,18 @@ interface GuardContext {
 }
 
 /** Returns the endpoints with each method wrapped in its authorization rule. */
-function guardWith<Own extends Endpoints>(own: Own, context: GuardContext): Own {
+function guardAllFamilies<Target extends Endpoints>(endpoints: Target, context: GuardContext): Target {
 	const guarded = (Object.keys(rules) as Family[]).flatMap((family) => {
-		const methods = own[family];
+		const methods = endpoints[family];
 		return methods === undefined ? [] : [[family, guardFamily(family, methods, context)]];
 	});
 
 	// Events need special handling, so their entry in `guarded` is overridden.
-	const { event } = own;
+	const { event } = endpoints;
 	return {
-		...own,
+		...endpoints,
 		...Object.fromEntries(guarded),
-		...(event === undefined ? {} : { event: guardOwnEvents(event, context) }),
+		...(event === undefined ? {} : { event: guardLocalEvents(event, context) }),
 	};
 }
 
@@ -101,23 +101,23 @@ function guardWith<Own extends Endpoints>(own: Own, context: GuardContext): Own 
  * Guards the event endpoints. An event that is fired at another datacenter is not checked here but in that datacenter,
  * because the token may be valid only there.
  */
-function guardOwnEvents(events: EventEndpoints, context: GuardContext): EventEndpoints {
+function guardLocalEvents(events: EventEndpoints, context: GuardContext): EventEndpoints {
 	const guarded = guardFamily("event", events, context);
 	return {
 		...guarded,
 		fire: (event, options) => {
-			const isOwn = options.datacenter === "" || options.datacenter === context.datacenter;
-			return (isOwn ? guarded : events).fire(event, options);
+			const isLocal = options.datacenter === "" || options.datacenter === context.datacenter;
+			return (isLocal ? guarded : events).fire(event, options);
 		},
 	};
 }
 
 function guardFamily<Methods extends object>(family: Family, methods: Methods, context: GuardContext): Methods {
 	// The result contains only the methods that have a rule, even if the object has others.
-	const named = methods as Readonly<Record<string, AnyMethod | undefined>>;
+	const methodsByName = methods as Readonly<Record<string, AnyMethod | undefined>>;
 	const guarded = Object.entries(rules[family] as unknown as Readonly<Record<string, AnyRule>>).flatMap(
 		([name, rule]) => {
-			const method = named[name];
+			const method = methodsByName[name];
 			return method === undefined ? [] : [[name, guardMethod({ family, name, method, rule }, context)]];
 		},
 	);
@@ -133,9 +133,9 @@ interface GuardedMethod {
 
 /** Wraps one method so that it enforces its rule. */
 function guardMethod({ family, name, method, rule }: GuardedMethod, { permissions, deps }: GuardContext): AnyMethod {
-	const { open, finds } = rule;
-	if (open !== undefined) return method;
-	if (finds !== undefined) return (...args) => finds(deps, method, ...args);
+	const { exemptBecause, wrapWithLookup } = rule;
+	if (exemptBecause !== undefined) return method;
+	if (wrapWithLookup !== undefined) return (...args) => wrapWithLookup(deps, method, ...args);
 
 	const resolveRequester = (token: string): MaybePromise<Requester> =>
 		andThen(permissions.permissionsOf(token), (found) => new Requester(found, token !== "", deps));
@@ -162,12 +162,12 @@ function guardMethod({ family, name, method, rule }: GuardedMethod, { permission
  * Returns a read-only version of the endpoints for dry runs. Writes fail, and reads return immediately from this
  * server's state.
  */
-function withoutWrites<Own extends Endpoints>(own: Own): Own {
+function withoutWrites<Target extends Endpoints>(endpoints: Target): Target {
 	const rejectWrite = async () => {
 		throw new DiscoError("DRY_RUN", "this is a dry run: nothing was written");
 	};
 
-	const readOnly = wrapMethods(own, (method, kind) => {
+	const readOnly = wrapMethods(endpoints, (method, kind) => {
 		const isReadCall = (args: readonly unknown[]) =>
 			kind === "read" || (kind === "transaction" && isReadOnlyTxn(args[0] as readonly TxnOperation[]));
 		return (...args) =>
@@ -179,9 +179,9 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 	// `wrapMethods` wraps only the methods that can be forwarded to another server. `event.fire` and `operator.keyring`
 	// are not among them, so they are disabled separately below.
 	const { event, operator, consumers } = readOnly;
-	const change = own.kv.change?.bind(own.kv);
-	const dry = { isDry: true, consistency: "stale" } as const;
-	const planChange: KvEndpoints["change"] = (args, options) => change?.(args, { ...options, ...dry }) ?? rejectWrite();
+	const change = endpoints.kv.change?.bind(endpoints.kv);
+	const dryRunOptions = { isDry: true, consistency: "stale" } as const;
+	const planChange: KvEndpoints["change"] = (args, options) => change?.(args, { ...options, ...dryRunOptions }) ?? rejectWrite();
 
 	return {
 		...readOnly,
@@ -198,11 +198,11 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
  * Removes the side effects that consumer reads have on balancers. A dry run must not wait for queries as a balancer
  * does, and must not make the balancers start logging all requests.
  */
-function withoutBalancerEffects(own: NonNullable<Endpoints["consumers"]>): typeof own {
+function withoutBalancerEffects(endpoints: NonNullable<Endpoints["consumers"]>): typeof endpoints {
 	return {
-		...own,
-		requests: (question, options) => own.requests({ ...question, Follow: false, Limit: 0 }, options),
-		balancerTurn: (node, { Balancer }, options) => own.balancerTurn(node, { Balancer }, { ...options, maxWaitMs: 0 }),
+		...endpoints,
+		requests: (query, options) => endpoints.requests({ ...query, Follow: false, Limit: 0 }, options),
+		balancerTurn: (node, { Balancer }, options) => endpoints.balancerTurn(node, { Balancer }, { ...options, maxWaitMs: 0 }),
 	};
 }
 

@@ -20,10 +20,10 @@ interface ReadDependencies {
  */
 export function guardRead(read: ReadDependencies): AnyMethod {
 	const { method, rule, permissions, deps } = read;
-	const { needs, shows, runs } = rule;
+	const { authorize, redact, wrap } = rule;
 	const slowPath: AnyMethod = (...args) => readWithRecheck(read, args);
 	const isCurrent = permissions.isCurrent?.bind(permissions);
-	if (runs !== undefined || isCurrent === undefined) return slowPath;
+	if (wrap !== undefined || isCurrent === undefined) return slowPath;
 
 	// Fast path: most reads do not block, and their permissions do not change while they run. Handle those here, because
 	// `readWithRecheck` would double the guard's overhead.
@@ -36,11 +36,11 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 			if (found instanceof Promise) return found.then(() => slowPath(...args));
 
 			const requester = new Requester(found, token !== "", deps);
-			needs?.(requester, ...args);
+			authorize?.(requester, ...args);
 			return (method(...args) as Promise<unknown>).then((result) => {
 				if (!isCurrent(found)) return slowPath(...args);
 
-				const filtered = shows === undefined ? result : shows(requester, result, ...args);
+				const filtered = redact === undefined ? result : redact(requester, result, ...args);
 				// A long list is filtered in time slices, and the permissions can change between slices.
 				return filtered instanceof Promise
 					? filtered.then((value: unknown) => (isCurrent(found) ? value : slowPath(...args)))
@@ -116,8 +116,8 @@ async function waitUntilChanged(
 ): Promise<unknown> {
 	const options = args.at(-1) as ReadOptions;
 	const { signal } = options;
-	const end = new CallEnd();
-	const abort = () => end.abort();
+	const cancellation = new CallEnd();
+	const abort = () => cancellation.abort();
 
 	let hasChanged = false;
 	const unsubscribe = whenChanged(() => {
@@ -128,7 +128,7 @@ async function waitUntilChanged(
 	if (signal?.aborted === true) abort();
 
 	try {
-		return await call([...args.slice(0, -1), { ...options, signal: end }]);
+		return await call([...args.slice(0, -1), { ...options, signal: cancellation }]);
 	} catch (error) {
 		const wasAbortedByChange = hasChanged && errorCode(error) === "WAIT_ABORTED" && signal?.aborted !== true;
 		if (wasAbortedByChange) return permissionsChanged;

@@ -9,17 +9,17 @@ import type { FamilyRules } from "./rule.ts";
  * that the requester may not read.
  */
 export const healthRules: FamilyRules<"health"> = {
-	node: { shows: filterChecks },
-	checks: { shows: filterChecks },
-	state: { shows: filterChecks },
-	service: { shows: filterInstances },
+	node: { redact: filterChecks },
+	checks: { redact: filterChecks },
+	state: { redact: filterChecks },
+	service: { redact: filterInstances },
 	// The synchronous version of `service`. Its result is undefined if it is not available immediately.
 	serviceNow: {
-		shows: (requester, result, name, options) =>
+		redact: (requester, result, name, options) =>
 			result && unlessPending(filterInstances(requester, result, name, options)),
 	},
 	byAddress: {
-		shows: (requester, result, _address, { filter: expression }) =>
+		redact: (requester, result, _address, { filter: expression }) =>
 			filterReadable(requester, result, mayReadInstance(requester), {
 				expression,
 				compile: requester.deps.filters.catalogService,

@@ -15,7 +15,7 @@ import { cachedView, listView, type View } from "./views.ts";
  */
 export const internalRules: FamilyRules<"internal"> = {
 	serviceDump: {
-		shows: (requester, result, { filter = "" }) => {
+		redact: (requester, result, { filter = "" }) => {
 			const hidesMatchingInstance = () => {
 				if (filter === "") return true;
 				const matchesFilter = requester.deps.filters.instance(filter);
@@ -34,7 +34,7 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	serviceChanges: {
-		shows: (requester, result) => {
+		redact: (requester, result) => {
 			const changes = result.value;
 			if (changes === undefined) return result;
 			return andThen(
@@ -45,15 +45,15 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	serviceSummaries: {
-		shows: (requester, result) =>
+		redact: (requester, result) =>
 			andThen(
-				cachedView(result.value, requester.permissions, () => readableSummaries(requester, result.value)),
+				cachedView(result.value, requester.permissions, () => readableServiceSummaries(requester, result.value)),
 				(view) => withView(requester, result, view),
 			),
 	},
 
 	nodeSummaries: {
-		shows: (requester, result) =>
+		redact: (requester, result) =>
 			andThen(
 				cachedView(result.value, requester.permissions, () => readableNodeSummaries(requester, result.value)),
 				(view) => withView(requester, result, view),
@@ -61,7 +61,7 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	nodeDump: {
-		shows: (requester, result, { filter = "" }) => {
+		redact: (requester, result, { filter = "" }) => {
 			const hidesMatchingNode = () => {
 				if (filter === "") return true;
 				const matchesFilter = requester.deps.filters.nodeInfo(filter);
@@ -79,7 +79,7 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	nodeInfo: {
-		shows: (requester, result) => {
+		redact: (requester, result) => {
 			if (result.value === undefined) return result;
 			const { value, isPartial } = readableInfo(requester, result.value);
 			return withView<NodeInfoRecord | undefined>(requester, result, {
@@ -89,25 +89,25 @@ export const internalRules: FamilyRules<"internal"> = {
 		},
 	},
 
-	catalogOverview: { needs: (requester) => requester.require(operatorRead) },
+	catalogOverview: { authorize: (requester) => requester.require(operatorRead) },
 };
 
 /**
  * Recomputes the service summaries from only those instances that the requester may read, so that their counts do not
  * reveal hidden instances.
  */
-function readableSummaries(
+function readableServiceSummaries(
 	requester: Requester,
 	summaries: readonly ServiceDigest[],
 ): MaybePromise<View<readonly ServiceDigest[]>> {
-	const changedMs = changeTimeLookup(summaries, ({ Name }) => Name);
+	const findChangeTimeMs = createChangeTimeLookup(summaries, ({ Name }) => Name);
 	// Recover the instances that each summary was computed from.
 	const services = summaries.flatMap((summary) => [serviceDigests.sourceOf(summary) ?? []]);
 
 	return andThen(readableServices(requester, services), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
-					serviceDigests.all(value, ([first]) => changedMs(first?.service.service ?? "")),
+					serviceDigests.all(value, ([first]) => findChangeTimeMs(first?.service.service ?? "")),
 					(readable) => ({ value: readable, isPartial }),
 				)
 			: { value: summaries, isPartial },
@@ -118,7 +118,7 @@ function readableSummaries(
  * Returns a function that looks up, by name, when a service or node last changed. The recomputed summaries take this
  * time from the original ones.
  */
-function changeTimeLookup<Summary extends { readonly ChangedAt?: string }>(
+function createChangeTimeLookup<Summary extends { readonly ChangedAt?: string }>(
 	summaries: readonly Summary[],
 	nameOf: (summary: Summary) => string,
 ): (name: string) => number | undefined {
@@ -134,13 +134,13 @@ function readableNodeSummaries(
 	requester: Requester,
 	summaries: readonly BriefNodeSummary[],
 ): MaybePromise<View<readonly BriefNodeSummary[]>> {
-	const changedMs = changeTimeLookup(summaries, ({ Node }) => Node);
+	const findChangeTimeMs = createChangeTimeLookup(summaries, ({ Node }) => Node);
 	const nodes = summaries.flatMap((summary) => nodeDigests.sourceOf(summary) ?? []);
 
 	return andThen(readableNodes(requester, nodes), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
-					nodeDigests.all(value, ({ node }) => changedMs(node.node)),
+					nodeDigests.all(value, ({ node }) => findChangeTimeMs(node.node)),
 					(readable) => ({ value: readable, isPartial }),
 				)
 			: { value: summaries, isPartial },

@@ -10,27 +10,27 @@ import { listView } from "./views.ts";
 
 /** The authorization rule for each KV endpoint. */
 export const kvRules: FamilyRules<"kv"> = {
-	write: { needs: (requester, write) => requireWrite(requester, write) },
-	get: { needs: (requester, key) => requester.require(keyRead, key) },
+	write: { authorize: (requester, write) => requireWrite(requester, write) },
+	get: { authorize: (requester, key) => requester.require(keyRead, key) },
 	list: {
-		needs: requireList,
-		shows: (requester, result) =>
+		authorize: requireList,
+		redact: (requester, result) =>
 			filterReadable(requester, result, (record: KvRecord) => requester.may(keyRead, record.key)),
 	},
 	keys: {
 		// Permissions apply to full key names. So list the keys without the separator, filter them, and only then truncate
 		// the names at the separator.
-		runs: async (requester, keys, prefix, separator, options) => {
+		wrap: async (requester, keys, prefix, separator, options) => {
 			requireList(requester, prefix);
-			const whole = await keys(prefix, "", options);
-			const view = await listView(whole.value, requester.permissions, (key) => requester.may(keyRead, key));
+			const fullNames = await keys(prefix, "", options);
+			const view = await listView(fullNames.value, requester.permissions, (key) => requester.may(keyRead, key));
 			const value = await truncateNames(view.value, prefix, separator);
-			return view.isPartial ? withView(requester, whole, { value, isPartial: true }) : { ...whole, value };
+			return view.isPartial ? withView(requester, fullNames, { value, isPartial: true }) : { ...fullNames, value };
 		},
 	},
 	page: {
 		// The method applies `readable` before it cuts out a page, so that hidden keys do not count toward the page size.
-		runs: async (requester, page, query, options) => {
+		wrap: async (requester, page, query, options) => {
 			requireList(requester, query.prefix);
 			let isPartial = false;
 
@@ -50,8 +50,8 @@ export const kvRules: FamilyRules<"kv"> = {
 	change: {
 		// The keys that a change touches are known only once it has been planned, so the method checks the permissions
 		// itself.
-		runs: (requester, change, given, options) =>
-			change(given, {
+		wrap: (requester, change, request, options) =>
+			change(request, {
 				...options,
 				permissions: {
 					mayRead: (key) => requester.may(keyRead, key),
@@ -60,8 +60,8 @@ export const kvRules: FamilyRules<"kv"> = {
 				},
 			}),
 	},
-	history: { needs: (requester, key) => requester.require(keyRead, key) },
-	keepHistory: { needs: (requester) => requester.require(operatorWrite) },
+	history: { authorize: (requester, key) => requester.require(keyRead, key) },
+	keepHistory: { authorize: (requester) => requester.require(operatorWrite) },
 };
 
 function requireWrite(requester: Requester, write: KvWrite): void {
@@ -92,16 +92,16 @@ function truncateNames(names: readonly string[], prefix: string, separator: stri
 	return truncated;
 }
 
-function truncateAll(names: readonly string[], from: number, separator: string): MaybePromise<readonly string[]> {
-	const found: string[] = [];
+function truncateAll(names: readonly string[], prefixLength: number, separator: string): MaybePromise<readonly string[]> {
+	const truncated: string[] = [];
 	const visited = inSlices(
 		forEachInSteps(names, (key) => {
-			const at = key.indexOf(separator, from);
+			const at = key.indexOf(separator, prefixLength);
 			const name = at < 0 ? key : key.slice(0, at + separator.length);
 			// The names are sorted, so duplicates are adjacent.
-			if (found.at(-1) !== name) found.push(name);
+			if (truncated.at(-1) !== name) truncated.push(name);
 		}),
 		nodeClock,
 	);
-	return andThen(visited, () => Object.freeze(found));
+	return andThen(visited, () => Object.freeze(truncated));
 }

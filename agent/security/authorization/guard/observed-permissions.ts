@@ -26,7 +26,7 @@ export function observeServerPermissions(
 	}
 
 	const permissionsOf = countsOnly
-		? (secret: string) => orAnonymous(source, secret)
+		? (secret: string) => permissionsOrAnonymous(source, secret)
 		: (secret: string) => source.permissionsOf(secret);
 
 	return {
@@ -38,19 +38,19 @@ export function observeServerPermissions(
 }
 
 /** Returns a token's permissions, or the anonymous token's if the token is unknown. */
-export function orAnonymous<Found>(
+export function permissionsOrAnonymous<Found>(
 	source: { readonly permissionsOf: (secret: string) => MaybePromise<Found> },
 	secret: string,
 ): MaybePromise<Found> {
-	const anonymous = (error: unknown) => {
+	const fallBackToAnonymous = (error: unknown) => {
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
 		return source.permissionsOf("");
 	};
 
 	try {
 		const found = source.permissionsOf(secret);
-		return found instanceof Promise ? found.catch(anonymous) : found;
+		return found instanceof Promise ? found.catch(fallBackToAnonymous) : found;
 	} catch (error) {
-		return anonymous(error);
+		return fallBackToAnonymous(error);
 	}
 }

@@ -13,10 +13,10 @@ import {
 } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-const reads = { needs: (requester: Requester) => requester.require(operatorRead) };
-const writes = { needs: (requester: Requester) => requester.require(operatorWrite) };
+const requiresOperatorRead = { authorize: (requester: Requester) => requester.require(operatorRead) };
+const requiresOperatorWrite = { authorize: (requester: Requester) => requester.require(operatorWrite) };
 /** Snapshots require `acl:write`, because a snapshot contains every secret, and restoring one replaces all tokens. */
-const everything = { needs: (requester: Requester) => requester.require(aclWrite) };
+const requiresAclWrite = { authorize: (requester: Requester) => requester.require(aclWrite) };
 
 /**
  * Returns whether the token was issued to a machine when it joined a secure cluster, and may read nodes. Such tokens
@@ -30,8 +30,8 @@ export function isMachineToken(requester: Requester): boolean {
 	);
 }
 
-const readsServers = {
-	needs(requester: Requester) {
+const requiresOperatorReadOrMachine = {
+	authorize(requester: Requester) {
 		if (!isMachineToken(requester)) requester.require(operatorRead);
 	},
 };
@@ -48,26 +48,26 @@ function withReadableServices(requester: Requester, health: AutopilotHealth): Au
 
 export const operatorRules: FamilyRules<"operator"> = {
 	keyring: {
-		needs: (requester, { operation }) => requester.require(operation === "list-keys" ? keyringRead : keyringWrite),
+		authorize: (requester, { operation }) => requester.require(operation === "list-keys" ? keyringRead : keyringWrite),
 	},
-	raftConfiguration: readsServers,
-	removePeer: writes,
-	transferLeadership: writes,
-	autopilotConfiguration: reads,
-	setAutopilotConfiguration: writes,
-	autopilotHealth: { ...readsServers, shows: withReadableServices },
-	usage: reads,
+	raftConfiguration: requiresOperatorReadOrMachine,
+	removePeer: requiresOperatorWrite,
+	transferLeadership: requiresOperatorWrite,
+	autopilotConfiguration: requiresOperatorRead,
+	setAutopilotConfiguration: requiresOperatorWrite,
+	autopilotHealth: { ...requiresOperatorReadOrMachine, redact: withReadableServices },
+	usage: requiresOperatorRead,
 };
 
-export const snapshotRules: FamilyRules<"snapshot"> = { save: everything, restore: everything };
+export const snapshotRules: FamilyRules<"snapshot"> = { save: requiresAclWrite, restore: requiresAclWrite };
 
 export const statusRules: FamilyRules<"status"> = {
-	leader: { open: "load balancers and scripts look for the leader without a token" },
-	peers: { open: "load balancers and scripts look for the servers without a token" },
+	leader: { exemptBecause: "load balancers and scripts look for the leader without a token" },
+	peers: { exemptBecause: "load balancers and scripts look for the servers without a token" },
 };
 
 export const caRules: FamilyRules<"authority"> = {
-	roots: { open: "CA certificates are public" },
-	signService: { needs: (requester, { service }) => requester.require(serviceWrite, service) },
-	signAgent: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
+	roots: { exemptBecause: "CA certificates are public" },
+	signService: { authorize: (requester, { service }) => requester.require(serviceWrite, service) },
+	signAgent: { authorize: (requester, { node }) => requester.require(nodeWrite, node) },
 };

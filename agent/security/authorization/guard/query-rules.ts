@@ -12,8 +12,8 @@ import { cachedView, type View } from "./views.ts";
 /** The authorization rule for each prepared query endpoint. */
 export const queryRules: FamilyRules<"query"> = {
 	create: {
-		needs: (requester, query) => {
-			requireName(requester, query);
+		authorize: (requester, query) => {
+			requireQueryWrite(requester, query);
 
 			// Unlike Consul, require a token for unnamed queries. No rule covers them, so anyone could otherwise fill the
 			// state with them.
@@ -27,16 +27,16 @@ export const queryRules: FamilyRules<"query"> = {
 		},
 	},
 	update: {
-		needs: (requester, query) => {
-			requireName(requester, query);
+		authorize: (requester, query) => {
+			requireQueryWrite(requester, query);
 			requireStoredQuery(requester, query.id);
 		},
 	},
-	delete: { needs: requireStoredQuery },
-	get: { shows: redactQuery },
-	explain: { shows: redactQuery },
+	delete: { authorize: requireStoredQuery },
+	get: { redact: redactQuery },
+	explain: { redact: redactQuery },
 	list: {
-		shows: (requester, { value, ...result }) =>
+		redact: (requester, { value, ...result }) =>
 			andThen(
 				cachedView(value, requester.permissions, () => readableQueries(requester, value)),
 				(view) =>
@@ -46,15 +46,15 @@ export const queryRules: FamilyRules<"query"> = {
 			),
 	},
 	execute: {
-		finds: async (deps, execute, idOrName, source, options) => {
-			const { readable, hasHidden } = readableInstances(deps, options.token);
+		wrapWithLookup: async (deps, execute, idOrName, source, options) => {
+			const { readable, hasHidden } = createInstanceFilter(deps, options.token);
 			const result = await execute(idOrName, source, { ...options, readable });
 			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
 	},
 	instances: {
-		finds: async (deps, instances, service, limit, options) => {
-			const { readable, hasHidden } = readableInstances(deps, options.token);
+		wrapWithLookup: async (deps, instances, service, limit, options) => {
+			const { readable, hasHidden } = createInstanceFilter(deps, options.token);
 			const result = await instances(service, limit, { ...options, readable });
 			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
@@ -75,14 +75,14 @@ function mayRead(requester: Requester, { name }: PreparedQueryRecord): boolean {
 }
 
 /** Requires `query:write` for the query's name. Unnamed queries need no permission. */
-function requireName(requester: Requester, query: Omit<PreparedQueryContent, "id">): void {
+function requireQueryWrite(requester: Requester, query: Omit<PreparedQueryContent, "id">): void {
 	if (isNamed(query)) requester.require(queryWrite, query.name);
 }
 
 /** Requires write permission for the stored query with this ID, if there is one. */
 function requireStoredQuery(requester: Requester, id: string): void {
 	const stored = requester.deps.state.preparedQuery(id).value;
-	if (stored !== undefined) requireName(requester, stored);
+	if (stored !== undefined) requireQueryWrite(requester, stored);
 }
 
 /**
@@ -125,7 +125,7 @@ function withoutToken(requester: Requester, query: PreparedQueryRecord): Prepare
  * whether it removed any. If the query has a stored token, that token's permissions apply, and the requester's token is
  * not even looked up.
  */
-function readableInstances(
+function createInstanceFilter(
 	deps: RuleDependencies,
 	token: string,
 ): { readonly readable: ReadableInstances; readonly hasHidden: () => boolean } {

@@ -17,24 +17,24 @@ import type { Requester, RuleDependencies } from "./requester.ts";
  */
 export type Rule<Method> = Method extends (...args: infer Args extends readonly unknown[]) => infer Result
 	?
-			| { readonly open: string }
+			| { readonly exemptBecause: string }
 			| {
-					readonly needs: (requester: Requester, ...args: Args) => void;
-					readonly shows?: (
+					readonly authorize: (requester: Requester, ...args: Args) => void;
+					readonly redact?: (
 						requester: Requester,
 						result: Awaited<Result>,
 						...args: Args
 					) => MaybePromise<Awaited<Result>>;
 			  }
 			| {
-					readonly shows: (
+					readonly redact: (
 						requester: Requester,
 						result: Awaited<Result>,
 						...args: Args
 					) => MaybePromise<Awaited<Result>>;
 			  }
-			| { readonly runs: (requester: Requester, method: Method, ...args: Args) => Result }
-			| { readonly finds: (deps: RuleDependencies, method: Method, ...args: Args) => Result }
+			| { readonly wrap: (requester: Requester, method: Method, ...args: Args) => Result }
+			| { readonly wrapWithLookup: (deps: RuleDependencies, method: Method, ...args: Args) => Result }
 	: never;
 
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;

@@ -21,10 +21,10 @@ import {
 	namedResources,
 	type Permissions,
 	parsePolicy,
-	type RuleWords,
-	ruleText,
+	type RuleContent,
+	formatRule,
 	smallestPolicy,
-	wholeResources,
+	unnamedResources,
 } from "../../policy/index.ts";
 import { guardEndpoints } from "./guard-endpoints.ts";
 import { rules } from "./rules.ts";
@@ -121,17 +121,17 @@ function recorder(): Authorizer & { readonly needs: Need[] } {
 	};
 }
 
-function permissionsFrom(words: readonly RuleWords[]): Permissions {
-	return compilePermissions([parsePolicy(words.map((rule) => ruleText(rule)).join("\n"), "")], "deny");
+function permissionsFrom(words: readonly RuleContent[]): Permissions {
+	return compilePermissions([parsePolicy(words.map((rule) => formatRule(rule)).join("\n"), "")], "deny");
 }
 
 function resourceOf({ permission }: Need): string {
 	return permission === "tree" ? "key" : permission.resource;
 }
 
-const everything: readonly RuleWords[] = [
+const everything: readonly RuleContent[] = [
 	...namedResources.map((resource) => ({ resource, match: "prefix", name: "", level: "write" }) as const),
-	...wholeResources.map((resource) => ({ resource, match: "whole", name: "", level: "write" }) as const),
+	...unnamedResources.map((resource) => ({ resource, match: "whole", name: "", level: "write" }) as const),
 ];
 
 const methods = (Object.keys(rules) as (keyof Endpoints)[]).flatMap((family) =>
@@ -170,7 +170,7 @@ describe("each method", () => {
 	);
 
 	it("that is open says why", () => {
-		const open = methods.flatMap(({ rule }) => ("exemptBecause" in rule ? [rule.open] : []));
+		const open = methods.flatMap(({ rule }) => ("exemptBecause" in rule ? [rule.exemptBecause] : []));
 		expect(open.every((reason) => typeof reason === "string" && reason.length > 10)).toBe(true);
 	});
 });

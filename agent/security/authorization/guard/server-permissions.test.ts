@@ -13,7 +13,7 @@ const keyRead = { resource: "key", access: "read" } as const;
 
 interface Given {
 	readonly defaultPolicy?: DefaultPolicy;
-	readonly elsewhere?: (secret: string) => RemotePermissions | Promise<RemotePermissions>;
+	readonly findRemote?: (secret: string) => RemotePermissions | Promise<RemotePermissions>;
 }
 
 function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsClock?: Clock) {
@@ -154,7 +154,7 @@ describe("tokens of the primary datacenter", () => {
 		const asked: string[] = [];
 		let present: Error | undefined;
 		const started = start({
-			elsewhere: async (secret) => {
+			findRemote: async (secret) => {
 				asked.push(secret);
 				if (present !== undefined) throw present;
 				return { ...all, untilMs: started.clock.nowMs() + 1000 };

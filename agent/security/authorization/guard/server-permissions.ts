@@ -34,9 +34,9 @@ export function createServerPermissions(deps: {
 	 * Looks up a token that is not in the tables, normally by querying the primary datacenter. Fails with `ACL_NOT_FOUND`
 	 * if the token does not exist there either. If this function is absent, such tokens are treated as unknown.
 	 */
-	readonly elsewhere?: ((secret: string) => MaybePromise<RemotePermissions>) | undefined;
+	readonly findRemote?: ((secret: string) => MaybePromise<RemotePermissions>) | undefined;
 }): ServerPermissions {
-	const { hash, clock, elsewhere } = deps;
+	const { hash, clock, findRemote } = deps;
 	const compiled = new PermissionsCache({ ...deps, countMax: cachedMax });
 	/** Permissions, keyed by the hash of the secret. They are valid only while `tables` and `index` are current. */
 	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
@@ -64,19 +64,19 @@ export function createServerPermissions(deps: {
 		return { accessorId, permissions, expiresMs, generation };
 	}
 
-	function find(secret: string, key: string): MaybePromise<FoundPermissions> {
+	function resolveUncached(secret: string, secretHash: string): MaybePromise<FoundPermissions> {
 		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
 
 		const token = tables.tokens.withSecret(secret).value;
 		if (token !== undefined) return compile(token, secret);
-		if (elsewhere !== undefined) return adoptRemote(elsewhere(secret), key);
+		if (findRemote !== undefined) return convertRemote(findRemote(secret), secretHash);
 		if (secret !== anonymousToken.secretId) throw tokenNotFound();
 		return anonymousPermissions();
 	}
 
 	// Converts the result of a remote lookup. A result that arrives asynchronously is cached here, because
 	// `permissionsOf` caches only synchronous ones.
-	function adoptRemote(lookup: MaybePromise<RemotePermissions>, key: string): MaybePromise<FoundPermissions> {
+	function convertRemote(lookup: MaybePromise<RemotePermissions>, secretHash: string): MaybePromise<FoundPermissions> {
 		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: RemotePermissions) => {
 			return { accessorId, permissions, expiresMs, generation };
 		};
@@ -85,10 +85,10 @@ export function createServerPermissions(deps: {
 		return lookup.then(
 			(result) => {
 				clearCacheIfOutdated();
-				return remember(key, toFound(result));
+				return addToCache(secretHash, toFound(result));
 			},
 			(error: unknown) => {
-				const isAnonymous = key === hash(anonymousToken.secretId);
+				const isAnonymous = secretHash === hash(anonymousToken.secretId);
 				if (isAnonymous && errorCode(error) === "ACL_NOT_FOUND") return anonymousPermissions();
 				throw error;
 			},
@@ -112,23 +112,23 @@ export function createServerPermissions(deps: {
 		return expiresMs !== Number.POSITIVE_INFINITY && expiresMs <= clock.nowMs();
 	}
 
-	function remember(key: string, found: FoundPermissions): FoundPermissions {
-		cache.set(key, found);
+	function addToCache(secretHash: string, found: FoundPermissions): FoundPermissions {
+		cache.set(secretHash, found);
 		return found;
 	}
 
-	function permissionsOf(given: string): MaybePromise<FoundPermissions> {
+	function permissionsOf(requestSecret: string): MaybePromise<FoundPermissions> {
 		clearCacheIfOutdated();
 
-		const secret = given === "" ? anonymousToken.secretId : given;
-		const key = hash(secret);
-		const cachedPermissions = cache.peek(key);
+		const secret = requestSecret === "" ? anonymousToken.secretId : requestSecret;
+		const secretHash = hash(secret);
+		const cachedPermissions = cache.peek(secretHash);
 		if (cachedPermissions !== undefined && !hasExpired(cachedPermissions)) return cachedPermissions;
 
-		const found = find(secret, key);
+		const found = resolveUncached(secret, secretHash);
 		if (found instanceof Promise) return found;
 		if (hasExpired(found)) throw tokenNotFound();
-		return remember(key, found);
+		return addToCache(secretHash, found);
 	}
 
 	return {

@@ -8,26 +8,26 @@ import type { FamilyRules } from "./rule.ts";
  * The authorization rule for each session endpoint. Session permissions are granted by the name of the session's node.
  */
 export const sessionRules: FamilyRules<"session"> = {
-	create: { needs: (requester, { node }) => requester.require(sessionWrite, node) },
-	destroy: { needs: requireSession },
-	renew: { needs: requireSession },
+	create: { authorize: (requester, { node }) => requester.require(sessionWrite, node) },
+	destroy: { authorize: requireSession },
+	renew: { authorize: requireSession },
 	get: {
-		shows: (requester, result) =>
-			result.value === undefined || mayRead(requester)(result.value)
+		redact: (requester, result) =>
+			result.value === undefined || mayReadSession(requester)(result.value)
 				? result
 				: withView<SessionRecord | undefined>(requester, result, { value: undefined, isPartial: true }),
 	},
-	list: { shows: (requester, result) => filterReadable(requester, result, mayRead(requester)) },
-	node: { shows: (requester, result) => filterReadable(requester, result, mayRead(requester)) },
+	list: { redact: (requester, result) => filterReadable(requester, result, mayReadSession(requester)) },
+	node: { redact: (requester, result) => filterReadable(requester, result, mayReadSession(requester)) },
 	locks: {
-		shows: (requester, result) => {
+		redact: (requester, result) => {
 			const sessions = result.value.filter(({ node }) => requester.may(sessionRead, node));
 			const value = sessions.map((each) => withReadableKeys(requester, each));
 			const isPartial = sessions.length < result.value.length || value.some((each, at) => each !== sessions[at]);
 			return withView(requester, result, { value, isPartial });
 		},
 	},
-	nodeChecksOf: { open: "it only reads a session that the caller already has" },
+	nodeChecksOf: { exemptBecause: "it only reads a session that the caller already has" },
 };
 
 /** Removes the locked keys that the requester may not read. */
@@ -36,7 +36,7 @@ function withReadableKeys(requester: Requester, session: SessionLocks): SessionL
 	return keys.length === session.keys.length ? session : { ...session, keys };
 }
 
-function mayRead(requester: Requester): (session: SessionRecord) => boolean {
+function mayReadSession(requester: Requester): (session: SessionRecord) => boolean {
 	return ({ node }) => requester.may(sessionRead, node);
 }
 

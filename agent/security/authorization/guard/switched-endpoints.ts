@@ -27,12 +27,12 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 	let current = first;
 	// Each delegate caches its target method. These callbacks refresh the cached methods after a switch.
 	const updates: (() => void)[] = [];
-	const find = (family: keyof Endpoints, name: string) => (current[family] as Methods | undefined)?.[name];
+	const findMethod = (family: keyof Endpoints, name: string) => (current[family] as Methods | undefined)?.[name];
 
 	function delegate(family: keyof Endpoints, name: string): AnyMethod {
-		let method = find(family, name) ?? aclOff;
+		let method = findMethod(family, name) ?? aclOff;
 		updates.push(() => {
-			method = find(family, name) ?? aclOff;
+			method = findMethod(family, name) ?? aclOff;
 		});
 
 		if (findMethodKind(family, name) !== "read") return (...args) => method(...args);

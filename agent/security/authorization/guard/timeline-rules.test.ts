@@ -35,7 +35,7 @@ test("the timeline has only changes of objects that the token may read, and says
 	if (!("wrap" in changes)) throw new Error("the rule calls the method");
 	const ask = async (question: Partial<TimelineQuery>) => {
 		const timeline: typeof endpoints.timeline.changes = (...asked) => endpoints.timeline.changes(...asked);
-		const { value, filteredByAcls } = await changes.runs(by, timeline, { limit: 100, ...question }, read);
+		const { value, filteredByAcls } = await changes.wrap(by, timeline, { limit: 100, ...question }, read);
 		return [value.changes.map(({ key, serviceName, node }) => key ?? serviceName ?? node).join(" "), filteredByAcls];
 	};
 

@@ -8,13 +8,13 @@ import type { FamilyRules } from "./rule.ts";
  */
 export const timelineRules: FamilyRules<"timeline"> = {
 	changes: {
-		runs: async (requester, changes, query, options) => {
+		wrap: async (requester, changes, query, options) => {
 			// A query for one service also returns changes to the nodes that it runs on. If the requester may not read the
 			// service, hide those too, because they would reveal where it runs.
-			const mayLocate = query.service === undefined || requester.may(serviceRead, query.service);
-			let isPartial = !mayLocate;
+			const mayReadService = query.service === undefined || requester.may(serviceRead, query.service);
+			let isPartial = !mayReadService;
 			const isReadable = (change: ChangeRecord) => {
-				if (!mayLocate && change.serviceName === undefined) return false;
+				if (!mayReadService && change.serviceName === undefined) return false;
 				const isAllowed = mayRead(requester, change);
 				isPartial ||= !isAllowed;
 				return isAllowed;

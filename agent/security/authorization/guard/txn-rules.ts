@@ -20,7 +20,7 @@ import type { FamilyRules } from "./rule.ts";
  */
 export const txnRules: FamilyRules<"txn"> = {
 	run: {
-		runs: async (requester, run, operations, options) => {
+		wrap: async (requester, run, operations, options) => {
 			// Pass the denials to the transaction instead of throwing, so that it reports them together with its other
 			// errors.
 			const denied = new Map<number, string>();

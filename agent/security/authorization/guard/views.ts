@@ -25,9 +25,9 @@ const views = new WeakMap<Authorizer, WeakMap<object, MaybePromise<View<unknown>
  * must therefore pass an equivalent `computeView`.
  */
 export function cachedView<Value extends object>(
-	whole: Value,
+	unfiltered: Value,
 	permissions: Authorizer,
-	make: () => MaybePromise<View<Value>>,
+	computeView: () => MaybePromise<View<Value>>,
 ): MaybePromise<View<Value>> {
 	let byValue = views.get(permissions);
 	if (byValue === undefined) {
@@ -36,18 +36,18 @@ export function cachedView<Value extends object>(
 	}
 
 	// A view stored for a value was derived from it, so it has the same type.
-	const known = byValue.get(whole) as MaybePromise<View<Value>> | undefined;
-	if (known !== undefined) return known;
+	const cached = byValue.get(unfiltered) as MaybePromise<View<Value>> | undefined;
+	if (cached !== undefined) return cached;
 
-	const created = make();
-	byValue.set(whole, created);
+	const created = computeView();
+	byValue.set(unfiltered, created);
 	// Once the promise settles, replace it with its value, so that later calls return synchronously. Do not cache
 	// failures.
 	if (created instanceof Promise) {
 		const stored = byValue;
 		created.then(
-			(view) => stored.set(whole, view),
-			() => stored.delete(whole),
+			(view) => stored.set(unfiltered, view),
+			() => stored.delete(unfiltered),
 		);
 	}
 	return created;

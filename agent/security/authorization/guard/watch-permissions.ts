@@ -37,12 +37,12 @@ export function watchPermissions(deps: {
 		watchSet.wait(() => {
 			isWatching = false;
 			watch();
-			void inSlices(notify(), clock);
+			void inSlices(recheckWaiters(), clock);
 		});
 	}
 
 	// Looks up the token of each waiting request again, and lets the request compare the permissions.
-	function* notify(): Steps<void> {
+	function* recheckWaiters(): Steps<void> {
 		for (const [secret, requests] of [...waiting]) {
 			const current = currentPermissions(secret);
 			for (const each of [...requests]) {
@@ -56,9 +56,9 @@ export function watchPermissions(deps: {
 	function currentPermissions(secret: string): MaybePromise<FoundPermissions | undefined> {
 		try {
 			const found = permissionsOf(secret);
-			return found instanceof Promise ? found.catch(noPermissions) : found;
+			return found instanceof Promise ? found.catch(ignoreLookupError) : found;
 		} catch (error) {
-			return noPermissions(error);
+			return ignoreLookupError(error);
 		}
 	}
 
@@ -98,7 +98,7 @@ export function watchPermissions(deps: {
 }
 
 /** Turns a failed token lookup into undefined, and rethrows unexpected errors. */
-function noPermissions(error: unknown): undefined {
+function ignoreLookupError(error: unknown): undefined {
 	if (error instanceof DiscoError) return undefined;
 	throw error;
 }

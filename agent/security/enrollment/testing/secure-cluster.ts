@@ -44,9 +44,9 @@ export async function startCluster(
 		agents: () => [],
 		createGossipKey: async () => Uint8Array.of(),
 		gossipKeyWithReference: () => undefined,
-		withoutKey: async () => new Set<string>(),
-		elsewhere: {
-			own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
+		agentsWithoutGossipKey: async () => new Set<string>(),
+		datacenterLinks: {
+			wanAddresses: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
 			primary: () => secondary?.primary,
 		},
 	};

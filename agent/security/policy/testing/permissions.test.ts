@@ -7,8 +7,8 @@ import {
 	explainTree,
 	type Policy,
 	parsePolicy,
-	type RuleWords,
-	ruleText,
+	type RuleContent,
+	formatRule,
 	smallestPolicy,
 } from "../index.ts";
 import * as random from "./random-policies.ts";
@@ -19,8 +19,8 @@ const numRuns = process.env["DISCO_EXPLORE"] === undefined ? 600 : 50_000;
 /** Stops a run that hangs. It is not a speed requirement. */
 const timeoutMs = 900_000;
 
-function policyOf(rules: readonly RuleWords[]): Policy {
-	return parsePolicy(rules.map((rule) => ruleText(rule)).join("\n"), "smallest");
+function policyOf(rules: readonly RuleContent[]): Policy {
+	return parsePolicy(rules.map((rule) => formatRule(rule)).join("\n"), "smallest");
 }
 
 /** A cheaper `expect(actual).toBe(expected)`, which would dominate the run time with this many comparisons. */
@@ -50,9 +50,9 @@ describe("compiled permissions", () => {
 							expectSame(explained.allowed, allowed);
 							// The deciding rule alone gives the same result, and so does the full set without the rules that it
 							// overrode.
-							const { decided } = explained;
-							if (decided !== undefined) {
-								const alone = [{ name: "", rules: [decided], warnings: [] }];
+							const { decidingRule } = explained;
+							if (decidingRule !== undefined) {
+								const alone = [{ name: "", rules: [decidingRule], warnings: [] }];
 								expectSame(slowAllows(alone, defaultPolicy, permission, name), allowed);
 							}
 							const overruled = new Set(explained.overruled.map(({ rule }) => rule));
@@ -68,7 +68,7 @@ describe("compiled permissions", () => {
 								expectSame(slowAllows([...policies, policyOf(missing)], defaultPolicy, permission, name), true);
 							}
 							if (blocking.length > 0) {
-								const everything = policyOf([{ ...(blocking[0] as RuleWords), level: "write" }]);
+								const everything = policyOf([{ ...(blocking[0] as RuleContent), level: "write" }]);
 								expectSame(slowAllows([...policies, everything], defaultPolicy, permission, name), false);
 							}
 						}
@@ -94,9 +94,9 @@ describe("compiled permissions", () => {
 						const allowed = slowAllowsTree(policies, defaultPolicy, prefix);
 						expectSame(permissions.allowsTree(prefix), allowed);
 
-						const { missing, blocking, decided, ...explained } = explainTree(permissions, prefix);
+						const { missing, blocking, decidingRule, ...explained } = explainTree(permissions, prefix);
 						expectSame(explained.allowed, allowed);
-						if (decided !== undefined) expectSame(decided.level === "write", allowed);
+						if (decidingRule !== undefined) expectSame(decidingRule.level === "write", allowed);
 
 						for (const name of allowed ? names : []) {
 							expectSame(permissions.allows({ resource: "key", access: "write" }, prefix + name), true);
@@ -104,7 +104,7 @@ describe("compiled permissions", () => {
 
 						expectSame(missing.length > 0 || blocking.length > 0, !allowed);
 						if (missing.length === 0) return;
-						const allowedWith = (rules: readonly RuleWords[]) =>
+						const allowedWith = (rules: readonly RuleContent[]) =>
 							slowAllowsTree([...policies, policyOf(rules)], defaultPolicy, prefix);
 						expectSame(allowedWith(missing), true);
 
@@ -134,7 +134,7 @@ describe("compiled permissions", () => {
 						const permissions = compilePermissions(policies, defaultPolicy);
 						const possible = needs.filter((each) => explainNeed(permissions, each).blocking.length === 0);
 						const smallest = smallestPolicy(policies, defaultPolicy, possible);
-						const allowsAll = (rules: readonly RuleWords[]) =>
+						const allowsAll = (rules: readonly RuleContent[]) =>
 							possible.every(({ permission, name }) =>
 								permission === "tree"
 									? slowAllowsTree([...policies, policyOf(rules)], defaultPolicy, name)

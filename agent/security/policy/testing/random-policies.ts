@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { namedResources, type Policy, parsePolicy, type Resource, ruleText, wholeResources } from "../index.ts";
+import { namedResources, type Policy, parsePolicy, type Resource, formatRule, unnamedResources } from "../index.ts";
 
 // Random policies and requests for tests.
 
@@ -38,7 +38,7 @@ const rule = fc.oneof(
 	{
 		weight: 1,
 		arbitrary: fc.record({
-			resource: fc.constantFrom(...wholeResources),
+			resource: fc.constantFrom(...unnamedResources),
 			match: fc.constant("whole" as const),
 			name: fc.constant(""),
 			level: fc.constantFrom("deny" as const, "read" as const, "write" as const),
@@ -48,7 +48,7 @@ const rule = fc.oneof(
 
 /** The texts of a token's one to four policies. */
 export const policyTexts: fc.Arbitrary<readonly string[]> = fc.array(
-	fc.array(rule, { maxLength: 8 }).map((rules) => rules.map((each) => ruleText(each)).join("\n")),
+	fc.array(rule, { maxLength: 8 }).map((rules) => rules.map((each) => formatRule(each)).join("\n")),
 	{ minLength: 1, maxLength: 4 },
 );
 
@@ -83,7 +83,7 @@ export const request: fc.Arbitrary<RandomRequest> = fc.oneof(
 	{
 		weight: 1,
 		arbitrary: fc.record({
-			resource: fc.constantFrom(...wholeResources),
+			resource: fc.constantFrom(...unnamedResources),
 			access: fc.constantFrom("read" as const, "write" as const),
 			name: fc.constant(""),
 		}),

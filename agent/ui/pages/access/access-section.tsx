@@ -45,7 +45,7 @@ export function AccessSection() {
 					</a>
 				)}
 			</Title>
-			<Navigation current={tab} />
+			<AccessTabs current={tab} />
 			{kind === undefined ? (
 				<>
 					<OwnToken />
@@ -58,7 +58,7 @@ export function AccessSection() {
 	);
 }
 
-function Navigation({ current }: { readonly current: string }): ComponentChildren {
+function AccessTabs({ current }: { readonly current: string }): ComponentChildren {
 	return (
 		<nav class="tabs" aria-label="Access">
 			{tabs.map(([path, label]) => (

@@ -18,7 +18,7 @@ import { parseExplainRequest } from "./grants.ts";
  */
 export function Explain({ accessorId }: { readonly accessorId?: string }) {
 	const explanation = useSignal<AclExplanation | undefined>(undefined);
-	const question = {
+	const questionField = {
 		name: "question",
 		label: "Request or permission",
 		hint: "For example PUT /v1/kv/app/color, or key:write app/color. The request is not executed.",
@@ -29,7 +29,7 @@ export function Explain({ accessorId }: { readonly accessorId?: string }) {
 		<section class="card" aria-labelledby="explain">
 			<h2 id="explain">Why not?</h2>
 			<Form
-				fields={[question]}
+				fields={[questionField]}
 				verb="Explain"
 				run={async ({ question: text = "" }) => {
 					const token = accessorId === undefined ? {} : { AccessorID: accessorId };
@@ -50,12 +50,12 @@ function Explanation({
 	Needs: needs,
 	Lists: lists = [],
 	OtherError: error,
-	Smallest: smallest,
+	Smallest: minimalRules,
 	DefaultPolicy: policy,
 }: AclExplanation) {
 	const denied = needs.filter(({ Allowed: isAllowed }) => !isAllowed);
 	// A blocking rule cannot be overridden, so adding rules helps only if there is none.
-	const isPossible = denied.every(({ Blocking: blocking }) => blocking.length === 0);
+	const canBeGranted = denied.every(({ Blocking: blocking }) => blocking.length === 0);
 
 	return (
 		<>
@@ -68,8 +68,8 @@ function Explanation({
 			{needs.length + lists.length === 0 && error === undefined && (
 				<Badge state="passing" text="Allowed: the request needs no permission" />
 			)}
-			{denied.length > 1 && isPossible && smallest !== "" && (
-				<SuggestedRules title="To allow everything, add" rules={smallest} />
+			{denied.length > 1 && canBeGranted && minimalRules !== "" && (
+				<SuggestedRules title="To allow everything, add" rules={minimalRules} />
 			)}
 			{error !== undefined && <p>The request would fail for another reason: {error}</p>}
 		</>
@@ -84,7 +84,7 @@ function RequiredPermission({
 	readonly need: AclExplainedNeed;
 	readonly defaultPolicy: string;
 }) {
-	const { Allowed: isAllowed, Permission: permission, Name: name, Rule: rule, TooNarrow: narrow } = need;
+	const { Allowed: isAllowed, Permission: permission, Name: name, Rule: rule, TooNarrow: tooNarrowRule } = need;
 	const text = `${isAllowed ? "Allowed" : "Denied"}: ${permission}${name === "" ? "" : ` on "${name}"`}`;
 
 	return (
@@ -98,7 +98,7 @@ function RequiredPermission({
 			<Rules title="Overruled" rules={need.Overruled} />
 			<Rules
 				title="Does not match"
-				rules={narrow === null ? [] : [{ ...narrow, Reason: "it covers only this exact name" }]}
+				rules={tooNarrowRule === null ? [] : [{ ...tooNarrowRule, Reason: "it covers only this exact name" }]}
 			/>
 			{need.Missing !== "" && <SuggestedRules title="To allow it, add" rules={need.Missing} />}
 			<Rules title="Change this first; no rule can override it" rules={need.Blocking} />

@@ -29,7 +29,7 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 	}
 
 	const nodes = object?.NodeIdentities?.map(({ NodeName: node, Datacenter: datacenter }) => `${node}:${datacenter}`);
-	const grants: readonly Field[] = [
+	const grantFields: readonly Field[] = [
 		{
 			name: "policies",
 			label: "Policies",
@@ -52,12 +52,12 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 	];
 
 	if (kind === "role")
-		return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grants];
+		return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grantFields];
 
 	const tokenFields: readonly Field[] = [
 		descriptionField,
 		{ name: "roles", label: "Roles", kind: "set", options: sortedNames(roles), initial: joinNames(object?.Roles) },
-		...grants,
+		...grantFields,
 	];
 	if (!isNew) return tokenFields;
 
@@ -78,10 +78,10 @@ export function buildAclObject(kind: Kind, values: Values, object: AclObject | u
 	}
 
 	// The form shows only the names of service identities, so reuse the existing ones to keep their other settings.
-	const known = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
-	const grants = {
+	const existingIdentities = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
+	const grantFields = {
 		Policies: parseLinks(values["policies"]),
-		ServiceIdentities: splitList(values["services"]).map((service) => known.get(service) ?? { ServiceName: service }),
+		ServiceIdentities: splitList(values["services"]).map((service) => existingIdentities.get(service) ?? { ServiceName: service }),
 		NodeIdentities: splitList(values["nodes"]).map((text) => {
 			// Split at the last colon, because a node name may contain colons.
 			const [node, datacenter = ""] = text.split(/:(?=[^:]*$)/);
@@ -89,10 +89,10 @@ export function buildAclObject(kind: Kind, values: Values, object: AclObject | u
 		}),
 	};
 
-	if (kind === "role") return { ...common, ...grants, Name: name.trim() };
+	if (kind === "role") return { ...common, ...grantFields, Name: name.trim() };
 	return {
 		...common,
-		...grants,
+		...grantFields,
 		Roles: parseLinks(values["roles"]),
 		...(ttl.trim() === "" ? {} : { ExpirationTTL: ttl.trim() }),
 		...(object === undefined ? { Local: Boolean(values["local"]) } : {}),

@@ -21,14 +21,14 @@ export function ObjectList({ kind, path }: ObjectListProps) {
 				objects.length === 0 ? (
 					<p class="empty">There are no {path}.</p>
 				) : (
-					<List objects={objects} kind={kind} path={path} />
+					<ObjectTable objects={objects} kind={kind} path={path} />
 				)
 			}
 		</Loaded>
 	);
 }
 
-function List({ objects, kind, path }: ObjectListProps & { readonly objects: readonly AclObject[] }) {
+function ObjectTable({ objects, kind, path }: ObjectListProps & { readonly objects: readonly AclObject[] }) {
 	const rows = objects
 		.map((object) => {
 			const { Name: name, Description: about = "" } = object;
@@ -45,7 +45,7 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 		<Table<(typeof rows)[number]>
 			label={path}
 			rows={rows}
-			keyOf={({ id }) => id}
+			rowKey={({ id }) => id}
 			columns={[
 				{
 					label: "Name",

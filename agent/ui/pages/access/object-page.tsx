@@ -10,7 +10,7 @@ import {
 	saveAclObject,
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";
@@ -33,7 +33,7 @@ interface ObjectPageProps {
 /** Shows a token, policy or role, with a form to edit it. */
 export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 	const live = useLive((signal) => readEditable(kind, id, signal)).value;
-	const refusal = refusalFor({ Resource: "acl", Access: "write" }).value;
+	const denial = denialFor({ Resource: "acl", Access: "write" }).value;
 	const object = live.value?.object;
 	const name = object?.Name || object?.Description || id;
 
@@ -44,7 +44,7 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 				before={<a href={linkTo("acls", list)}>{list[0]?.toUpperCase() + list.slice(1)}</a>}
 			>
 				{id !== undefined && (
-					<Button isDanger refusal={refusal} onClick={() => askToDelete(kind, id, name ?? id, list)}>
+					<Button isDanger denial={denial} onClick={() => askToDelete(kind, id, name ?? id, list)}>
 						Delete…
 					</Button>
 				)}
@@ -52,8 +52,8 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 			<Loaded live={live}>
 				{(editable) => (
 					<>
-						{kind === "token" && editable.object !== undefined && <Token token={editable.object} />}
-						<Definition kind={kind} id={id} list={list} editable={editable} refusal={refusal} />
+						{kind === "token" && editable.object !== undefined && <TokenCard token={editable.object} />}
+						<DefinitionCard kind={kind} id={id} list={list} editable={editable} denial={denial} />
 						{kind === "token" && id !== undefined && <Explain accessorId={id} />}
 					</>
 				)}
@@ -62,7 +62,7 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 	);
 }
 
-function Token({ token }: { readonly token: AclObject }) {
+function TokenCard({ token }: { readonly token: AclObject }) {
 	return (
 		<section class="card" aria-labelledby="token">
 			<h2 id="token">Token</h2>
@@ -76,17 +76,17 @@ function Token({ token }: { readonly token: AclObject }) {
 
 interface DefinitionProps extends ObjectPageProps {
 	readonly editable: Editable;
-	readonly refusal: string | undefined;
+	readonly denial: string | undefined;
 }
 
-function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
+function DefinitionCard({ kind, id, list, editable, denial }: DefinitionProps) {
 	// The form keeps showing the version that it was opened with. If someone else changes the object, the user can switch
 	// to the new version, so the form never mixes fields from two versions.
-	const opened = useSignal(editable);
-	const { object } = opened.value;
+	const openedVersion = useSignal(editable);
+	const { object } = openedVersion.value;
 	const isOutdated = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
-	const reopen = () => {
-		opened.value = editable;
+	const showNewVersion = () => {
+		openedVersion.value = editable;
 	};
 
 	return (
@@ -95,28 +95,28 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 			{isOutdated && (
 				<p class="notice">
 					This {kind} has changed since you opened it. Saving overwrites that change.{" "}
-					<button type="button" onClick={reopen}>
+					<button type="button" onClick={showNewVersion}>
 						Show the new version
 					</button>
 				</p>
 			)}
 			<Form
 				key={object?.ModifyIndex}
-				fields={buildFields(kind, opened.value)}
+				fields={buildFields(kind, openedVersion.value)}
 				verb={id === undefined ? "Create" : "Save"}
-				refusal={refusal}
+				denial={denial}
 				run={async (values) => {
 					const saved = await saveAclObject(kind, id, buildAclObject(kind, values, object));
 					notify(id === undefined ? `The ${kind} was created.` : `The ${kind} was saved and applies immediately.`);
 					if (id === undefined) navigate(linkTo("acls", [list, saved]));
-					else opened.value = (await readEditable(kind, id, AbortSignal.timeout(10_000))).value;
+					else openedVersion.value = (await readEditable(kind, id, AbortSignal.timeout(10_000))).value;
 				}}
 			/>
 		</section>
 	);
 }
 
-const effects: Readonly<Record<Kind, string>> = {
+const deletionEffects: Readonly<Record<Kind, string>> = {
 	token: "Requests with this token will be denied.",
 	policy: "All tokens and roles lose the permissions of this policy.",
 	role: "All tokens lose the permissions of this role.",
@@ -125,7 +125,7 @@ const effects: Readonly<Record<Kind, string>> = {
 function askToDelete(kind: Kind, id: string, name: string, list: string): void {
 	confirmAction({
 		title: `Delete ${name}`,
-		effect: effects[kind],
+		effect: deletionEffects[kind],
 		verb: "Delete",
 		run: async () => {
 			await deleteAclObject(kind, id);

@@ -26,5 +26,5 @@ export function OwnToken() {
 
 function LoggedIn() {
 	const live = useLive(readOwnToken).value;
-	return <Loaded live={live}>{(own) => <TokenFacts token={own} />}</Loaded>;
+	return <Loaded live={live}>{(currentToken) => <TokenFacts token={currentToken} />}</Loaded>;
 }

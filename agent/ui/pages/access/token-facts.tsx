@@ -5,13 +5,13 @@ import { describeGrants } from "./grants.ts";
 
 /** Shows the properties of a token, without its secret. */
 export function TokenFacts({ token }: { readonly token: AclObject }) {
-	const { AccessorID: id = "", Description: about = "", CreateTime: created, ExpirationTime: end } = token;
+	const { AccessorID: id = "", Description: description = "", CreateTime: created, ExpirationTime: expires } = token;
 	const facts = {
-		Description: about,
+		Description: description,
 		"Accessor ID": <code>{id}</code>,
 		Permissions: describeGrants(token) || "only what the default policy allows",
 		Created: created === undefined ? "" : formatTime(created),
-		Expires: end === undefined ? "" : formatTime(end),
+		Expires: expires === undefined ? "" : formatTime(expires),
 		"Created by": token.AuthMethod === undefined ? "" : `a login with ${token.AuthMethod}`,
 		"Valid in": token.Local === true ? "this datacenter only" : "",
 	};

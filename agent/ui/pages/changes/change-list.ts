@@ -16,14 +16,14 @@ export interface ChangeList {
  */
 export function withNewest(list: ChangeList | undefined, page: Timeline): ChangeList {
 	const { Entries: newest, Next: next, HistorySince: since } = page;
-	const oldest = newest.at(-1);
-	const first = list?.entries[0];
-	const isConnected = list !== undefined && (next === undefined || first === undefined || isSameOrNewer(first, oldest));
-	if (!isConnected) return { entries: newest, next, since };
+	const oldestInPage = newest.at(-1);
+	const newestInList = list?.entries[0];
+	const hasNoGap = list !== undefined && (next === undefined || newestInList === undefined || isSameOrNewer(newestInList, oldestInPage));
+	if (!hasNoGap) return { entries: newest, next, since };
 
 	// Keep only the list's entries that are older than the page. If a more recent entry is missing from the page, the
 	// agent has merged it into another entry.
-	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldest));
+	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldestInPage));
 	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
 }
 

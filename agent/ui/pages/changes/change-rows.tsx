@@ -4,14 +4,14 @@ import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { baseName, parentFolder } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Diff } from "../../components/diff.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Reason } from "../../components/state.tsx";
-import { Name, Table, toggle } from "../../components/table.tsx";
+import { Name, Table, toggleKey } from "../../components/table.tsx";
 import { formatTime, Time } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
@@ -33,8 +33,8 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
 	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
 
-	const listed = entries.filter((entry) => entry.ServiceName !== serversService);
-	const rows = groupChanges(listed).slice(0, rowsMax);
+	const visibleEntries = entries.filter((entry) => entry.ServiceName !== serversService);
+	const rows = groupChanges(visibleEntries).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
 
 	return (
@@ -42,10 +42,10 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 			label="Changes"
 			class="compact headless changes"
 			rows={rows}
-			keyOf={([{ ID: id }]) => id}
+			rowKey={([{ ID: id }]) => id}
 			open={revealed}
 			details={([entry]) =>
-				!(hasValues(entry) && isShort(entry)) && (
+				!(hasValues(entry) && hasShortValues(entry)) && (
 					<div class="check">
 						<Details entry={entry} />
 					</div>
@@ -65,12 +65,12 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 					cell: ([entry]) =>
 						hasValues(entry) ? (
 							<>
-								{isShown(entry) && entry.FirstTime === undefined && <Undo entry={entry} />}
+								{isShown(entry) && entry.FirstTime === undefined && <UndoButton entry={entry} />}
 								<RevealButton
 									isShown={isShown(entry)}
 									what="values"
 									of={entry.Key ?? ""}
-									onClick={() => toggle(revealed, entry.ID)}
+									onClick={() => toggleKey(revealed, entry.ID)}
 								/>
 							</>
 						) : (
@@ -79,7 +79,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 									type="button"
 									class="plain small"
 									aria-expanded={isShown(entry)}
-									onClick={() => toggle(revealed, entry.ID)}
+									onClick={() => toggleKey(revealed, entry.ID)}
 								>
 									Details
 								</button>
@@ -111,7 +111,7 @@ function detailText({ Note = "", Output = "", After }: TimelineEntry): string {
 }
 
 function Details({ entry }: { readonly entry: TimelineEntry }) {
-	if (hasValues(entry)) return <Values entry={entry} />;
+	if (hasValues(entry)) return <ValueDiff entry={entry} />;
 
 	const incident = parseIncident(entry);
 	return incident === undefined ? <pre>{detailText(entry)}</pre> : <IncidentDetails incident={incident} />;
@@ -173,20 +173,20 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
 	const state = stateOfCheck(check, after ?? "passing");
-	const origin = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
+	const attribution = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 
 	return (
-		<span title={origin || undefined}>
+		<span title={attribution || undefined}>
 			<span class={isShown ? "wide" : undefined}>{describeChange(group)}</span>{" "}
 			{kind === "key" && !isShown && <Masked />}
-			{isShown && isShort(entry) && (
+			{isShown && hasShortValues(entry) && (
 				<>
 					{before !== undefined && <del>{before || "empty"}</del>}
 					{before !== undefined && after !== undefined && " → "}
 					{after !== undefined && <ins>{after || "empty"}</ins>}
 				</>
 			)}
-			{state !== "passing" && <Reason state={state} text={output ?? ""} />} {origin}
+			{state !== "passing" && <Reason state={state} text={output ?? ""} />} {attribution}
 		</span>
 	);
 }
@@ -195,17 +195,17 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
  * Returns whether both values fit into the row, which requires a single line of at most 20 characters. A value is null
  * if it is binary or too large for the timeline.
  */
-function isShort({ Before: before, After: after }: TimelineEntry): boolean {
+function hasShortValues({ Before: before, After: after }: TimelineEntry): boolean {
 	return [before, after].every((text) => text === undefined || (text !== null && /^[^\n]{0,20}\n?$/.test(text)));
 }
 
-function Values({ entry: { Before: before = "", After: after = "" } }: { readonly entry: TimelineEntry }) {
+function ValueDiff({ entry: { Before: before = "", After: after = "" } }: { readonly entry: TimelineEntry }) {
 	if (before !== null && after !== null) return <Diff before={before} after={after} />;
 	return <p class="quiet">Only text values up to 1 KiB are shown here. See the key's history for others.</p>;
 }
 
-function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
+function UndoButton({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
 	const title = `Undo the change to ${key}`;
 
 	const run = async () => {
@@ -218,7 +218,7 @@ function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEn
 
 	const effect = "Reverts everything that this write changed. Fails if any of its keys has changed since.";
 	return (
-		<Button isSmall refusal={refusal} label={title} onClick={() => confirmAction({ title, effect, verb: "Undo", run })}>
+		<Button isSmall denial={denial} label={title} onClick={() => confirmAction({ title, effect, verb: "Undo", run })}>
 			Undo…
 		</Button>
 	);

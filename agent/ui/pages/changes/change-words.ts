@@ -6,11 +6,11 @@ import { isCausedByLoss } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 import type { Group } from "./change-list.ts";
 
-const statusWords: Readonly<Record<string, string>> = { passing: "Healthy", warning: "Warning", critical: "Down" };
+const statusLabels: Readonly<Record<string, string>> = { passing: "Healthy", warning: "Warning", critical: "Down" };
 
-const statusWord = (status: TimelineEntry["After"]) => statusWords[status ?? ""] ?? status;
+const statusLabel = (status: TimelineEntry["After"]) => statusLabels[status ?? ""] ?? status;
 
-const isLoss = (entry: TimelineEntry) => lostServers.value.some((server) => isCausedByLoss(server, entry));
+const isCausedByLostServer = (entry: TimelineEntry) => lostServers.value.some((server) => isCausedByLoss(server, entry));
 
 /** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
 export function describeChange(group: Group): string {
@@ -23,38 +23,38 @@ export function describeChange(group: Group): string {
 		After: after,
 		Changes: changes,
 	} = entry;
-	const [isNew, isGone] = [before === undefined, after === undefined];
+	const [isNew, isRemoved] = [before === undefined, after === undefined];
 
 	// An entry with a first time summarizes many changes to a flapping object.
 	if (entry.FirstTime !== undefined) {
-		const currentState = isGone ? ", now gone" : kind === "check" ? `, now ${statusWord(after)?.toLowerCase()}` : "";
+		const currentState = isRemoved ? ", now gone" : kind === "check" ? `, now ${statusLabel(after)?.toLowerCase()}` : "";
 		return `Changed ${changes} times since ${formatTime(entry.FirstTime)}${currentState}`;
 	}
 
 	switch (kind) {
 		case "key": {
-			const verb = isGone ? "Deleted" : isNew ? "Created" : "Changed";
+			const verb = isRemoved ? "Deleted" : isNew ? "Created" : "Changed";
 			return changes === undefined ? verb : `${verb} ${pluralize(changes, "key")}`;
 		}
 		case "lock":
-			return isGone ? "Released" : "Acquired";
+			return isRemoved ? "Released" : "Acquired";
 		case "session":
-			return isGone ? `Session ${before} ended` : `Session ${after} began`;
+			return isRemoved ? `Session ${before} ended` : `Session ${after} began`;
 		case "leader":
 			return isNew ? "Became the leader" : `Became the leader after ${before}`;
 		case "check": {
-			if (isMaintenanceCheck(check)) return isGone ? "Maintenance ended" : "Maintenance started";
+			if (isMaintenanceCheck(check)) return isRemoved ? "Maintenance ended" : "Maintenance started";
 			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
-			if (isGone) return `${title} removed`;
+			if (isRemoved) return `${title} removed`;
 
-			const prefix = isNew ? `${title} added:` : `${statusWord(before)} →`;
-			return `${prefix} ${statusWord(after)?.toLowerCase()}`;
+			const prefix = isNew ? `${title} added:` : `${statusLabel(before)} →`;
+			return `${prefix} ${statusLabel(after)?.toLowerCase()}`;
 		}
 		case "service":
 		case "node":
-			if (isGone && isLoss(entry))
+			if (isRemoved && isCausedByLostServer(entry))
 				return kind === "node" ? "Stopped responding and was removed" : `Lost with ${entry.Node}`;
-			if (isGone) return kind === "node" ? "Left the catalog" : "Deregistered";
+			if (isRemoved) return kind === "node" ? "Left the catalog" : "Deregistered";
 			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registration updated";
 			return group.length === 1 ? `Registered at ${after}` : "Registered";
 	}

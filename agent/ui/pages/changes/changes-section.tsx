@@ -11,7 +11,7 @@ import { getParameter, setParameter } from "../../router.ts";
 import { type ChangeList, withNewest, withOlder } from "./change-list.ts";
 import { ChangeRows } from "./change-rows.tsx";
 
-const kinds = [
+const kindOptions = [
 	["", "All"],
 	["check", "Health"],
 	["service,node", "Registrations"],
@@ -25,7 +25,7 @@ const debounceMs = 300;
 
 /** Shows what changed, when, and who changed it. */
 export function ChangesSection() {
-	const question = {
+	const query = {
 		search: getParameter("filter"),
 		kind: getParameter("kind"),
 		service: getParameter("service"),
@@ -41,7 +41,7 @@ export function ChangesSection() {
 			<Title text="Changes" about={since !== undefined && `The history begins at ${formatTime(since)}.`}>
 				<Filters />
 			</Title>
-			<Changes key={JSON.stringify(question)} question={question} list={list} />
+			<Changes key={JSON.stringify(query)} query={query} list={list} />
 		</>
 	);
 }
@@ -49,37 +49,37 @@ export function ChangesSection() {
 function Filters() {
 	const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
 	// The text that the user has typed but that is not in the URL yet.
-	const typed = useSignal<string | undefined>(undefined);
+	const pendingText = useSignal<string | undefined>(undefined);
 
 	// Cancel the timer on unmount, so that it does not set the filter on another page.
 	useEffect(() => () => clearTimeout(timer.current), []);
 
 	const search = (text: string) => {
 		clearTimeout(timer.current);
-		typed.value = text;
+		pendingText.value = text;
 		timer.current = setTimeout(() => {
 			setParameter("filter", text);
-			typed.value = undefined;
+			pendingText.value = undefined;
 		}, debounceMs);
 	};
 
 	return (
 		<>
-			<SearchField label="Filter by service, node, key or person" typed={typed.value} onInput={search} />
-			<Choice name="kind" label="Kind" options={kinds} />
+			<SearchField label="Filter by service, node, key or person" typed={pendingText.value} onInput={search} />
+			<Choice name="kind" label="Kind" options={kindOptions} />
 			<TimeChoice />
 		</>
 	);
 }
 
 interface ChangesProps {
-	readonly question: TimelineQuery;
+	readonly query: TimelineQuery;
 	readonly list: Signal<ChangeList | undefined>;
 }
 
-function Changes({ question, list }: ChangesProps) {
+function Changes({ query, list }: ChangesProps) {
 	const live = useLive(async (signal) => {
-		const page = await readTimeline(question, signal);
+		const page = await readTimeline(query, signal);
 		list.value = withNewest(list.peek(), page.value);
 		return page;
 	}).value;
@@ -99,7 +99,7 @@ function Changes({ question, list }: ChangesProps) {
 				return (
 					<>
 						<ChangeRows entries={entries}>{next === undefined && <NoChanges />}</ChangeRows>
-						{next !== undefined && <OlderChanges key={next} after={next} question={question} list={list} />}
+						{next !== undefined && <OlderChanges key={next} after={next} query={query} list={list} />}
 					</>
 				);
 			}}
@@ -108,13 +108,13 @@ function Changes({ question, list }: ChangesProps) {
 }
 
 /** A button that loads older changes. It also loads them when it scrolls into view. */
-function OlderChanges({ question, list, after }: ChangesProps & { readonly after: string }) {
+function OlderChanges({ query, list, after }: ChangesProps & { readonly after: string }) {
 	const button = useRef<HTMLButtonElement>(null);
 	const failure = useSignal("");
 
 	const load = async () => {
 		try {
-			const { value } = await readTimeline({ ...question, after }, AbortSignal.timeout(30_000));
+			const { value } = await readTimeline({ ...query, after }, AbortSignal.timeout(30_000));
 			if (list.value?.next === after) list.value = withOlder(list.value, value);
 		} catch (error) {
 			failure.value = describeError(error);
@@ -122,8 +122,8 @@ function OlderChanges({ question, list, after }: ChangesProps & { readonly after
 	};
 
 	useEffect(() => {
-		const observer = new IntersectionObserver((seen) => {
-			if (seen.some(({ isIntersecting }) => isIntersecting)) void load();
+		const observer = new IntersectionObserver((observations) => {
+			if (observations.some(({ isIntersecting }) => isIntersecting)) void load();
 		});
 		if (button.current !== null) observer.observe(button.current);
 		return () => observer.disconnect();

@@ -1,6 +1,6 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { describeDuration } from "../../../../lib/api/verdict/duration.ts";
-import { type IncidentEvent, parseIncidentNote, routeOfIncidentKey } from "../../../../lib/routes/incidents.ts";
+import { type IncidentEvent, parseIncidentNote, parseIncidentKey } from "../../../../lib/routes/incidents.ts";
 import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { formatExactTime, formatTime } from "../../components/time.tsx";
@@ -17,7 +17,7 @@ export interface IncidentChange extends IncidentEvent {
  * change or end of the incident.
  */
 export function parseIncident({ Key = "", Note = "" }: TimelineEntry): IncidentChange | undefined {
-	const route = routeOfIncidentKey(Key);
+	const route = parseIncidentKey(Key);
 	const event = route && parseIncidentNote(Note);
 	return route && event && { ...route, ...event };
 }
@@ -33,8 +33,8 @@ function incidentState({ State, End }: IncidentChange) {
 function describeIncident({ State, Since, End }: IncidentChange): string {
 	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${formatTime(Since)}`;
 
-	const lasted = describeDuration(Date.parse(End.Time) - Date.parse(Since));
-	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State} for ${lasted}`;
+	const duration = describeDuration(Date.parse(End.Time) - Date.parse(Since));
+	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State} for ${duration}`;
 }
 
 export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {

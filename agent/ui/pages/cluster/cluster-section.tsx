@@ -11,7 +11,7 @@ import { GossipKeys } from "./gossip-keys.tsx";
 import { LostServerCard } from "./lost-servers.tsx";
 import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
-import { toleranceAdvice, toleranceText } from "./tolerance.ts";
+import { toleranceAdvice, formatFailureTolerance } from "./tolerance.ts";
 
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 
@@ -41,7 +41,7 @@ function StatusBadges({ state }: { readonly state: AutopilotState }) {
 	return (
 		<>
 			<Badge state={leader === undefined ? "critical" : "passing"} text={`Leader: ${leader?.Name ?? "none"}`} />
-			<Badge state={state.FailureTolerance === 0 ? "warning" : "passing"} text={toleranceText(state)} />
+			<Badge state={state.FailureTolerance === 0 ? "warning" : "passing"} text={formatFailureTolerance(state)} />
 		</>
 	);
 }
@@ -60,7 +60,7 @@ function Details({ servers, members, datacenters }: Cluster) {
 					)}
 				</Section>
 			) : (
-				<NoServers {...servers} />
+				<ServersUnavailable {...servers} />
 			)}
 			{/* An agent knows the members and keys of its own datacenter only. */}
 			{isLocalDatacenter && <Members members={members} />}
@@ -71,7 +71,7 @@ function Details({ servers, members, datacenters }: Cluster) {
 }
 
 /** Explains why the servers could not be listed: the token lacks a permission, or the cluster has no leader. */
-function NoServers({ status, reason }: ReadFailure) {
+function ServersUnavailable({ status, reason }: ReadFailure) {
 	if (status === 403) return <PermissionDenied message={reason} />;
 	return (
 		<p class="notice critical" role="alert">

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { Keyring } from "../../../../lib/api/index.ts";
 import { changeKeyring, readKeyring } from "../../api/cluster.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
@@ -16,7 +16,7 @@ const keyBytes = 32;
 export function GossipKeys() {
 	// The keyring is undefined until it has been read, and `off` if gossip is not encrypted.
 	const keyring = useSignal<Keyring | "off" | undefined>(undefined);
-	const read = async () => {
+	const load = async () => {
 		try {
 			keyring.value = (await readKeyring()) ?? "off";
 		} catch (error) {
@@ -30,7 +30,7 @@ export function GossipKeys() {
 			{value === undefined ? (
 				<p class="empty">
 					The keys are fetched from the members on demand.
-					<Button refusal={refusalFor({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
+					<Button denial={denialFor({ Resource: "keyring", Access: "read" }).value} onClick={() => void load()}>
 						Show the keys in use
 					</Button>
 				</p>
@@ -42,14 +42,14 @@ export function GossipKeys() {
 					</span>
 				</p>
 			) : (
-				<Keys keyring={value} read={read} />
+				<KeyringTable keyring={value} load={load} />
 			)}
 		</Section>
 	);
 }
 
-function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () => Promise<void> }) {
-	const refusal = refusalFor({ Resource: "keyring", Access: "write" }).value;
+function KeyringTable({ keyring, load }: { readonly keyring: Keyring; readonly load: () => Promise<void> }) {
+	const denial = denialFor({ Resource: "keyring", Access: "write" }).value;
 	// Returns a click handler that asks for confirmation, then installs (POST), activates (PUT) or removes (DELETE) a
 	// key.
 	const confirmChange = (method: "POST" | "PUT" | "DELETE", key: string, texts: DialogTexts) => () =>
@@ -58,23 +58,23 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 			run: async () => {
 				await changeKeyring(method, key);
 				notify(texts.done);
-				await read();
+				await load();
 			},
 		});
 
-	const { Keys: keys, PrimaryKeys: primaryKeys, NumNodes: count } = keyring;
+	const { Keys: keys, PrimaryKeys: primaryKeys, NumNodes: memberCount } = keyring;
 	return (
 		<>
 			<Table
 				label="Gossip keys"
 				rows={Object.entries(keys ?? {})}
-				keyOf={([key]) => key}
+				rowKey={([key]) => key}
 				columns={[
 					{ label: "Key", width: "50%", cell: ([key]) => <Secret text={key} name="gossip key" /> },
 					{
 						label: "Members",
 						class: "below quiet",
-						cell: ([key, owners]) => `Installed on ${owners} of ${count}, in use on ${primaryKeys?.[key] ?? 0}`,
+						cell: ([key, installedCount]) => `Installed on ${installedCount} of ${memberCount}, in use on ${primaryKeys?.[key] ?? 0}`,
 					},
 					{
 						label: "Actions",
@@ -84,10 +84,10 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 						cell: ([key]) =>
 							primaryKeys?.[key] === undefined && (
 								<>
-									<Button isSmall refusal={refusal} onClick={confirmChange("PUT", key, activateTexts)}>
+									<Button isSmall denial={denial} onClick={confirmChange("PUT", key, activateTexts)}>
 										Use…
 									</Button>
-									<Button isSmall isDanger refusal={refusal} onClick={confirmChange("DELETE", key, removeTexts)}>
+									<Button isSmall isDanger denial={denial} onClick={confirmChange("DELETE", key, removeTexts)}>
 										Remove…
 									</Button>
 								</>
@@ -96,7 +96,7 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 				]}
 			/>
 			<p class="actions">
-				<Button refusal={refusal} onClick={() => confirmChange("POST", generateKey(), installTexts)()}>
+				<Button denial={denial} onClick={() => confirmChange("POST", generateKey(), installTexts)()}>
 					New key…
 				</Button>
 			</p>

@@ -1,5 +1,5 @@
 import { removeServer } from "../../api/cluster.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { liveServers } from "../../api/situation.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
@@ -19,7 +19,7 @@ export function LostServerCard({
 }: {
 	readonly server: LostServerInfo;
 }) {
-	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
+	const denial = denialFor({ Resource: "operator", Access: "write" }).value;
 	// A server can be forgotten only after autopilot has removed it.
 	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 
@@ -39,7 +39,7 @@ export function LostServerCard({
 			<div class="actions">
 				<ReplaceButton name={name} />
 				{removed !== undefined && (
-					<Button isDanger refusal={refusal} label={`Forget ${name}`} onClick={() => askToForget(removed.ID, name)}>
+					<Button isDanger denial={denial} label={`Forget ${name}`} onClick={() => askToForget(removed.ID, name)}>
 						Forget…
 					</Button>
 				)}

@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { AgentMember } from "../../../../lib/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
 import { describeVersion, isServer } from "../../api/members.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { lostServers } from "../../api/situation.ts";
 import { confirmAction } from "../../components/action.tsx";
@@ -32,9 +32,9 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 	const checkReachability = async () => {
 		try {
 			roundTrips.value = await measureReachability();
-			const missing = [...roundTrips.value.values()].filter((each) => each === null).length;
+			const unreachableCount = [...roundTrips.value.values()].filter((each) => each === null).length;
 			notify(
-				missing === 0 ? "All members responded." : `${missing} of ${roundTrips.value.size} members did not respond.`,
+				unreachableCount === 0 ? "All members responded." : `${unreachableCount} of ${roundTrips.value.size} members did not respond.`,
 			);
 		} catch (error) {
 			notify(`Failed to probe the members: ${describeError(error)}`);
@@ -46,12 +46,12 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 		return roundTrips.value && (typeof ms === "number" ? `Responded in ${ms.toFixed(1)} ms` : "No response");
 	};
 
-	const refusal = refusalFor({ Resource: "operator", Access: "read" }).value;
+	const denial = denialFor({ Resource: "operator", Access: "read" }).value;
 	return (
 		<Section
 			title="Members"
 			actions={
-				<Button isSmall refusal={refusal} shortcut="r" onClick={() => void checkReachability()}>
+				<Button isSmall denial={denial} shortcut="r" onClick={() => void checkReachability()}>
 					Check reachability
 				</Button>
 			}
@@ -59,7 +59,7 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 			<Table
 				label="Members"
 				rows={sorted}
-				keyOf={({ Name: name }) => name}
+				rowKey={({ Name: name }) => name}
 				columns={[
 					{
 						label: "Agent",
@@ -92,7 +92,7 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 						head: "",
 						width: 144,
 						class: "after end",
-						cell: ({ Name: name, Status }) => Status === failedStatus && <ForceLeave name={name} />,
+						cell: ({ Name: name, Status }) => Status === failedStatus && <ForceLeaveButton name={name} />,
 					},
 				]}
 			/>
@@ -107,10 +107,10 @@ function memberState({ Name: name, Status: status }: AgentMember): readonly [Sta
 	return states[status] ?? ["none", "Unknown"];
 }
 
-function ForceLeave({ name }: { readonly name: string }) {
-	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
+function ForceLeaveButton({ name }: { readonly name: string }) {
+	const denial = denialFor({ Resource: "operator", Access: "write" }).value;
 	return (
-		<Button isSmall isDanger refusal={refusal} label={`Force to leave: ${name}`} onClick={() => askToForceLeave(name)}>
+		<Button isSmall isDanger denial={denial} label={`Force to leave: ${name}`} onClick={() => askToForceLeave(name)}>
 			Force to leave…
 		</Button>
 	);

@@ -1,7 +1,7 @@
 import type { AgentMember, AutopilotState } from "../../../../lib/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
 import { describeVersion } from "../../api/members.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";
@@ -28,7 +28,7 @@ export function Servers({
 		<Table
 			label="Servers"
 			rows={Object.values(state.Servers).toSorted((a, b) => (a.Name < b.Name ? -1 : 1))}
-			keyOf={({ ID }) => ID}
+			rowKey={({ ID }) => ID}
 			columns={[
 				{
 					label: "Server",
@@ -73,12 +73,12 @@ function describeLastContact({ NodeStatus: status, Status: role, LastContact: ti
 
 /** Offers to make a healthy follower the leader, or to remove a server that is no longer alive. */
 function ServerActions({ server, state }: { readonly server: Server; readonly state: AutopilotState }) {
-	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
+	const denial = denialFor({ Resource: "operator", Access: "write" }).value;
 	const { Name: name, ID: id, Healthy: isHealthy, Status: status, NodeStatus: nodeStatus } = server;
 
 	if (status === "voter" && isHealthy) {
 		return (
-			<Button isSmall refusal={refusal} label={`Make leader: ${name}`} onClick={() => askForTransfer(id, name)}>
+			<Button isSmall denial={denial} label={`Make leader: ${name}`} onClick={() => askForTransfer(id, name)}>
 				Make leader…
 			</Button>
 		);
@@ -86,7 +86,7 @@ function ServerActions({ server, state }: { readonly server: Server; readonly st
 
 	if (nodeStatus === "alive" || status === "leader") return null;
 	return (
-		<Button isSmall isDanger refusal={refusal} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
+		<Button isSmall isDanger denial={denial} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
 			Remove…
 		</Button>
 	);

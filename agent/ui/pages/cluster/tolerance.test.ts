@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { describeLag, toleranceAdvice, toleranceText } from "./tolerance.ts";
+import { describeLag, toleranceAdvice, formatFailureTolerance } from "./tolerance.ts";
 
 const state = (FailureTolerance: number, healthy: readonly boolean[]) => {
 	const servers = healthy.map((Healthy, at) => [`id-${at + 1}`, { Name: `server-${at + 1}`, Healthy }] as const);
@@ -19,7 +19,7 @@ it.each([
 	[state(1, [true, true, true]), "1 server", "if one server fails"],
 	[state(2, [true, true, true, true, true]), "2 servers", "if 2 servers fail"],
 ])("%# says that the failure tolerance is %s", (given, count, text) => {
-	expect(toleranceText(given)).toBe(`Failure tolerance: ${count}`);
+	expect(formatFailureTolerance(given)).toBe(`Failure tolerance: ${count}`);
 	expect(toleranceAdvice(given)).toContain(text);
 });
 

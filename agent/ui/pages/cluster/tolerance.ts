@@ -1,7 +1,7 @@
 import type { AutopilotState } from "../../../../lib/api/index.ts";
 
 /** Describes how many servers can fail. */
-export function toleranceText({ FailureTolerance: count }: Pick<AutopilotState, "FailureTolerance">): string {
+export function formatFailureTolerance({ FailureTolerance: count }: Pick<AutopilotState, "FailureTolerance">): string {
 	return `Failure tolerance: ${count === 0 ? "none" : count === 1 ? "1 server" : `${count} servers`}`;
 }
 
@@ -19,12 +19,12 @@ export function toleranceAdvice({
 		return "If this server fails, the cluster goes down. With two more, it can survive one failure.";
 
 	const down = voters.flatMap((id) => (servers[id]?.Healthy === true ? [] : [servers[id]?.Name ?? id]));
-	const needed = Math.floor(voters.length / 2) + 1;
-	const counts = `${voters.length - down.length} of ${voters.length} servers are healthy, and ${needed} are needed`;
+	const quorum = Math.floor(voters.length / 2) + 1;
+	const counts = `${voters.length - down.length} of ${voters.length} servers are healthy, and ${quorum} are needed`;
 	if (down.length === 0) return `If one server fails, the cluster goes down: ${counts}. Add another server.`;
 
-	const repair = `Restart ${down.join(" and ")}, or remove ${down.length === 1 ? "it if it does" : "them if they do"} not return`;
-	return `If another server fails, the cluster goes down: ${counts}. ${repair}.`;
+	const remedy = `Restart ${down.join(" and ")}, or remove ${down.length === 1 ? "it if it does" : "them if they do"} not return`;
+	return `If another server fails, the cluster goes down: ${counts}. ${remedy}.`;
 }
 
 /** Returns how far a server's log is behind the leader's. */

@@ -4,7 +4,7 @@ import type { KvPage, KvPageEntry } from "../../../../lib/api/index.ts";
 import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
@@ -52,15 +52,15 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 }
 
 function FolderActions({ name, create }: { readonly name: string; readonly create: () => void }) {
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
 		<>
-			<Button isPrimary shortcut="n" refusal={refusal} onClick={create}>
+			<Button isPrimary shortcut="n" denial={denial} onClick={create}>
 				New key
 			</Button>
 			<Menu text="More">
-				{name !== "" && <MoveActions name={name} refusal={refusal} />}
-				<Button refusal={refusal} onClick={withActions(({ askForImport }) => askForImport(name))}>
+				{name !== "" && <MoveActions name={name} denial={denial} />}
+				<Button denial={denial} onClick={withActions(({ askForImport }) => askForImport(name))}>
 					Import
 				</Button>
 				<Button onClick={withActions(({ downloadKeys }) => downloadKeys([name]))}>Export</Button>
@@ -97,15 +97,15 @@ async function readLaterPages(
  * Any additional pages that the user has loaded are reread whenever it changes.
  */
 function Entries({ folder, page }: { readonly folder: string; readonly page: KvPage }) {
-	const later = useSignal<LaterPages | undefined>(undefined);
+	const laterPages = useSignal<LaterPages | undefined>(undefined);
 
 	useEffect(() => {
-		const count = later.peek()?.entries.length;
+		const count = laterPages.peek()?.entries.length;
 		if (count === undefined) return;
 		const controller = new AbortController();
 		readLaterPages(folder, page.Next, count, controller.signal).then(
-			(read) => {
-				later.value = read;
+			(pages) => {
+				laterPages.value = pages;
 			},
 			() => {
 				// The page already reports that the agent is unreachable. The entries are reread on the next change.
@@ -115,16 +115,16 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 	}, [page]);
 
 	// After a change, an entry may be in both the new first page and an old later page. List it only once.
-	const known = new Set(page.Entries.map(({ Name: name }) => name));
-	const entries = [...page.Entries, ...(later.value?.entries ?? []).filter(({ Name: name }) => !known.has(name))];
-	const next = later.value === undefined ? page.Next : later.value.next;
+	const firstPageNames = new Set(page.Entries.map(({ Name: name }) => name));
+	const entries = [...page.Entries, ...(laterPages.value?.entries ?? []).filter(({ Name: name }) => !firstPageNames.has(name))];
+	const next = laterPages.value === undefined ? page.Next : laterPages.value.next;
 
 	const showMore = async () => {
-		const before = later.peek();
+		const pagesAtStart = laterPages.peek();
 		try {
-			const read = await readLaterPages(folder, next, 1, AbortSignal.timeout(10_000));
+			const pages = await readLaterPages(folder, next, 1, AbortSignal.timeout(10_000));
 			// Discard the result if the folder has changed and all entries were reread in the meantime.
-			if (later.peek() === before) later.value = { ...read, entries: [...(before?.entries ?? []), ...read.entries] };
+			if (laterPages.peek() === pagesAtStart) laterPages.value = { ...pages, entries: [...(pagesAtStart?.entries ?? []), ...pages.entries] };
 		} catch (error) {
 			notify(`Failed to load more names: ${describeError(error)}`);
 		}
@@ -136,18 +136,18 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 
 /** Loads the next page when it is about to scroll into view. */
 function LoadMore({ count, show }: { readonly count: number; readonly show: () => void }) {
-	const end = useRef<HTMLParagraphElement>(null);
+	const footer = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
 		// A busy browser may report several intersection changes in one call, so check all of them.
-		const observer = new IntersectionObserver((seen) => seen.some(({ isIntersecting }) => isIntersecting) && show(), {
+		const observer = new IntersectionObserver((observations) => observations.some(({ isIntersecting }) => isIntersecting) && show(), {
 			rootMargin: "1000px",
 		});
-		if (end.current !== null) observer.observe(end.current);
+		if (footer.current !== null) observer.observe(footer.current);
 		return () => observer.disconnect();
 	}, []);
 
 	return (
-		<p ref={end} class="foot">
+		<p ref={footer} class="foot">
 			The first {count.toLocaleString()} names are shown.{" "}
 			<button type="button" class="small" onClick={show}>
 				Show more

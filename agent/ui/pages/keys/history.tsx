@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readHistory } from "../../api/keys.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { countChanges } from "../../components/changed-lines.ts";
 import { Diff } from "../../components/diff.tsx";
@@ -18,8 +18,8 @@ export function useHistory(name: string, index: number | undefined): Signal<read
 	useEffect(() => {
 		const controller = new AbortController();
 		readHistory(name, controller.signal).then(
-			(read) => {
-				revisions.value = read;
+			(loaded) => {
+				revisions.value = loaded;
 			},
 			() => {
 				// The page already reports that the agent is unreachable. The history is reread on the next change.
@@ -34,13 +34,13 @@ export function useHistory(name: string, index: number | undefined): Signal<read
 interface HistoryProps {
 	readonly revisions: readonly Revision[];
 	/** The index of the selected revision, which is compared with the one before it. Undefined if none is selected. */
-	readonly shown: Signal<number | undefined>;
+	readonly selected: Signal<number | undefined>;
 }
 
 /** Shows who changed the key, and when. */
-export function History({ revisions, shown }: HistoryProps) {
+export function History({ revisions, selected }: HistoryProps) {
 	const toggle = (index: number) => () => {
-		shown.value = shown.value === index ? undefined : index;
+		selected.value = selected.value === index ? undefined : index;
 	};
 
 	return (
@@ -67,7 +67,7 @@ export function History({ revisions, shown }: HistoryProps) {
 								class="plain small"
 								aria-label={`Show change at ${revisionTime(revision)}`}
 								aria-keyshortcuts={position === 0 ? "h" : undefined}
-								aria-pressed={shown.value === revision.Index}
+								aria-pressed={selected.value === revision.Index}
 								onClick={toggle(revision.Index)}
 							>
 								<Icon name="eye" />
@@ -95,17 +95,17 @@ function summarizeRevision(revision: Revision, before: Revision | undefined): st
 
 interface ComparisonProps {
 	readonly revisions: readonly Revision[];
-	readonly shown: Signal<number | undefined>;
+	readonly selected: Signal<number | undefined>;
 	readonly current: KeyValue | null;
 }
 
 /** Shows what the selected revision changed, and offers to restore it. */
-export function Comparison({ revisions, shown, current }: ComparisonProps) {
-	const position = revisions.findIndex(({ Index: index }) => index === shown.value);
+export function Comparison({ revisions, selected, current }: ComparisonProps) {
+	const position = revisions.findIndex(({ Index: index }) => index === selected.value);
 	const revision = revisions[position];
 	if (revision === undefined) return null;
 	const before = revisions[position + 1];
-	return <ShownRevision key={revision.Index} revision={revision} before={before} shown={shown} current={current} />;
+	return <SelectedRevision key={revision.Index} revision={revision} before={before} selected={selected} current={current} />;
 }
 
 interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
@@ -113,14 +113,14 @@ interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
 	readonly before: Revision | undefined;
 }
 
-function ShownRevision({ revision, before, shown, current }: ShownRevisionProps) {
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: revision.Key }).value;
+function SelectedRevision({ revision, before, selected, current }: ShownRevisionProps) {
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: revision.Key }).value;
 	const heading = useRef<HTMLHeadingElement>(null);
 	// Move the focus here, because the comparison appears above the list that the user clicked in.
 	useEffect(() => heading.current?.focus(), []);
 
 	const close = () => {
-		shown.value = undefined;
+		selected.value = undefined;
 	};
 
 	return (
@@ -132,7 +132,7 @@ function ShownRevision({ revision, before, shown, current }: ShownRevisionProps)
 			<Diff before={displayText(before?.bytes ?? new Uint8Array())} after={displayText(revision.bytes)} />
 			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (
-					<Button refusal={refusal} onClick={withActions(({ askToRestore }) => askToRestore(revision, current, close))}>
+					<Button denial={denial} onClick={withActions(({ askToRestore }) => askToRestore(revision, current, close))}>
 						Restore this value…
 					</Button>
 				)}

@@ -14,19 +14,19 @@ export interface KeyLocation {
  * `edit` or `create`.
  */
 export function parseKeyLocation(path: readonly string[], keyParameter: string): KeyLocation {
-	if (keyParameter !== "") return locationFor(keyParameter);
+	if (keyParameter !== "") return toLocation(keyParameter);
 
 	const last = path.at(-1);
 	if (last === "create") {
 		const folders = path.slice(0, -1).map((part) => `${part}/`);
-		return { ...locationFor(folders.join("")), isNew: true };
+		return { ...toLocation(folders.join("")), isNew: true };
 	}
 
 	const segments = last === "edit" && path.length > 1 ? path.slice(0, -1) : path;
-	return locationFor(segments.join("/"));
+	return toLocation(segments.join("/"));
 }
 
-function locationFor(name: string): KeyLocation {
+function toLocation(name: string): KeyLocation {
 	return { name, isNew: false };
 }
 

@@ -3,7 +3,7 @@ import type { FunctionComponent } from "preact";
 import { useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { Facts } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -34,19 +34,19 @@ const editedUrls = new Set<string>();
 export function KeyPage({ name }: { readonly name: string }) {
 	const live = useLive((signal) => readKey(name, signal)).value;
 	const revisions = useHistory(name, live.value?.index).value;
-	const shown = useSignal<number | undefined>(undefined);
+	const selected = useSignal<number | undefined>(undefined);
 
 	const url = linkToKey(name);
 	const isEditing = useSignal(editedUrls.has(url));
 	const isRevealed = useSignal(false);
-	const reveal = () => {
+	const toggle = () => {
 		isRevealed.value = !isRevealed.value;
 	};
 
 	// Remember the last value, so that it can still be shown after the key is deleted.
-	const last = useRef<KeyValue | null>(null);
+	const lastValue = useRef<KeyValue | null>(null);
 	const current = live.value ?? null;
-	if (current !== null) last.current = current;
+	if (current !== null) lastValue.current = current;
 
 	const edit = async () => {
 		try {
@@ -79,17 +79,17 @@ export function KeyPage({ name }: { readonly name: string }) {
 							<Section title="Value">
 								<Editor name={name} current={current} close={close} />
 							</Section>
-						) : shown.value !== undefined ? (
-							<Comparison revisions={revisions} shown={shown} current={current} />
+						) : selected.value !== undefined ? (
+							<Comparison revisions={revisions} selected={selected} current={current} />
 						) : (
 							<CurrentValue
-								value={last.current}
+								value={lastValue.current}
 								isDeleted={current === null}
 								isRevealed={isRevealed.value}
-								reveal={reveal}
+								toggle={toggle}
 							/>
 						)}
-						<History revisions={revisions} shown={shown} />
+						<History revisions={revisions} selected={selected} />
 						<Section title="Used by">
 							<UsedBy of={{ key: name }} />
 						</Section>
@@ -129,15 +129,15 @@ interface CurrentValueProps {
 	readonly value: KeyValue | null;
 	readonly isDeleted: boolean;
 	readonly isRevealed: boolean;
-	readonly reveal: () => void;
+	readonly toggle: () => void;
 }
 
 /** Shows the value only when the user asks for it, because any value may be a secret. */
-function CurrentValue({ value, isDeleted, isRevealed, reveal }: CurrentValueProps) {
+function CurrentValue({ value, isDeleted, isRevealed, toggle }: CurrentValueProps) {
 	if (value === null) return <p class="empty">This key does not exist. “Create” opens the editor.</p>;
 
 	const button = (
-		<Button isSmall shortcut="v" onClick={reveal}>
+		<Button isSmall shortcut="v" onClick={toggle}>
 			<Icon name="eye" />
 			{isRevealed ? "Hide value" : "Show value"}
 		</Button>
@@ -165,24 +165,24 @@ interface KeyActionsProps {
 }
 
 function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	const isText = value === null || decodeUtf8(value.bytes) !== undefined;
 
 	return (
 		<>
 			{isText && (
-				<Button isPrimary shortcut="e" refusal={refusal} onClick={edit}>
+				<Button isPrimary shortcut="e" denial={denial} onClick={edit}>
 					{value === null ? "Create" : "Edit"}
 				</Button>
 			)}
 			{value !== null && canUndo && (
-				<Button shortcut="u" refusal={refusal} onClick={withActions(({ askToUndo }) => askToUndo(value))}>
+				<Button shortcut="u" denial={denial} onClick={withActions(({ askToUndo }) => askToUndo(value))}>
 					Undo last change…
 				</Button>
 			)}
 			<Menu text="More">
-				{value !== null && <MoveActions name={name} refusal={refusal} />}
-				<Button refusal={refusal} onClick={withActions(({ askForFile }) => askForFile(name, value))}>
+				{value !== null && <MoveActions name={name} denial={denial} />}
+				<Button denial={denial} onClick={withActions(({ askForFile }) => askForFile(name, value))}>
 					Upload a file
 				</Button>
 				{value !== null && <Button onClick={withActions(({ downloadValue }) => downloadValue(value))}>Download</Button>}

@@ -4,11 +4,11 @@ import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
-import { Name, Table, toggle } from "../../components/table.tsx";
+import { Name, Table, toggleKey } from "../../components/table.tsx";
 import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { linkToKey } from "./link.ts";
@@ -35,8 +35,8 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 			label="Keys"
 			class="compact"
 			rows={entries}
-			keyOf={({ Name: name }) => name}
-			actions={(selected) => <Selection names={selected.map(({ Name: name }) => name)} />}
+			rowKey={({ Name: name }) => name}
+			actions={(selected) => <SelectionActions names={selected.map(({ Name: name }) => name)} />}
 			columns={[
 				{
 					label: "Name",
@@ -72,7 +72,7 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 								isShown={revealed.value.has(name)}
 								what="value"
 								of={name}
-								onClick={() => toggle(revealed, name)}
+								onClick={() => toggleKey(revealed, name)}
 							/>
 						),
 				},
@@ -95,7 +95,7 @@ const lengthMax = 200;
 
 /** Reads a key's value and shows its beginning. It is read again when `index`, the key's modify index, changes. */
 function ValueLine({ name, index }: { readonly name: string; readonly index: number | undefined }) {
-	const shown = useRead(
+	const content = useRead(
 		(signal) =>
 			readKey(name, signal).then(({ value }) => {
 				const text = value === null ? "" : decodeUtf8(value.bytes);
@@ -104,16 +104,16 @@ function ValueLine({ name, index }: { readonly name: string; readonly index: num
 			}, describeError),
 		[index],
 	);
-	return <>{shown}</>;
+	return <>{content}</>;
 }
 
-function Selection({ names }: { readonly names: readonly string[] }) {
+function SelectionActions({ names }: { readonly names: readonly string[] }) {
 	// Check only the first name here. The agent checks all of them when they are deleted.
-	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
+	const denial = denialFor({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
 	return (
 		<>
 			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>
-			<Button isDanger refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete(names))}>
+			<Button isDanger denial={denial} onClick={withActions(({ askToDelete }) => askToDelete(names))}>
 				Delete…
 			</Button>
 		</>

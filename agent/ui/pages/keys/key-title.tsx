@@ -14,13 +14,13 @@ export function KeyTitle({
 	readonly children?: ComponentChildren;
 }) {
 	// The empty name is the root folder.
-	const above = name === "" ? [] : ["", ...foldersAbove(name)];
+	const ancestors = name === "" ? [] : ["", ...foldersAbove(name)];
 
 	return (
 		<Title
 			text={baseName(name) || "Keys"}
 			badge={badge}
-			before={above.map((folder) => (
+			before={ancestors.map((folder) => (
 				<a key={folder} href={linkToKey(folder)}>
 					{baseName(folder).replace(/\/$/, "") || "Keys"}
 				</a>

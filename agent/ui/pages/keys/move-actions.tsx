@@ -6,24 +6,24 @@ interface MoveActionsProps {
 	/** A key or a folder. */
 	readonly name: string;
 	/** The reason why the user may not write to it, or undefined. */
-	readonly refusal: string | undefined;
+	readonly denial: string | undefined;
 }
 
 /** The menu items that keys and folders have in common. */
-export function MoveActions({ name, refusal }: MoveActionsProps) {
+export function MoveActions({ name, denial }: MoveActionsProps) {
 	// Copying needs write permission for the destination, which the user has not entered yet. So it is disabled only if
 	// the whole UI is read-only.
-	const copyRefusal = settings.readOnly || undefined;
+	const copyDenial = settings.readOnly || undefined;
 
 	return (
 		<>
-			<Button shortcut="c" refusal={copyRefusal} onClick={withActions(({ askForCopy }) => askForCopy(name, false))}>
+			<Button shortcut="c" denial={copyDenial} onClick={withActions(({ askForCopy }) => askForCopy(name, false))}>
 				Copy to…
 			</Button>
-			<Button refusal={refusal} onClick={withActions(({ askForCopy }) => askForCopy(name, true))}>
+			<Button denial={denial} onClick={withActions(({ askForCopy }) => askForCopy(name, true))}>
 				Move to…
 			</Button>
-			<Button isDanger refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete([name]))}>
+			<Button isDanger denial={denial} onClick={withActions(({ askToDelete }) => askToDelete([name]))}>
 				Delete…
 			</Button>
 		</>

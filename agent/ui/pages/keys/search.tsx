@@ -48,12 +48,12 @@ interface SearchResultsProps {
 
 /** Searches all keys and lists the matches. Searches again after each write from this page. */
 export function SearchResults({ words, isInValues }: SearchResultsProps) {
-	const found = useSignal(initialState);
-	const wantedCount = useSignal(pageSize);
+	const state = useSignal(initialState);
+	const targetCount = useSignal(pageSize);
 
 	useEffect(() => {
 		const controller = new AbortController();
-		found.value = { ...found.peek(), isSearching: true };
+		state.value = { ...state.peek(), isSearching: true };
 
 		const search = async () => {
 			let result = initialState;
@@ -64,13 +64,13 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 					const options = { isInValues, after: result.next, limit: pageSize };
 					const page = await searchKeys("", words, options, controller.signal);
 					result = { ...initialState, entries: [...result.entries, ...page.Entries], next: page.Next };
-					found.value = result;
-				} while (result.next !== null && result.entries.length < wantedCount.value);
-				found.value = { ...result, isSearching: false };
+					state.value = result;
+				} while (result.next !== null && result.entries.length < targetCount.value);
+				state.value = { ...result, isSearching: false };
 			} catch (error) {
 				if (controller.signal.aborted) return;
 				const failure = describeError(error);
-				found.value = { ...result, isSearching: false, failure };
+				state.value = { ...result, isSearching: false, failure };
 			}
 		};
 
@@ -79,11 +79,11 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 			clearTimeout(timer);
 			controller.abort();
 		};
-	}, [words, isInValues, wantedCount.value, writeCount.value]);
+	}, [words, isInValues, targetCount.value, writeCount.value]);
 
-	const { entries, next, isSearching, failure } = found.value;
+	const { entries, next, isSearching, failure } = state.value;
 	const showMore = () => {
-		wantedCount.value = entries.length + pageSize;
+		targetCount.value = entries.length + pageSize;
 	};
 	const more = next !== null && !isSearching && (
 		<p class="foot">

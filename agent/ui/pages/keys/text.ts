@@ -21,9 +21,9 @@ export function displayText(bytes: Uint8Array): string {
 export function hexDump(bytes: Uint8Array): string {
 	const lines: string[] = [];
 	for (let offset = 0; offset < Math.min(bytes.length, hexBytesMax); offset += 16) {
-		const part = [...bytes.subarray(offset, offset + 16)];
-		const hex = part.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
-		const ascii = part.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : ".")).join("");
+		const lineBytes = [...bytes.subarray(offset, offset + 16)];
+		const hex = lineBytes.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
+		const ascii = lineBytes.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : ".")).join("");
 		// 47 is the width of a full line: 16 pairs of digits and the spaces between them.
 		lines.push(`${offset.toString(16).padStart(6, "0")}  ${hex.padEnd(47)}  ${ascii}`);
 	}

@@ -56,7 +56,7 @@ function Branch({ folder, current }: BranchProps) {
 	if (page.value === undefined) return null;
 	const { Entries: entries } = page.value;
 	// The path to the current key is always shown, even beyond the limit.
-	const shown = entries.filter(({ Name: name }, number) => number < namesMax || current.startsWith(name));
+	const shown = entries.filter(({ Name: name }, index) => index < namesMax || current.startsWith(name));
 
 	return (
 		<ul>

@@ -24,8 +24,8 @@ export function Value({ name, bytes }: { readonly name: string; readonly bytes: 
 	const language = detectLanguage(name, text);
 	return (
 		<pre class="value lines">
-			{text.split(/(?<=\n)/).map((line, number) => (
-				<code key={number}>{highlight(line, language)}</code>
+			{text.split(/(?<=\n)/).map((line, index) => (
+				<code key={index}>{highlight(line, language)}</code>
 			))}
 		</pre>
 	);

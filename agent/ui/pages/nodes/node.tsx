@@ -8,7 +8,7 @@ import { type Check, checkName, Outputs, worstFirst, worstReason } from "../../c
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
 import { Loaded, Section, Title } from "../../components/page.tsx";
-import { Badge, Reason, stateWords } from "../../components/state.tsx";
+import { Badge, Reason, stateLabels } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { JsonButton } from "../../components/text-dialog.tsx";
 import { formatTime } from "../../components/time.tsx";
@@ -37,13 +37,13 @@ export function NodePage({ name }: { readonly name: string }) {
 
 	// Remember the node, so that its last state can be shown if it leaves the catalog. The node is undefined while it is
 	// loading, and null if it does not exist. The spread comes last, so that `removedAt` keeps its first value.
-	const last = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
-	if (node) last.current = { node };
-	else if (node === null && last.current !== undefined) last.current = { removedAt: new Date(), ...last.current };
-	const { node: shown, removedAt } = last.current ?? {};
+	const lastSeen = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
+	if (node) lastSeen.current = { node };
+	else if (node === null && lastSeen.current !== undefined) lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
+	const { node: shown, removedAt } = lastSeen.current ?? {};
 
-	const server = lostServers.value.find((each) => each.name === name);
-	const badge = server ? (
+	const lostServer = lostServers.value.find((each) => each.name === name);
+	const badge = lostServer ? (
 		<Badge state="critical" text="Lost" />
 	) : (
 		node && <Badge state={stateOfNode(selectChecks(node, ""))} />
@@ -56,7 +56,7 @@ export function NodePage({ name }: { readonly name: string }) {
 				{shown && <DashboardLink kind="node" Node={{ Name: name, Meta: shown.Meta }} />}
 				{node && <NodeActions node={node} />}
 			</Title>
-			{server && <LostServerCard server={server} />}
+			{lostServer && <LostServerCard server={lostServer} />}
 			<Loaded live={live}>
 				{() => (
 					<>
@@ -66,7 +66,7 @@ export function NodePage({ name }: { readonly name: string }) {
 						{shown ? (
 							<Details node={shown} />
 						) : (
-							!server && <p class="empty">This node does not exist. It will appear here when it joins.</p>
+							!lostServer && <p class="empty">This node does not exist. It will appear here when it joins.</p>
 						)}
 					</>
 				)}
@@ -116,7 +116,7 @@ function Details({ node }: { readonly node: BriefNode }) {
 const historyColumn = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
 
 function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
-	const spans = (check: Check) =>
+	const checkSpans = (check: Check) =>
 		spansForChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
 
 	return (
@@ -124,8 +124,8 @@ function Checks({ node, checks }: { readonly node: string; readonly checks: read
 			label="Checks"
 			class="compact"
 			rows={checks}
-			keyOf={({ CheckID: id }) => id}
-			nameOf={checkName}
+			rowKey={({ CheckID: id }) => id}
+			rowName={checkName}
 			details={(check) => (
 				<div class="check">
 					<Outputs checks={[check]} />
@@ -133,11 +133,11 @@ function Checks({ node, checks }: { readonly node: string; readonly checks: read
 			)}
 			columns={[
 				{ label: "Check", width: 340, cell: (check) => <Name text={checkName(check)} state={stateOfCheck(check)} /> },
-				{ ...historyColumn, cell: (check) => <Bars spans={spans(check)} /> },
+				{ ...historyColumn, cell: (check) => <Bars spans={checkSpans(check)} /> },
 				{
 					label: "State",
 					class: "below apart quiet",
-					cell: (check) => <CurrentState state={stateOfCheck(check)} checks={[check]} spans={spans(check)} />,
+					cell: (check) => <CurrentState state={stateOfCheck(check)} checks={[check]} spans={checkSpans(check)} />,
 				},
 			]}
 		>
@@ -161,7 +161,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 			label={`Instances on ${name}`}
 			class="compact"
 			rows={rows}
-			keyOf={({ ID }) => ID}
+			rowKey={({ ID }) => ID}
 			columns={[
 				{
 					label: "Instance",
@@ -186,7 +186,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 					label: "State",
 					class: "below apart quiet",
 					cell: ({ state, checks }) =>
-						worstReason(checks) === "" ? stateWords[state] : <Reason state={state} text={worstReason(checks)} />,
+						worstReason(checks) === "" ? stateLabels[state] : <Reason state={state} text={worstReason(checks)} />,
 				},
 			]}
 		/>

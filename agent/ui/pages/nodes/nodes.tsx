@@ -7,7 +7,7 @@ import { FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { SelectedNodesActions } from "../../components/node-actions.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { Reason, StateText, stateWords } from "../../components/state.tsx";
+import { Reason, StateText, stateLabels } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { Time } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
@@ -41,7 +41,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 			...node,
 			texts,
 			services,
-			program: describeVersion(member),
+			version: describeVersion(member),
 			kind: isLost || isServer(member) ? "server" : "",
 		};
 	});
@@ -50,7 +50,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 		<List
 			label="Nodes"
 			rows={rows}
-			keyOf={({ name }) => name}
+			rowKey={({ name }) => name}
 			actions={(selected) => {
 				const summaries = selected.flatMap(({ summary }) => summary ?? []);
 				return (
@@ -70,7 +70,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 					label: "State",
 					width: 124,
 					class: "beside",
-					cell: ({ state, isLost }) => <StateText state={state} text={isLost ? "Lost" : stateWords[state]} />,
+					cell: ({ state, isLost }) => <StateText state={state} text={isLost ? "Lost" : stateLabels[state]} />,
 				},
 				{
 					label: "Cause",
@@ -92,7 +92,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 							summary && services
 						),
 				},
-				{ label: "Version", width: 112, class: "quiet", cell: ({ program }) => program },
+				{ label: "Version", width: 112, class: "quiet", cell: ({ version }) => version },
 				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
 			]}
 		/>

@@ -12,13 +12,13 @@ interface RoundTrip {
  * The text is empty until estimates exist, which takes a few minutes after an agent joins.
  */
 export function useRoundTrips(node: string): string {
-	const read = useRead((signal) => fetchJson<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
-	const all = roundTripsFrom(node, read?.value ?? []);
+	const response = useRead((signal) => fetchJson<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
+	const roundTrips = roundTripsFrom(node, response?.value ?? []);
 
-	const extremes = all.length > 2 ? all.toSpliced(1, all.length - 2) : all;
-	const texts = extremes.map((each) => `${formatMs(each.ms)} to ${each.node}`);
-	const median = all[Math.floor(all.length / 2)];
-	return [...texts, ...(median && all.length > 2 ? [`median ${formatMs(median.ms)}`] : [])].join(", ");
+	const nearestAndFarthest = roundTrips.length > 2 ? roundTrips.toSpliced(1, roundTrips.length - 2) : roundTrips;
+	const texts = nearestAndFarthest.map((each) => `${formatMs(each.ms)} to ${each.node}`);
+	const median = roundTrips[Math.floor(roundTrips.length / 2)];
+	return [...texts, ...(median && roundTrips.length > 2 ? [`median ${formatMs(median.ms)}`] : [])].join(", ");
 }
 
 function formatMs(ms: number): string {
@@ -30,10 +30,10 @@ function formatMs(ms: number): string {
  * segment, so nodes in other segments are left out.
  */
 function roundTripsFrom(name: string, coordinates: readonly NodeCoordinate[]): readonly RoundTrip[] {
-	const own = coordinates.filter(({ Node }) => Node === name);
+	const sourceCoordinates = coordinates.filter(({ Node }) => Node === name);
 	return coordinates
 		.flatMap(({ Node: node, Segment: segment, Coord: coordinate }) => {
-			const from = own.find((each) => each.Segment === segment);
+			const from = sourceCoordinates.find((each) => each.Segment === segment);
 			return from === undefined || node === name ? [] : [{ node, ms: roundTripSeconds(from.Coord, coordinate) * 1000 }];
 		})
 		.sort((a, b) => a.ms - b.ms);

@@ -19,7 +19,7 @@ export function Sessions({ node }: { readonly node: string }) {
 				label="Sessions"
 				class="compact headless"
 				rows={sessions}
-				keyOf={({ ID }) => ID}
+				rowKey={({ ID }) => ID}
 				columns={[
 					{ label: "Session", width: 340, cell: (session) => <Name icon="locks" text={sessionTitle(session)} /> },
 					{

@@ -27,21 +27,21 @@ interface Row {
 export function Attention() {
 	const open = useSignal<ReadonlySet<string>>(new Set());
 	const all = problems.value;
-	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
-	if (main.length === 0) return null;
+	const mainProblems = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
+	if (mainProblems.length === 0) return null;
 
 	// The agent limits how many problems it lists, but counts all of them. If a count exceeds the listed number, some are
 	// missing.
 	const counts = verdict.value?.Counts ?? {};
-	const isTruncated = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
+	const isTruncated = mainProblems.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
 
 	return (
 		<Section title="Needs attention">
 			<Table
 				label="Problems, worst first"
-				rows={main.slice(0, rowsMax).map(toRow)}
-				keyOf={({ key }) => key}
-				nameOf={({ problem }) => `${problem.Code} of ${problem.Subject.Name}`}
+				rows={mainProblems.slice(0, rowsMax).map(toRow)}
+				rowKey={({ key }) => key}
+				rowName={({ problem }) => `${problem.Code} of ${problem.Subject.Name}`}
 				open={open}
 				details={({ problem }) => <Details problem={problem} />}
 				columns={[
@@ -77,7 +77,7 @@ export function Attention() {
 					},
 					{
 						label: "Since",
-						width: main.some(({ Since }) => formatTime(Since).includes(" ")) ? 184 : 136,
+						width: mainProblems.some(({ Since }) => formatTime(Since).includes(" ")) ? 184 : 136,
 						class: "after end",
 						cell: ({ problem }) => (
 							<>
@@ -87,7 +87,7 @@ export function Attention() {
 					},
 				]}
 			>
-				{(isTruncated || main.length > rowsMax) && (
+				{(isTruncated || mainProblems.length > rowsMax) && (
 					<p class="foot">
 						There are more problems:
 						{["services", "routes", "nodes"].map((section) => (
@@ -109,10 +109,10 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 	const service =
 		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
 	// Several problems may have the same code and subject, so they are numbered to make the row keys unique.
-	const duplicates = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
+	const earlierDuplicates = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
 
 	return {
-		key: `${Code} ${Subject.Name} ${duplicates.length}`,
+		key: `${Code} ${Subject.Name} ${earlierDuplicates.length}`,
 		problem,
 		state: stateOfProblem(problem),
 		health: service?.health ?? capitalize(Code.replaceAll("-", " ")),

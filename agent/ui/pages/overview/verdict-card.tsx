@@ -38,12 +38,12 @@ function explainState(state: State): string {
 	if (verdict.value === undefined) return `Failed to read the status: ${liveVerdict.value.failure?.message}`;
 	if (state === "none") return "No problems were found, but the agent could not read everything.";
 
-	const servers = describeTolerance(liveServers.value.value?.FailureTolerance);
-	if (state !== "passing") return `The causes are listed below, worst first. ${servers}`;
-	if (services.value.length === 0) return `No services are registered yet. ${servers}`;
+	const toleranceSentence = describeTolerance(liveServers.value.value?.FailureTolerance);
+	if (state !== "passing") return `The causes are listed below, worst first. ${toleranceSentence}`;
+	if (services.value.length === 0) return `No services are registered yet. ${toleranceSentence}`;
 
 	const routeCount = routes.value.length === 0 ? "" : ` and ${pluralize(routes.value.length, "route")}`;
-	return `No failures in ${pluralize(services.value.length, "service")}${routeCount}. ${servers}`;
+	return `No failures in ${pluralize(services.value.length, "service")}${routeCount}. ${toleranceSentence}`;
 }
 
 function describeTolerance(tolerance: number | undefined): string {
@@ -56,20 +56,20 @@ function describeTolerance(tolerance: number | undefined): string {
 /** Summarizes all lost servers. The time and the buttons refer to the first of them. */
 function LossSummary({ first: { name, sinceMs } }: { readonly first: LostServerInfo }) {
 	const instances = lostServers.value.reduce((sum, server) => sum + server.instances, 0);
-	const them = lostServers.value.length === 1 ? "it" : "them";
+	const pronoun = lostServers.value.length === 1 ? "it" : "them";
 
 	return (
 		<>
 			<p>
 				<b>{listNames(lostServers.value.map((server) => server.name))}</b> stopped responding
 				{sinceMs > 0 && ` ${formatAge(sinceMs)} ago`}
-				{instances > 0 && `, with ${pluralize(instances, "instance")} on ${them}`}. The cluster still works
+				{instances > 0 && `, with ${pluralize(instances, "instance")} on ${pronoun}`}. The cluster still works
 				{liveServers.value.value?.FailureTolerance === 0 && (
 					<>
 						, but <b>it stops if another server fails</b>
 					</>
 				)}
-				. Restart or replace {them}.
+				. Restart or replace {pronoun}.
 			</p>
 			<div class="actions">
 				<a class="button primary" href={linkTo("nodes", name)}>
@@ -88,13 +88,13 @@ function ServerTiles() {
 			(server) =>
 				({ name: server.Name, text: serverRole(server), state: server.Healthy ? "passing" : "warning" }) as const,
 		);
-	const missing = lostServers.value.map(
+	const lost = lostServers.value.map(
 		({ name, sinceMs }) => ({ name, text: `Lost at ${formatTime(sinceMs)}`, state: "critical" }) as const,
 	);
 
 	return (
 		<ul class="servers" aria-label="Servers">
-			{[...present, ...missing]
+			{[...present, ...lost]
 				.sort((a, b) => (a.name < b.name ? -1 : 1))
 				.map(({ name, text, state }) => (
 					<li key={name} class={state}>

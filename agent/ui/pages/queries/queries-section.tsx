@@ -43,7 +43,7 @@ export function QueriesSection() {
 							</p>
 						);
 					}
-					if (queries.length > 0) return <List queries={queries} />;
+					if (queries.length > 0) return <QueryTable queries={queries} />;
 					// Do not claim that no queries exist if ACLs may be hiding them.
 					if (live.isPartial || isAnonymous()) return undefined;
 
@@ -59,7 +59,7 @@ export function QueriesSection() {
 	);
 }
 
-function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
+function QueryTable({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 	const rows = queries.filter(({ Name: name = "", Service: { Service: service } }) => matchesFilter(name, service));
 	if (rows.length === 0) return <NoMatches />;
 
@@ -67,7 +67,7 @@ function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 		<Table
 			label="Prepared queries"
 			rows={rows}
-			keyOf={({ ID = "" }) => ID}
+			rowKey={({ ID = "" }) => ID}
 			columns={[
 				{
 					label: "Query",

@@ -1,5 +1,5 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
-import { refusalFor } from "../../api/permissions.ts";
+import { denialFor } from "../../api/permissions.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
@@ -13,7 +13,7 @@ import { QueryTester } from "./query-tester.tsx";
 /** Shows a query's definition, and lets the user edit and test it. Without a query, shows the form for a new one. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {
 	const name = query?.Name ?? "";
-	const refusal = refusalFor({ Resource: "query", Access: "write", Segment: name }).value;
+	const denial = denialFor({ Resource: "query", Access: "write", Segment: name }).value;
 
 	return (
 		<>
@@ -22,7 +22,7 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 				before={<a href={linkTo("queries")}>Queries</a>}
 			>
 				{query !== undefined && (
-					<Button isDanger refusal={refusal} onClick={() => askToDelete(query)}>
+					<Button isDanger denial={denial} onClick={() => askToDelete(query)}>
 						Delete…
 					</Button>
 				)}
@@ -33,7 +33,7 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 				<Form
 					fields={buildFields(query)}
 					verb={query === undefined ? "Create" : "Save"}
-					refusal={refusal}
+					denial={denial}
 					run={async (values) => {
 						const id = await saveQuery(buildQuery(values, query));
 						notify(query === undefined ? "The query was created." : "The query was saved.");

@@ -34,8 +34,8 @@ export function QueryTester({ query }: { readonly query: PreparedQuery }) {
 			/>
 			{result.value !== undefined && (
 				<div role="status">
-					<Instances {...result.value.answer} />
-					<Dns {...result.value.dns} />
+					<Instances {...result.value.http} />
+					<DnsRecords {...result.value.dns} />
 				</div>
 			)}
 		</section>
@@ -48,14 +48,14 @@ function Instances({
 	Failovers: failovers,
 	Service: service,
 }: PreparedQueryAnswer) {
-	const where = failovers > 0 ? ` in ${datacenter}, after ${pluralize(failovers, "failover")}` : "";
+	const failoverNote = failovers > 0 ? ` in ${datacenter}, after ${pluralize(failovers, "failover")}` : "";
 	if (nodes.length === 0) return <p>No healthy instance of {service} was found.</p>;
 
 	return (
 		<>
 			<h3>
 				{pluralize(nodes.length, "instance")} of {service}
-				{where}
+				{failoverNote}
 			</h3>
 			<ol class="box entries">
 				{nodes.slice(0, shownMax).map(({ Node: node, Service: { ID: id, Address: address, Port: port } }) => (
@@ -77,7 +77,7 @@ function Instances({
 const shownMax = 20;
 
 /** Shows the records of a DNS response in zone file format, or its response code if it has none. */
-function Dns({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
+function DnsRecords({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
 	const lines = [...answers, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
 
 	return (

@@ -28,10 +28,10 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 	const cursor = useSignal<number | undefined>(undefined);
 	const chart = buildChart(value, route);
 
-	const silent = value?.Silent.join(", ");
+	const unresponsiveNodes = value?.Silent.join(", ");
 	const placeholder = value ? "No traffic in the last hour." : "Loading";
 	// Show the most important notice: a failed read, then balancers that did not respond, then the absence of a chart.
-	const notice = failure?.message ?? (silent ? `No traffic data from ${silent}.` : !chart && placeholder);
+	const notice = failure?.message ?? (unresponsiveNodes ? `No traffic data from ${unresponsiveNodes}.` : !chart && placeholder);
 	if (chart === undefined) return <p class="charts quiet">{notice}</p>;
 
 	const lines = chartLines(chart);
@@ -85,7 +85,7 @@ interface PanelProps {
 function Panel({ chart, column, title, cursor }: PanelProps) {
 	const { startMs, stepMs, total, marks } = chart;
 	const lines = chartLines(chart);
-	const top = axisTop(
+	const axisMax = axisTop(
 		lines.flatMap(({ points }) => points),
 		column,
 	);
@@ -103,7 +103,7 @@ function Panel({ chart, column, title, cursor }: PanelProps) {
 				</span>
 				<b>{formatNumber(total[step]?.[column])}</b>
 			</figcaption>
-			<span>{formatNumber(top)}</span>
+			<span>{formatNumber(axisMax)}</span>
 			<svg
 				class="chart"
 				viewBox="0 0 100 100"
@@ -117,18 +117,18 @@ function Panel({ chart, column, title, cursor }: PanelProps) {
 					cursor.value = undefined;
 				}}
 			>
-				<polygon points={`0,100 ${polylinePoints(total, column, top)} 100,100`} />
+				<polygon points={`0,100 ${polylinePoints(total, column, axisMax)} 100,100`} />
 				{marks.map(({ TimeMs, Kind }, at) => (
 					<path key={at} class={markStates[Kind]} d={verticalLine(TimeMs)} />
 				))}
 				{lines.map(({ name, points, color }) => (
-					<polyline key={name} stroke={color} points={polylinePoints(points, column, top)} />
+					<polyline key={name} stroke={color} points={polylinePoints(points, column, axisMax)} />
 				))}
 				{cursor.value !== undefined && <path class="none" d={verticalLine(stepAtMs + stepMs / 2)} />}
 			</svg>
 			<div>
-				{[0, 0.5, 1].map((share) => (
-					<span key={share}>{formatClockTime(startMs + share * lengthMs)}</span>
+				{[0, 0.5, 1].map((fraction) => (
+					<span key={fraction}>{formatClockTime(startMs + fraction * lengthMs)}</span>
 				))}
 			</div>
 		</figure>

@@ -25,7 +25,7 @@ export function FailedRequests({ route, service }: { readonly route: string; rea
 			{requests.length > 0 && (
 				<ul aria-label="Failed and refused requests">
 					{requests.map((request, at) => (
-						<Entry key={`${at} ${request.Time}`} {...request} />
+						<RequestRow key={`${at} ${request.Time}`} {...request} />
 					))}
 				</ul>
 			)}
@@ -44,7 +44,7 @@ export function FailedRequests({ route, service }: { readonly route: string; rea
 	);
 }
 
-function Entry({
+function RequestRow({
 	Time: time,
 	Node: node,
 	Client,

@@ -27,7 +27,7 @@ export function buildChart(report: TrafficReport | undefined, route: Pick<Merged
 	const startMs = firstMs - (firstMs % stepMs);
 
 	// Builds the points of one line. `pick` selects the line's series from each balancer's history.
-	const sum = (pick: (history: TrafficHistory) => TrafficSeries | undefined) =>
+	const sumSeries = (pick: (history: TrafficHistory) => TrafficSeries | undefined) =>
 		Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
 			const point = { Requests: 0, ClientErrors: 0, Errors: 0, MeanMs: 0, Open: 0 };
 			for (const history of histories) addStep(point, history, pick(history), startMs + at * stepMs, stepMs);
@@ -38,10 +38,10 @@ export function buildChart(report: TrafficReport | undefined, route: Pick<Merged
 	return {
 		startMs,
 		stepMs,
-		total: sum(({ Total }) => Total),
+		total: sumSeries(({ Total }) => Total),
 		instances: [...names].map((name) => ({
 			name,
-			points: sum(({ Instances }) => Instances.find(({ Name }) => Name === name)?.Series),
+			points: sumSeries(({ Instances }) => Instances.find(({ Name }) => Name === name)?.Series),
 		})),
 		marks: histories.flatMap(({ Marks }) => Marks).sort((a, b) => a.TimeMs - b.TimeMs),
 	};
@@ -61,7 +61,7 @@ function addStep(
 	const { StartMs, EndMs, StepMs } = history;
 	// The last step may be incomplete.
 	const lengthMs = Math.min(stepMs, EndMs - fromMs);
-	let open = 0;
+	let openMax = 0;
 
 	for (let offsetMs = 0; offsetMs < lengthMs; offsetMs += StepMs) {
 		const value = (column: keyof Point) => series?.[column][(fromMs + offsetMs - StartMs) / StepMs] ?? 0;
@@ -72,20 +72,20 @@ function addStep(
 		point.Errors += rate("Errors");
 		// Update the running mean, weighted by the number of requests.
 		point.MeanMs += ((value("MeanMs") - point.MeanMs) * rate("Requests")) / (point.Requests || 1);
-		open = Math.max(open, value("Open"));
+		openMax = Math.max(openMax, value("Open"));
 	}
-	point.Open += open;
+	point.Open += openMax;
 }
 
 /**
  * Returns the points of an SVG line in a 100 by 100 box, whose top edge stands for `axisMax`. Each step is a horizontal
  * segment.
  */
-export function polylinePoints(points: readonly Point[], column: keyof Point, top: number): string {
+export function polylinePoints(points: readonly Point[], column: keyof Point, axisMax: number): string {
 	const width = 100 / points.length;
 	return points
 		.map((point, at) => {
-			const y = 100 - (100 * point[column]) / top;
+			const y = 100 - (100 * point[column]) / axisMax;
 			return `${at * width},${y} ${(at + 1) * width},${y}`;
 		})
 		.join(" ");

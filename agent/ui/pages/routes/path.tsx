@@ -17,7 +17,7 @@ const instancesMax = 12;
  */
 const [targetPx, gapPx] = [32, 4];
 
-const sources = { file: "File", local: "Local CA", acme: "ACME", "": "" } as const;
+const certificateSourceLabels = { file: "File", local: "Local CA", acme: "ACME", "": "" } as const;
 
 const isServing = ({ State, Reachable }: RouteInstanceReport) => State === "ready" && Reachable !== false;
 
@@ -49,18 +49,18 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 
 	// Describe how the balancers reach the instances on other machines, as distinct pairs of a node and a description.
 	const remotePaths = shown.flatMap((each) =>
-		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [
+		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((description) => [
 			each.Node,
-			way,
+			description,
 		]),
 	);
-	const crossings = [...new Map(remotePaths.map((pair) => [pair.join(), pair])).values()];
+	const distinctPaths = [...new Map(remotePaths.map((pair) => [pair.join(), pair])).values()];
 
 	return (
 		<div class="path">
 			<Stage title="Domain" icon="routes" name={Address || "No address"}>
 				<Line name="Certificate">
-					{Certificate?.Source ? `${sources[Certificate.Source]}, ${validity}` : capitalize(validity) || "Not needed"}
+					{Certificate?.Source ? `${certificateSourceLabels[Certificate.Source]}, ${validity}` : capitalize(validity) || "Not needed"}
 				</Line>
 				{Options.map((option) => (
 					<Line key={option} name="Option">
@@ -72,7 +72,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 				<span>{formatRate(Traffic)}/s</span>
 			</div>
 			<Stage title="Balancers" icon="balancer" name={pluralize(Balancers.length, "balancer")}>
-				{Balancers.map(({ Host, State, Traffic: own }) => (
+				{Balancers.map(({ Host, State, Traffic: balancerTraffic }) => (
 					<Line
 						key={Host}
 						name={
@@ -81,12 +81,12 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 							</>
 						}
 					>
-						{formatRate(own)} req/s
+						{formatRate(balancerTraffic)} req/s
 					</Line>
 				))}
-				{crossings.map(([node, way]) => (
-					<Line key={`${node} ${way}`} name={`To ${node}`}>
-						{way}
+				{distinctPaths.map(([node, description]) => (
+					<Line key={`${node} ${description}`} name={`To ${node}`}>
+						{description}
 					</Line>
 				))}
 				<Line name="Errors">{formatErrorRate(Traffic)}</Line>
@@ -112,7 +112,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 				</h2>
 				<ul class="targets">
 					{shown.map((instance) => (
-						<Target key={`${instance.Node} ${instance.ID}`} instance={instance} service={Service} failure={failure} />
+						<InstanceRow key={`${instance.Node} ${instance.ID}`} instance={instance} service={Service} failure={failure} />
 					))}
 				</ul>
 			</div>
@@ -153,7 +153,7 @@ function Line({ name, children }: { readonly name: ComponentChildren; readonly c
 	);
 }
 
-interface TargetProps {
+interface InstanceRowProps {
 	readonly instance: RouteInstanceReport;
 	readonly service: string;
 	/** The text to show if the instance's check is failing. */
@@ -161,16 +161,16 @@ interface TargetProps {
 }
 
 /** The row for one instance, with its traffic, or with the reason why it receives none. */
-function Target({ instance, service, failure }: TargetProps) {
+function InstanceRow({ instance, service, failure }: InstanceRowProps) {
 	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
 	// A draining instance was taken out of service on purpose, unless the balancer ejected it for failing requests.
 	const state = isServing(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	// An instance can pass its checks and still fail its requests.
-	const failsMost = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
+	const failsMostRequests = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
 
 	return (
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
-			<StateIcon state={failsMost ? "warning" : state} />
+			<StateIcon state={failsMostRequests ? "warning" : state} />
 			<a class="tail" href={linkTo("services", [service, "instances", Node, ID])}>
 				<bdi dir="ltr">{shortInstanceName(instance)}</bdi>
 			</a>{" "}

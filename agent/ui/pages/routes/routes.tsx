@@ -15,10 +15,10 @@ import { Charts } from "./charts.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
 import { Path } from "./path.tsx";
 import { RouteLink } from "./route-link.tsx";
-import { Sparkline, useSummaries } from "./sparkline.tsx";
+import { Sparkline, useTrafficSummaries } from "./sparkline.tsx";
 import { formatRate } from "./traffic.ts";
 
-const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
+const exampleCommand = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
 
 /** Lists the addresses that the balancers serve, and what is wrong with them. */
 export function RoutesPage() {
@@ -56,7 +56,7 @@ export function RoutesPage() {
 						</p>
 					) : (
 						<p class="empty">
-							No routes exist yet. This command adds one: <Command text={example} />
+							No routes exist yet. This command adds one: <Command text={exampleCommand} />
 						</p>
 					);
 				}}
@@ -69,7 +69,7 @@ function showInstructions(): void {
 	showDialog(
 		<Dialog title="How to add a route" isWide>
 			<p>Set a port and a domain on a container. The registrator registers it, and every balancer then serves it.</p>
-			<Command text={example} />
+			<Command text={exampleCommand} />
 			<p class="actions">
 				<CloseButton>Close</CloseButton>
 			</p>
@@ -78,13 +78,13 @@ function showInstructions(): void {
 }
 
 function Routes() {
-	const summaries = useSummaries();
+	const summaries = useTrafficSummaries();
 	return (
 		<List
 			label="Routes"
 			rows={routes.value.map((row) => ({ ...row, texts: [row.name.toLowerCase(), row.route.Service.toLowerCase()] }))}
-			keyOf={({ route }) => `${route.Address} ${route.Service} ${route.State === "refused"}`}
-			nameOf={({ name }) => name}
+			rowKey={({ route }) => `${route.Address} ${route.Service} ${route.State === "refused"}`}
+			rowName={({ name }) => name}
 			details={({ route, reason, followsService }) => (
 				<>
 					<Path route={route} reason={followsService ? reason : ""} />
@@ -109,7 +109,7 @@ function Routes() {
 					width: "10%",
 					cell: ({ route }) => <a href={linkTo("services", route.Service)}>{route.Service}</a>,
 				},
-				{ label: "Instances", width: 84, class: "beside", cell: ({ route }) => <Instances {...route} /> },
+				{ label: "Instances", width: 84, class: "beside", cell: ({ route }) => <ReadyCount {...route} /> },
 				{ label: "Certificate", width: 112, cell: ({ route }) => <Certificate route={route} /> },
 				{ label: "Last hour", width: 88, cell: ({ route }) => <Sparkline route={route} report={summaries} /> },
 				{ label: "Req/s", width: 64, class: "end", cell: ({ route }) => formatRate(route.Traffic) },
@@ -133,17 +133,17 @@ function Routes() {
 }
 
 /** Shows how many of a route's instances are ready, or that the balancers have rejected the route. */
-function Instances({ State, Ready, Total }: MergedRoute) {
+function ReadyCount({ State, Ready, Total }: MergedRoute) {
 	const text = State === "refused" ? "Refused" : `${Ready} of ${Total}`;
 	return Ready > 0 && Ready === Total ? text : <StateText state={Ready === 0 ? "critical" : "warning"} text={text} />;
 }
 
 function Certificate({ route }: { readonly route: MergedRoute }) {
 	const text = certificateText(route, Date.now());
-	const isMissing = text === "waiting" || text === "expired";
+	const isUnusable = text === "waiting" || text === "expired";
 	return (
-		<span class={isMissing ? "ink critical" : "quiet"}>
-			{text !== "" && <Icon name={isMissing ? "changes" : "locks"} />} {capitalize(text) || "Not needed"}
+		<span class={isUnusable ? "ink critical" : "quiet"}>
+			{text !== "" && <Icon name={isUnusable ? "changes" : "locks"} />} {capitalize(text) || "Not needed"}
 		</span>
 	);
 }

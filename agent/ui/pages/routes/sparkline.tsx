@@ -10,7 +10,7 @@ import { axisTop, buildChart, polylinePoints } from "./history.ts";
 const renderedRoutes = new Set<MergedRoute>();
 
 /** Polls the traffic summaries of all routes whose rows are rendered, in one request. */
-export function useSummaries(): TrafficReport | undefined {
+export function useTrafficSummaries(): TrafficReport | undefined {
 	return usePolled((signal) => {
 		// The agent rejects a request that names no route, so send an empty address until a row has been rendered.
 		const addresses =
@@ -36,7 +36,7 @@ export function Sparkline({
 	const total = buildChart(report, route)?.total;
 	if (total === undefined || route.State === "refused") return null;
 
-	const top = axisTop(total, "Requests");
+	const axisMax = axisTop(total, "Requests");
 	return (
 		<svg
 			class="chart"
@@ -45,9 +45,9 @@ export function Sparkline({
 			role="img"
 			aria-label="Requests in the last hour"
 		>
-			<polygon points={`0,100 ${polylinePoints(total, "Requests", top)} 100,100`} />
-			<polygon class="critical" points={`0,100 ${polylinePoints(total, "Errors", top)} 100,100`} />
-			<polyline stroke="var(--accent)" points={polylinePoints(total, "Requests", top)} />
+			<polygon points={`0,100 ${polylinePoints(total, "Requests", axisMax)} 100,100`} />
+			<polygon class="critical" points={`0,100 ${polylinePoints(total, "Errors", axisMax)} 100,100`} />
+			<polyline stroke="var(--accent)" points={polylinePoints(total, "Requests", axisMax)} />
 		</svg>
 	);
 }

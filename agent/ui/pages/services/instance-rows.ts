@@ -40,9 +40,9 @@ export function buildLostRows(server: LostServerInfo, changes: readonly Timeline
 	const { name: node } = server;
 	const removed = changes.filter((change) => change.Kind === "service" && isCausedByLoss(server, change));
 	// The previous value of a removed instance begins with its address.
-	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
+	const addressById = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
 
-	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {
+	return [...(addressById.size > 0 ? addressById : [["", ""] as const])].map(([id, address]) => {
 		const name = id === "" ? "Lost instances" : shortInstanceName({ ID: id, Node: node });
 		const texts = [`${id} ${name} ${node} ${address}`.toLowerCase()];
 		return { key: `${node}\t${id}\tlost`, id, name, node, address, state: "critical", texts, server };

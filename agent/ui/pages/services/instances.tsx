@@ -29,7 +29,7 @@ import { DashboardLink } from "../dashboard-link.tsx";
 import { buildLostRows, type InstanceRow, instanceAddress, toInstanceRow } from "./instance-rows.ts";
 
 /** Maximum number of unhealthy instances that start expanded. */
-const openedMax = 3;
+const expandedMax = 3;
 /** A service with more instances than this gets a filter bar. */
 const unfilteredMax = 8;
 
@@ -48,8 +48,8 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 
 	// Show the filter bar for a long list, and whenever a filter hides rows, because the global search links here with a
 	// filter in the URL. Once shown, the bar stays, so that it does not vanish while the user is clearing it.
-	const hasFilter = useRef(false);
-	hasFilter.current ||= instances.length > unfilteredMax || matching.length < all.length;
+	const showsFilterBar = useRef(false);
+	showsFilterBar.current ||= instances.length > unfilteredMax || matching.length < all.length;
 
 	const open = useSignal<ReadonlySet<string>>(initiallyOpen(matching, opened));
 	useTimelineHistory(
@@ -70,7 +70,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 			title="Instances"
 			actions={
 				<div class="actions">
-					{hasFilter.current && <FilterBar label="Filter by instance, address, node or metadata" rows={all} />}
+					{showsFilterBar.current && <FilterBar label="Filter by instance, address, node or metadata" rows={all} />}
 					<TimeChoice />
 				</div>
 			}
@@ -79,8 +79,8 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 				label={`Instances of ${service}`}
 				class="compact"
 				rows={all}
-				keyOf={({ key }) => key}
-				nameOf={({ name }) => name}
+				rowKey={({ key }) => key}
+				rowName={({ name }) => name}
 				open={open}
 				details={({ entry, node }) =>
 					entry === undefined ? (
@@ -149,19 +149,19 @@ function InstanceState({ row }: { readonly row: InstanceRow }) {
 function initiallyOpen(rows: readonly InstanceRow[], opened: string): ReadonlySet<string> {
 	if (opened !== "") return new Set([opened]);
 	const unhealthy = rows.filter(({ state, entry }) => entry !== undefined && severity[state] <= severity.warning);
-	return new Set(unhealthy.slice(0, openedMax).map(({ key }) => key));
+	return new Set(unhealthy.slice(0, expandedMax).map(({ key }) => key));
 }
 
 function Details({ entry }: { readonly entry: BriefEntry }) {
 	const { Node: node, Service: service } = entry;
 	const checks = worstFirst(useFullChecks(node.Node, service.ID, entry.Checks));
-	const own = checks.filter(({ ServiceID: id }) => id !== "");
+	const instanceChecks = checks.filter(({ ServiceID: id }) => id !== "");
 	const failing = checks.filter(({ Status: status }) => status !== "passing");
 	const address = instanceAddress(entry);
 
 	return (
 		<div class="check">
-			<Outputs checks={failing.length > 0 ? failing : own} />
+			<Outputs checks={failing.length > 0 ? failing : instanceChecks} />
 			<div class="actions">
 				<p>
 					<code>{service.ID}</code> on <a href={linkTo("nodes", node.Node)}>{node.Node}</a> passes{" "}
@@ -174,7 +174,7 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 					Node={{ Name: node.Node, Meta: node.Meta }}
 				/>
 				<InstanceActions instance={entry}>
-					<JsonButton isSmall name={service.ID} value={{ ...service, Checks: own }} />
+					<JsonButton isSmall name={service.ID} value={{ ...service, Checks: instanceChecks }} />
 				</InstanceActions>
 			</div>
 		</div>

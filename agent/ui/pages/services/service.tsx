@@ -29,24 +29,24 @@ interface ServicePageProps {
 export function ServicePage({ name, instance }: ServicePageProps) {
 	const live = useInstances(name).value;
 	const { value: instances = [] } = live;
-	const hasLost = lostServers.value.some(({ services }) => services.includes(name));
+	const hasLostInstances = lostServers.value.some(({ services }) => services.includes(name));
 
 	// Remember the instances, so that their last state can be shown after all of them are deregistered. The spread comes
 	// last, so that `removedAt` keeps its first value.
-	const last = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
-	if (instances.length > 0 || hasLost) last.current = { instances };
-	else if (live.value !== undefined) last.current = { removedAt: new Date(), ...last.current };
-	const { instances: shown, removedAt } = last.current;
+	const lastSeen = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
+	if (instances.length > 0 || hasLostInstances) lastSeen.current = { instances };
+	else if (live.value !== undefined) lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
+	const { instances: shown, removedAt } = lastSeen.current;
 
 	const counts = countStates(instances.map(({ Checks: checks }) => stateOfInstance(checks)));
 	const badge =
 		instances.length > 0 ? (
 			<Badge
-				state={stateOfCounts(counts, hasLost)}
-				text={`${describeCounts(counts)}${hasLost ? ", others lost" : ""}`}
+				state={stateOfCounts(counts, hasLostInstances)}
+				text={`${describeCounts(counts)}${hasLostInstances ? ", others lost" : ""}`}
 			/>
 		) : (
-			hasLost && live.value !== undefined && <Badge state="critical" text="No instance" />
+			hasLostInstances && live.value !== undefined && <Badge state="critical" text="No instance" />
 		);
 
 	return (
@@ -60,7 +60,7 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 			</Title>
 			<Loaded live={live}>
 				{() =>
-					shown.length === 0 && !hasLost ? (
+					shown.length === 0 && !hasLostInstances ? (
 						<p class="empty">This service has no instances. They will appear here once registered.</p>
 					) : (
 						<>

@@ -27,7 +27,7 @@ interface Row extends ServiceState {
 export function ServicesPage() {
 	const live = liveServices.value;
 	const isFiltered = getParameter("filter") !== "";
-	const details = useServiceSearchTexts(isFiltered);
+	const searchTexts = useServiceSearchTexts(isFiltered);
 
 	// The routes are reversed so that the first route of each service wins in the map.
 	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
@@ -35,7 +35,7 @@ export function ServicesPage() {
 
 	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
-		const texts = isFiltered ? [[name, address, ...tags].join("\n").toLowerCase(), details?.get(name) ?? ""] : [];
+		const texts = isFiltered ? [[name, address, ...tags].join("\n").toLowerCase(), searchTexts?.get(name) ?? ""] : [];
 		return { name, state, health, reason, changedAt, summary, tags, address, texts };
 	});
 
@@ -72,7 +72,7 @@ function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly
 		<List
 			label="Services"
 			rows={rows}
-			keyOf={({ name }) => name}
+			rowKey={({ name }) => name}
 			actions={(selected) => (
 				<>
 					<SelectedServicesActions names={selected.map(({ name }) => name)} />

@@ -12,10 +12,10 @@ import type { State } from "../../health.ts";
 import { settings } from "../../settings.ts";
 import { Dev } from "./dev.tsx";
 
-const example = "disco-template -template web.ctmpl:web.conf";
+const exampleCommand = "disco-template -template web.ctmpl:web.conf";
 
 /** Maps the state of a file that a tool renders to a health state and a label. */
-const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
+const fileStates: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 	rendered: ["passing", "Up to date"],
 	waiting: ["warning", "Waiting"],
 	stale: ["warning", "Stale"],
@@ -35,7 +35,7 @@ export function ToolsPage() {
 					) : live.isPartial ? undefined : (
 						<p class="empty">
 							No tools are running. disco-template, disco-registrator and disco-env appear here when they use an agent
-							in this datacenter: <Command text={example} />
+							in this datacenter: <Command text={exampleCommand} />
 						</p>
 					)
 				}
@@ -46,7 +46,7 @@ export function ToolsPage() {
 }
 
 /** Maximum number of tools that start expanded. */
-const openedMax = 5;
+const expandedMax = 5;
 
 /** Lists the tools, those with a problem first. */
 function Tools({ tools }: { readonly tools: readonly Tool[] }) {
@@ -55,7 +55,7 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 		new Set(
 			rows
 				.filter(({ Files, Problems = [] }) => Files.length + Problems.length > 0)
-				.slice(0, openedMax)
+				.slice(0, expandedMax)
 				.map(toolKey),
 		),
 	);
@@ -64,8 +64,8 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 		<Table
 			label="Tools"
 			rows={rows}
-			keyOf={toolKey}
-			nameOf={(tool) => `${tool.Name} on ${tool.Host}`}
+			rowKey={toolKey}
+			rowName={(tool) => `${tool.Name} on ${tool.Host}`}
 			open={open}
 			details={(tool) => <ToolDetails tool={tool} />}
 			columns={[
@@ -119,7 +119,7 @@ function ToolDetails({ tool }: { readonly tool: Tool }) {
 			{files.length > 0 && (
 				<ul class="box entries" aria-label={`Files of ${name} on ${host}, process ${id}`}>
 					{files.map((file) => (
-						<File key={`${file.Name} ${file.Destination}`} file={file} />
+						<FileRow key={`${file.Name} ${file.Destination}`} file={file} />
 					))}
 				</ul>
 			)}
@@ -130,9 +130,9 @@ function ToolDetails({ tool }: { readonly tool: Tool }) {
 	);
 }
 
-function File({ file }: { readonly file: ToolFile }) {
+function FileRow({ file }: { readonly file: ToolFile }) {
 	const { Name: name, Destination: destination, ChangedAt: changedAt, Cause: cause, Diff: diff } = file;
-	const [state, text] = states[file.State];
+	const [state, text] = fileStates[file.State];
 	const sentences = [
 		file.Error,
 		...file.WaitsFor.map((missing) => `Waiting for ${missing}`),

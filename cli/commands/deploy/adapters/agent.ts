@@ -96,8 +96,8 @@ export class DirectAgent {
 		const report = await this.#client.consumers.traffic({ Services: services, ...(probe && { Probe: probe }) });
 		if (report.Silent.length === 0) return report;
 
-		const gone = (await this.#client.agent.members()).filter(({ Status }) => Status !== aliveStatus);
-		return { ...report, Silent: report.Silent.filter((node) => !gone.some(({ Name }) => Name === node)) };
+		const notAlive = (await this.#client.agent.members()).filter(({ Status }) => Status !== aliveStatus);
+		return { ...report, Silent: report.Silent.filter((node) => !notAlive.some(({ Name }) => Name === node)) };
 	}
 
 	/** Returns the last hour of traffic on the routes of these services. */
@@ -108,8 +108,8 @@ export class DirectAgent {
 	/** Returns the problems that the balancers report for the routes of these services. */
 	async routeProblems(services: readonly string[]): Promise<readonly string[]> {
 		const routes = (await this.#client.consumers.tools()).flatMap(({ Routes = [] }) => Routes);
-		const own = routes.filter(({ Service }) => services.includes(Service));
-		return [...new Set(own.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`)))];
+		const serviceRoutes = routes.filter(({ Service }) => services.includes(Service));
+		return [...new Set(serviceRoutes.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`)))];
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), and the progress that is stored in it. */

@@ -13,13 +13,13 @@ const localImageFlags = ["--no-build", "--pull=never"];
  * service's configuration hash, but omit it with `--no-deps`. We start containers with that option, so they would
  * always look outdated.
  */
-const versionForDependencies = "2.29.3";
+const dependsOnVersionMin = "2.29.3";
 
 /**
  * Matches a line of `--progress plain`, such as `Container shop-web-1  Recreate`. Compose 2.26 has no JSON progress
  * output.
  */
-const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
+const progressLinePattern = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
 
 /** The parts of such a line, for example the kind `Container`, the name `shop-web-1` and the action `Recreate`. */
 interface ProgressLine {
@@ -48,19 +48,19 @@ export class Compose {
 		const warnings = new Set<string>();
 
 		// The whole project is needed to find out which services are jobs, and which depend on the selected ones.
-		const readWhole = () =>
+		const readAllServices = () =>
 			this.#readConfig([]).catch((error: unknown) => {
 				warnings.add(`cannot determine which services depend on the selected ones: ${errorMessage(error)}`);
 				return undefined;
 			});
-		const [{ stdout, stderr }, whole] = await Promise.all([
+		const [{ stdout, stderr }, allServices] = await Promise.all([
 			this.#readConfig(selected),
-			selected.length === 0 ? undefined : readWhole(),
+			selected.length === 0 ? undefined : readAllServices(),
 		]);
 
 		for (const line of withoutLogFields(stderr).split("\n").filter(Boolean)) warnings.add(line);
-		const project = parseProject(stdout, whole?.stdout);
-		await this.#requireVersionFor(project);
+		const project = parseProject(stdout, allServices?.stdout);
+		await this.#requireSupportedVersion(project);
 		return { project, warnings: [...warnings] };
 	}
 
@@ -139,19 +139,19 @@ export class Compose {
 		const args = ["--dry-run", "--progress=plain", ...command];
 		const { stdout, stderr } = await this.#run(args).catch((error: unknown) => {
 			const lines = withoutLogFields(errorMessage(error)).split("\n");
-			const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
+			const reason = lines.filter((line) => !progressLinePattern.test(line)).join("\n");
 			throw deployError(`the Compose dry run failed: ${reason.trim() || lines.at(-1)}`);
 		});
 
 		return `${stdout}\n${stderr}`.split("\n").flatMap((line) => {
-			const [, kind, name = "", action = ""] = progressLine.exec(line) ?? [];
+			const [, kind, name = "", action = ""] = progressLinePattern.exec(line) ?? [];
 			return kind === undefined ? [] : [{ kind, name, action }];
 		});
 	}
 
 	/** Pulls or builds the images of these services, regardless of their `pull_policy`. */
-	async fetchImages(how: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
-		const command = how === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
+	async fetchImages(method: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
+		const command = method === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
 		await this.#run([...command, "--", ...services], signal).catch((error: unknown) => {
 			// Drop Compose's advice to build the image, because we do that ourselves.
 			const advice = /^.*must be built from source.*\n?(?: +docker compose build .*\n?)?/m;
@@ -188,15 +188,15 @@ export class Compose {
 		await this.#run(["--progress=quiet", ...up]);
 	}
 
-	async #requireVersionFor({ services }: Project): Promise<void> {
+	async #requireSupportedVersion({ services }: Project): Promise<void> {
 		const dependent = services.find(({ definition }) => Object.keys(definition.depends_on ?? {}).length > 0);
 		if (dependent === undefined) return;
 
 		const { stdout } = await this.#cli.run(["compose", "version", "--short"]);
 		const [version] = /\d+\.\d+\.\d+/.exec(stdout) ?? [];
-		if (version !== undefined && version.localeCompare(versionForDependencies, "en", { numeric: true }) < 0)
+		if (version !== undefined && version.localeCompare(dependsOnVersionMin, "en", { numeric: true }) < 0)
 			throw deployError(
-				`Compose ${version} would replace ${dependent.name} on every run, because that service has depends_on; install Compose ${versionForDependencies} or later, for example from Docker's docker-compose-plugin package`,
+				`Compose ${version} would replace ${dependent.name} on every run, because that service has depends_on; install Compose ${dependsOnVersionMin} or later, for example from Docker's docker-compose-plugin package`,
 			);
 	}
 }

@@ -15,15 +15,15 @@ const notInstalled = "docker is not on the PATH";
  */
 export class DockerCli {
 	readonly #env: CommandIo["env"];
-	readonly #lost = new AbortController();
+	readonly #hostLost = new AbortController();
 
 	constructor(host: string | undefined, env: CommandIo["env"]) {
 		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
 	}
 
 	/** A signal that is aborted when the host stops responding. */
-	get lost(): AbortSignal {
-		return this.#lost.signal;
+	get hostLost(): AbortSignal {
+		return this.#hostLost.signal;
 	}
 
 	/**
@@ -35,7 +35,7 @@ export class DockerCli {
 		signal?: AbortSignal,
 		input?: string,
 	): Promise<{ stdout: string; stderr: string }> {
-		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
+		const cancelSignal = AbortSignal.any([this.#hostLost.signal, ...(signal ? [signal] : [])]);
 		const child = execa("docker", args, {
 			// Disable buildx's default attestation, because it contains the build time and would give an unchanged image a
 			// new ID.
@@ -50,9 +50,9 @@ export class DockerCli {
 		// If the host is lost, kill the whole process group. Otherwise, Compose would wait for its dead SSH connection and
 		// keep its output streams open, so this call would not return.
 		const killGroup = () => child.pid !== undefined && signalGroup(child.pid, "SIGKILL");
-		this.#lost.signal.addEventListener("abort", killGroup);
+		this.#hostLost.signal.addEventListener("abort", killGroup);
 		const result = await child;
-		this.#lost.signal.removeEventListener("abort", killGroup);
+		this.#hostLost.signal.removeEventListener("abort", killGroup);
 
 		cancelSignal.throwIfAborted();
 		if (!result.failed) return result;
@@ -64,7 +64,7 @@ export class DockerCli {
 
 	/** Aborts all running commands. They have no timeout, so they would otherwise wait for the host forever. */
 	markHostLost(): void {
-		this.#lost.abort(deployError("the host is not responding"));
+		this.#hostLost.abort(deployError("the host is not responding"));
 	}
 
 	/** Starts a command that runs until its input is closed. When it exits, `onEnd` is called with the reason. */

@@ -12,16 +12,16 @@ const logLinesMax = 30;
 export class Engine {
 	readonly #name: string;
 	readonly #connections: Agent;
-	readonly #lost: AbortSignal;
+	readonly #hostLost: AbortSignal;
 
 	/**
 	 * `name` identifies the host in error messages. Once `hostLost` is aborted, all calls fail immediately, so that the
 	 * rollback of other hosts does not wait for this one.
 	 */
-	constructor(connections: Agent, name: string, lost = new AbortController().signal) {
+	constructor(connections: Agent, name: string, hostLost = new AbortController().signal) {
 		this.#name = name;
 		this.#connections = connections;
-		this.#lost = lost;
+		this.#hostLost = hostLost;
 	}
 
 	/** Returns the containers that have all these labels, including stopped ones, sorted by name. */
@@ -156,11 +156,11 @@ export class Engine {
 		const isArchive = body instanceof Uint8Array;
 		const headers = { "Content-Type": isArchive ? "application/x-tar" : "application/json" };
 		const timeout = AbortSignal.timeout(timeoutMs);
-		const signal = AbortSignal.any([timeout, this.#lost]);
+		const signal = AbortSignal.any([timeout, this.#hostLost]);
 		const throwUnreachable = (error: unknown) => {
 			const reason = timeout.aborted
 				? `no response within ${timeoutMs / 1_000} s`
-				: errorMessage(this.#lost.reason ?? error);
+				: errorMessage(this.#hostLost.reason ?? error);
 			throw deployError(`cannot reach ${this.#name}: ${reason}`);
 		};
 

@@ -76,7 +76,7 @@ async function connect(
 ) {
 	const name = address ?? (env["DOCKER_HOST"] || "Docker");
 	const cli = new DockerCli(address, env);
-	const engine = new Engine(new EngineConnections(cli), name, cli.lost);
+	const engine = new Engine(new EngineConnections(cli), name, cli.hostLost);
 	opened.push(engine);
 
 	const disco = await findDisco(engine, context);

@@ -22,7 +22,7 @@ const stalledMs = 3_000;
  * Waits until Compose has stopped making progress, and then starts the containers that `planRescue` selects. Repeats
  * this until the recreation is complete or the time is up.
  */
-export async function rescue(recreation: Recreation, engine: Engine, clock: Clock): Promise<void> {
+export async function rescueService(recreation: Recreation, engine: Engine, clock: Clock): Promise<void> {
 	let lastSnapshot = "";
 	let lastChangeAtMs = clock.monotonicMs();
 

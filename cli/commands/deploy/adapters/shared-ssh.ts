@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { errorCode } from "../../../../lib/errors.ts";
 import type { CommandIo } from "../../../command.ts";
-import { sshWrapper } from "./ssh-wrapper.ts";
+import { renderSshWrapper } from "./ssh-wrapper.ts";
 
 /**
  * Makes all `docker` commands for one host share a single SSH connection. A script named `ssh` (see ssh-wrapper.ts) is
@@ -17,7 +17,7 @@ type Environment = CommandIo["env"];
  * Matches a temporary directory that is suitable for the control socket. It must be short, because a socket path can be
  * at most 103 bytes long on macOS, and simple, because ssh treats spaces and `%` specially.
  */
-const usableParent = /^\/[\w./-]{1,27}$/;
+const usableTempDirPattern = /^\/[\w./-]{1,27}$/;
 const unwritableCodes = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
 const stopTimeoutMs = 1_000;
 
@@ -26,7 +26,7 @@ const stopTimeoutMs = 1_000;
  * killed with `kill -9`. It removes the wrapper first, and then pauses so that an ssh that has just started can still
  * bind its socket.
  */
-const janitorScript = 'read -r _; [ -d "$1" ] || exit 0; rm -f "$1/ssh"; sleep 2; rm -rf "$1"';
+const cleanupScript = 'read -r _; [ -d "$1" ] || exit 0; rm -f "$1/ssh"; sleep 2; rm -rf "$1"';
 
 /**
  * The wrapper's directory for each value of DOCKER_HOST, or undefined if it could not be created. Hosts do not share a
@@ -57,7 +57,7 @@ export function withSharedSsh(env: Environment): Environment {
 function createDirectory(env: Environment, path: string): string | undefined {
 	let directory: string;
 	try {
-		directory = mkdtempSync(join(usableParent.test(tmpdir()) ? tmpdir() : "/tmp", "disco-ssh-"));
+		directory = mkdtempSync(join(usableTempDirPattern.test(tmpdir()) ? tmpdir() : "/tmp", "disco-ssh-"));
 	} catch (error) {
 		if (unwritableCodes.includes(errorCode(error) ?? "")) return undefined;
 		throw error;
@@ -66,13 +66,13 @@ function createDirectory(env: Environment, path: string): string | undefined {
 	const isFirstDirectory = ![...directories.values()].some(Boolean);
 	if (isFirstDirectory) process.once("exit", () => removeDirectories(env));
 
-	spawn("/bin/sh", ["-c", janitorScript, "disco-ssh-janitor", directory], {
+	spawn("/bin/sh", ["-c", cleanupScript, "disco-ssh-janitor", directory], {
 		env: { PATH: path },
 		stdio: ["pipe", "ignore", "ignore"],
 		detached: true,
 	}).unref();
 
-	writeFileSync(join(directory, "ssh"), sshWrapper(directory, path), { mode: 0o700 });
+	writeFileSync(join(directory, "ssh"), renderSshWrapper(directory, path), { mode: 0o700 });
 	return directory;
 }
 

@@ -24,10 +24,10 @@ const sharingOptions = "-o ControlMaster=auto -o ControlPersist=5 -o ServerAlive
  * that process has exited, the waiting processes race to create `slot.N.ID` exclusively (`set -C`), and the winner
  * takes the slot. Zombies count as exited, because CI containers often have no init process to reap them.
  */
-export function sshWrapper(directory: string, path: string): string {
+export function renderSshWrapper(directory: string, path: string): string {
 	return `#!/bin/sh
-PATH=${quote(path)}
-directory=${quote(directory)}
+PATH=${quoteForShell(path)}
+directory=${quoteForShell(directory)}
 
 # Other uses of ssh, such as git's, run unchanged. So does a connection that the user's own configuration already shares.
 case "$*" in *dial-stdio*) ;; *) exec ssh "$@" ;; esac
@@ -61,6 +61,6 @@ exec ssh ${sharingOptions} -o "ControlPath=$directory/%C" "$@"
 `;
 }
 
-function quote(text: string): string {
+function quoteForShell(text: string): string {
 	return `'${text.replaceAll("'", "'\\''")}'`;
 }

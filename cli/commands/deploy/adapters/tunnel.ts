@@ -19,12 +19,12 @@ import { type DeployAgent, DirectAgent } from "./agent.ts";
 import type { DockerCli } from "./docker-cli.ts";
 import { Engine } from "./engine.ts";
 import { Maintenance } from "./maintenance.ts";
-import { rescue } from "./rescue.ts";
+import { rescueService } from "./rescue.ts";
 
 /** The version of the tunnel's protocol. Increase it whenever the command needs something new from `Tunnel`. */
-const protocol = 3;
+const protocolVersion = 3;
 /** The oldest version that `serveTunnel` accepts. It is the one that disco 0.5.0 uses. */
-const oldestProtocol = 2;
+const protocolVersionMin = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
 const heartbeatMs = 2_000;
 const silenceMs = 30_000;
@@ -44,13 +44,13 @@ type Reply = Readonly<{ id: number; result?: unknown; error?: string }>;
 
 /** Starts `disco deploy -serve` in disco's container, and returns an agent that forwards each call to it. */
 export function openTunnel(cli: DockerCli, container: string, hostName: string): Tunnel {
-	const waiting = new Map<number, (reply: Reply) => void>();
+	const pendingCalls = new Map<number, (reply: Reply) => void>();
 	let lastId = 0;
 	let failure: string | undefined;
 
-	const child = cli.open(["exec", "--interactive", container, "disco", "deploy", `-serve=${protocol}`], end);
+	const child = cli.open(["exec", "--interactive", container, "disco", "deploy", `-serve=${protocolVersion}`], end);
 	const heartbeat = setInterval(() => child.stdin.write("\n"), heartbeatMs);
-	const silence = setTimeout(() => {
+	const silenceTimer = setTimeout(() => {
 		end("not responding");
 		cli.markHostLost();
 	}, silenceMs);
@@ -61,51 +61,51 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 			? "this version does not support disco deploy; upgrade its container"
 			: reason;
 		clearInterval(heartbeat);
-		clearTimeout(silence);
+		clearTimeout(silenceTimer);
 		if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGKILL");
-		for (const [id, settle] of waiting) settle({ id, error: failure });
+		for (const [id, settle] of pendingCalls) settle({ id, error: failure });
 	}
 
 	createInterface(child.stdout).on("line", (line) => {
-		silence.refresh();
+		silenceTimer.refresh();
 		if (line === "") return;
 
 		// Docker prints some of its own errors to standard output.
 		if (!/^\{"id":.*\}$/s.test(line)) return end(line);
 
 		const reply = JSON.parse(line) as Reply;
-		waiting.get(reply.id)?.(reply);
+		pendingCalls.get(reply.id)?.(reply);
 	});
 
-	const remote = <Method extends keyof Tunnel>(method: Method) =>
+	const remoteMethod = <Method extends keyof Tunnel>(method: Method) =>
 		(async (...args: readonly unknown[]) => {
 			const id = ++lastId;
 			const { result, error } = await new Promise<Reply>((resolve) => {
 				if (failure !== undefined) return resolve({ id, error: failure });
-				waiting.set(id, resolve);
+				pendingCalls.set(id, resolve);
 				child.stdin.write(`${JSON.stringify({ id, method, args })}\n`);
 			});
 
-			waiting.delete(id);
+			pendingCalls.delete(id);
 			if (error !== undefined) throw deployError(`disco on ${hostName}: ${error}`);
 			return result;
 		}) as Tunnel[Method];
 
 	return {
-		identify: remote("identify"),
-		instances: remote("instances"),
-		setMaintenance: remote("setMaintenance"),
-		traffic: remote("traffic"),
-		recentTraffic: remote("recentTraffic"),
-		routeProblems: remote("routeProblems"),
-		readLock: remote("readLock"),
-		writeLock: remote("writeLock"),
-		writeResult: remote("writeResult"),
-		readReleases: remote("readReleases"),
-		writeReleases: remote("writeReleases"),
-		guard: remote("guard"),
+		identify: remoteMethod("identify"),
+		instances: remoteMethod("instances"),
+		setMaintenance: remoteMethod("setMaintenance"),
+		traffic: remoteMethod("traffic"),
+		recentTraffic: remoteMethod("recentTraffic"),
+		routeProblems: remoteMethod("routeProblems"),
+		readLock: remoteMethod("readLock"),
+		writeLock: remoteMethod("writeLock"),
+		writeResult: remoteMethod("writeResult"),
+		readReleases: remoteMethod("readReleases"),
+		writeReleases: remoteMethod("writeReleases"),
+		guard: remoteMethod("guard"),
 		async close() {
-			if (failure === undefined) await remote("close")().finally(() => end("the connection was closed"));
+			if (failure === undefined) await remoteMethod("close")().finally(() => end("the connection was closed"));
 		},
 	};
 }
@@ -115,7 +115,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
  * project's lock, and starts any service that was left stopped.
  */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
-	if (version < oldestProtocol || version > protocol)
+	if (version < protocolVersionMin || version > protocolVersion)
 		throw deployError("the CLI and the container must run the same version of disco");
 
 	const [client, maintenanceClient] = [toolClient("balancer", io), toolClient("registrator", io)];
@@ -123,15 +123,15 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 
 	const lines = createInterface(process.stdin);
 	const heartbeat = setInterval(() => io.stdout("\n"), heartbeatMs);
-	let silence = setTimeout(() => lines.close(), silenceMs);
-	lines.on("line", () => silence.refresh());
+	let silenceTimer = setTimeout(() => lines.close(), silenceMs);
+	lines.on("line", () => silenceTimer.refresh());
 
-	let unfinished: Recreation | null = null;
+	let activeRecreation: Recreation | null = null;
 	const agent: Tunnel = Object.assign(new DirectAgent(client, maintenance), {
 		async guard(recreation: Recreation | null) {
-			unfinished = recreation;
-			clearTimeout(silence);
-			silence = setTimeout(() => lines.close(), recreation === null ? silenceMs : guardedSilenceMs);
+			activeRecreation = recreation;
+			clearTimeout(silenceTimer);
+			silenceTimer = setTimeout(() => lines.close(), recreation === null ? silenceMs : guardedSilenceMs);
 		},
 	});
 
@@ -148,12 +148,12 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 		}
 	} finally {
 		clearInterval(heartbeat);
-		clearTimeout(silence);
+		clearTimeout(silenceTimer);
 		process.stdin.destroy();
 
 		// `agent.close` releases the lock, so it comes after the rescue. The next deployment thus waits until the rescue is
 		// done.
-		const cleanups = [maintenance.close(), rescueLocally(unfinished, io)];
+		const cleanups = [maintenance.close(), rescueLocally(activeRecreation, io)];
 		await Promise.allSettled(cleanups);
 		await agent.close();
 		client.close();
@@ -172,7 +172,7 @@ async function rescueLocally(recreation: Recreation | null, { env }: CommandIo):
 	if (address.kind !== "socket") return;
 
 	const connections = Object.assign(new Agent(), { createConnection: () => connect(address.path) });
-	await rescue(recreation, new Engine(connections, address.text), nodeClock);
+	await rescueService(recreation, new Engine(connections, address.text), nodeClock);
 }
 
 /**

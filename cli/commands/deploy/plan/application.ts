@@ -18,7 +18,7 @@ interface ObservedState {
  * This matters for services that store data. An application is rolled back to an older image automatically, but a
  * database is not, because it cannot read files that a newer version has written.
  */
-export function findApplication(
+export function findApplicationServices(
 	project: Project,
 	{ containers, instances, proxies, images }: ObservedState,
 ): ReadonlySet<string> {

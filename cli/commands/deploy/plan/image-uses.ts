@@ -40,7 +40,7 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 	return services.flatMap((service) => {
 		const { pull_policy: policy = "missing", volumes = [] } = service.definition;
 
-		const use = (kind: ImageUse["kind"], image: string, policy: string): ImageUse => {
+		const createUse = (kind: ImageUse["kind"], image: string, policy: string): ImageUse => {
 			const builder = [service, ...builders].find((each) => buildsImage(each, image));
 			return {
 				image,
@@ -58,10 +58,10 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 		const volumeImages = volumes.filter(({ type }) => type === "image").map(({ source = "" }) => resolveSource(source));
 
 		return [
-			use("service", service.image, policy),
+			createUse("service", service.image, policy),
 			// A service's `pull_policy: build` does not apply to the images of its hooks.
-			...hookImages(service).map((image) => use("hook", image, policy === "build" ? "missing" : policy)),
-			...volumeImages.map((image) => use("volume", image, "missing")),
+			...hookImages(service).map((image) => createUse("hook", image, policy === "build" ? "missing" : policy)),
+			...volumeImages.map((image) => createUse("volume", image, "missing")),
 		];
 	});
 }
@@ -87,18 +87,18 @@ export function matchesPlatform(image: Image, platform: string | undefined): boo
 		.replace(/^(?:linux|windows)\/?/, "")
 		.split("/");
 
-	const differs = (wanted?: string, actual?: string) => Boolean(wanted && actual && wanted !== actual);
+	const differs = (expected?: string, actual?: string) => Boolean(expected && actual && expected !== actual);
 	return !differs(architectureAliases[architecture ?? ""] ?? architecture, Architecture) && !differs(variant, Variant);
 }
 
 function buildsImage(service: Service, image: string): boolean {
 	const { build } = imageFields(service);
 	return (
-		build !== undefined && [service.image, ...(build.tags ?? [])].some((tag) => shortName(tag) === shortName(image))
+		build !== undefined && [service.image, ...(build.tags ?? [])].some((tag) => normalizeImageName(tag) === normalizeImageName(image))
 	);
 }
 
-function shortName(image: string): string {
+function normalizeImageName(image: string): string {
 	return image.replace(/^docker\.io\/(?:library\/)?/, "").replace(/:latest$/, "");
 }
 

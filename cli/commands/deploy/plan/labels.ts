@@ -3,16 +3,16 @@ import type { Versions } from "./mounts.ts";
 
 type Labels = readonly (readonly [name: string, value: string])[];
 
-export const routeLabel = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
+export const routeLabelPattern = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
 /** Matches the route labels of nginx-proxy and caddy-docker-proxy, which disco also understands. */
-const foreignRouteLabel = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
-const traefikRule = /^traefik\.\w+\.routers\..+\.rule$/i;
+const foreignRouteLabelPattern = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
+const traefikRuleLabelPattern = /^traefik\.\w+\.routers\..+\.rule$/i;
 
 /**
  * Returns the new version's non-empty environment variables and labels as one list, because the registrator treats both
  * as labels.
  */
-export function newLabels({ service: { definition }, image }: Versions): Labels {
+export function listNewVersionLabels({ service: { definition }, image }: Versions): Labels {
 	const all = {
 		...parseContainerEnv(image?.Config),
 		...definition.environment,
@@ -23,21 +23,21 @@ export function newLabels({ service: { definition }, image }: Versions): Labels 
 }
 
 export function declaresRoute(versions: Versions): boolean {
-	return newLabels(versions).some(([name]) => routeLabel.test(name));
+	return listNewVersionLabels(versions).some(([name]) => routeLabelPattern.test(name));
 }
 
 /** Returns whether the new version claims one of this container's route addresses. */
 export function claimsSameRoute(versions: Versions, { Config }: Container): boolean {
-	const wanted = listRouteAddresses(newLabels(versions));
-	const present = listRouteAddresses(Object.entries({ ...parseContainerEnv(Config), ...Config.Labels }));
-	return present.some((address) => wanted.includes(address));
+	const newAddresses = listRouteAddresses(listNewVersionLabels(versions));
+	const currentAddresses = listRouteAddresses(Object.entries({ ...parseContainerEnv(Config), ...Config.Labels }));
+	return currentAddresses.some((address) => newAddresses.includes(address));
 }
 
 /** Returns the addresses in route labels, normalized for comparison. A Traefik rule counts as one address. */
 function listRouteAddresses(labels: Labels): readonly string[] {
 	return labels.flatMap(([name, value]) => {
-		if (traefikRule.test(name)) return value;
-		if (!routeLabel.test(name) && !foreignRouteLabel.test(name)) return [];
+		if (traefikRuleLabelPattern.test(name)) return value;
+		if (!routeLabelPattern.test(name) && !foreignRouteLabelPattern.test(name)) return [];
 
 		const addresses = value.toLowerCase().split(/[\s,]+/);
 		return addresses.map((address) => address.replace(/^https?:\/\/|\/$/g, "")).filter(Boolean);

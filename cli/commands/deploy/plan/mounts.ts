@@ -26,14 +26,14 @@ export function writablePaths(versions: Versions): readonly string[] {
 	const { volumes = [], volumes_from = [] } = versions.service.definition;
 	const declared = volumes.filter(({ type, read_only }) => !read_only && type !== "tmpfs" && type !== "image");
 	const mounted = versions.containers.flatMap(({ Mounts }) => Mounts).filter(isWritable);
-	const lenders = volumes_from.filter((source) => !source.endsWith(":ro"));
+	const writableVolumesFrom = volumes_from.filter((source) => !source.endsWith(":ro"));
 
 	const paths = [
 		...declared.map(({ target }) => normalizePath(target)),
 		...mounted.map(({ Destination }) => Destination),
 		...anonymousVolumes(versions),
 	];
-	return [...new Set(paths), ...lenders.map((lender) => `the volumes of ${lender}`)];
+	return [...new Set(paths), ...writableVolumesFrom.map((source) => `the volumes of ${source}`)];
 }
 
 /**
@@ -44,8 +44,8 @@ export function anonymousVolumes({ service, image }: Versions): readonly string[
 	const { volumes = [], tmpfs = [] } = service.definition;
 	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
 
-	const covered = [...volumes.map(({ target }) => target), ...tmpfs].map(normalizePath);
-	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !covered.includes(normalizePath(path)));
+	const mountedPaths = [...volumes.map(({ target }) => target), ...tmpfs].map(normalizePath);
+	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !mountedPaths.includes(normalizePath(path)));
 	return [...declared, ...fromImage].map(normalizePath);
 }
 
@@ -53,13 +53,13 @@ export function anonymousVolumes({ service, image }: Versions): readonly string[
  * Returns whether two running containers of the same image already write to the mount at this path. If so, the
  * application evidently tolerates concurrent writers.
  */
-export function isSharedAlready(path: string, { containers }: Versions, peers: readonly Container[]): boolean {
-	return containers.filter(isRunning).some((own) => {
-		const mount = own.Mounts.find(({ Destination }) => Destination === path);
+export function hasConcurrentWriters(path: string, { containers }: Versions, peers: readonly Container[]): boolean {
+	return containers.filter(isRunning).some((container) => {
+		const mount = container.Mounts.find(({ Destination }) => Destination === path);
 		const writesThere = ({ Mounts }: Container) =>
 			mount !== undefined && Mounts.some((other) => isWritable(other) && mountSource(other) === mountSource(mount));
 
-		return peers.some((peer) => peer.Id !== own.Id && peer.Image === own.Image && isRunning(peer) && writesThere(peer));
+		return peers.some((peer) => peer.Id !== container.Id && peer.Image === container.Image && isRunning(peer) && writesThere(peer));
 	});
 }
 
@@ -99,7 +99,7 @@ export function changedMounts(versions: Versions): readonly string[] {
 
 	const declared = (service.definition.volumes ?? []).filter(({ type }) => type === "bind" || type === "volume");
 
-	const differing = declared.filter(({ target, source, read_only = false }) => {
+	const addedOrChanged = declared.filter(({ target, source, read_only = false }) => {
 		const mount = before.Mounts.find(({ Destination }) => Destination === normalizePath(target));
 		if (mount === undefined) return true;
 
@@ -109,18 +109,18 @@ export function changedMounts(versions: Versions): readonly string[] {
 		return hasOtherAccess || hasOtherSource;
 	});
 
-	const kept = [
+	const newPaths = [
 		...(service.definition.volumes ?? []).map(({ target }) => normalizePath(target)),
 		...anonymousVolumes(versions),
 	];
 
 	// With `volumes_from`, we do not know all mounts of the new version, so none is reported as removed.
-	const isBorrowed = service.definition.volumes_from !== undefined;
+	const usesVolumesFrom = service.definition.volumes_from !== undefined;
 	const dropped = before.Mounts.filter(
-		(mount) => isWritable(mount) && !isBorrowed && !kept.includes(mount.Destination),
+		(mount) => isWritable(mount) && !usesVolumesFrom && !newPaths.includes(mount.Destination),
 	);
 
-	return [...differing.map(({ target }) => target), ...dropped.map(({ Destination }) => `${Destination} (removed)`)];
+	return [...addedOrChanged.map(({ target }) => target), ...dropped.map(({ Destination }) => `${Destination} (removed)`)];
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Container } from "./container.ts";
-import { newLabels, routeLabel } from "./labels.ts";
-import { anonymousVolumes, isSharedAlready, type Versions, writablePaths } from "./mounts.ts";
+import { listNewVersionLabels, routeLabelPattern } from "./labels.ts";
+import { anonymousVolumes, hasConcurrentWriters, type Versions, writablePaths } from "./mounts.ts";
 
 /**
  * Returns why the two versions must not run at the same time, or undefined if they may. `peers` are the containers on
@@ -17,7 +17,7 @@ export function overlapObstacle(
 	if (order === "stop-first") return "its update_config requires it";
 
 	const advice = "(order: start-first overrides this)";
-	const path = writablePaths(versions).find((each) => !isSharedAlready(each, versions, peers));
+	const path = writablePaths(versions).find((each) => !hasConcurrentWriters(each, versions, peers));
 	if (path !== undefined) return `it can write to ${path} ${advice}`;
 
 	// Only the balancer can keep a new container in standby. A service without a route, such as a worker, would be active
@@ -38,20 +38,20 @@ function findConflict(versions: Versions): string | undefined {
 	// Docker picks a free host port if `published` is empty or 0.
 	if (ports?.some(({ published = "" }) => !/^0?$/.test(published))) return "it publishes a fixed port";
 
-	const hasAddress = Object.values(networks ?? {}).some(
+	const hasFixedAddress = Object.values(networks ?? {}).some(
 		(network) => network?.ipv4_address ?? network?.ipv6_address ?? network?.mac_address,
 	);
-	if (hasAddress || mac_address !== undefined) return "it has a fixed address";
+	if (hasFixedAddress || mac_address !== undefined) return "it has a fixed address";
 
 	const [volume] = anonymousVolumes(versions);
 	if (volume !== undefined) return `an additional container would not get its anonymous volume ${volume}`;
 	if (pre_start !== undefined) return "Compose skips pre_start while a replica is running";
 
-	const labels = newLabels(versions);
+	const labels = listNewVersionLabels(versions);
 	if (labels.some(([name]) => /^SERVICE_(?:\d+_)?ID$/i.test(name))) return "it has a fixed SERVICE_ID";
 
 	// An internal TCP name, such as `tcp://db`, points to one instance at a time unless load balancing is enabled for it.
-	const hasTcpName = labels.some(([name, value]) => routeLabel.test(name) && /tcp:\/\/[^:]/i.test(value));
+	const hasTcpName = labels.some(([name, value]) => routeLabelPattern.test(name) && /tcp:\/\/[^:]/i.test(value));
 	const isBalanced = labels.some(
 		([name, value]) => /^SERVICE_.*_BALANCE$/i.test(name) && /^(?:true|1|on|yes)$/i.test(value),
 	);

@@ -1,5 +1,5 @@
 import type { DeploymentProgress } from "../../../../lib/catalog/deployments.ts";
-import { findApplication } from "./application.ts";
+import { findApplicationServices } from "./application.ts";
 import { type Changes, findChanges } from "./changes.ts";
 import {
 	type Container,
@@ -15,7 +15,7 @@ import { claimsSameRoute, declaresRoute } from "./labels.ts";
 import { findMovedData, writablePaths } from "./mounts.ts";
 import { overlapObstacle } from "./overlap.ts";
 import type { Project, Service } from "./project.ts";
-import { assignOrphans, findRivalWriter } from "./renames.ts";
+import { assignOrphans, findWriteConflict } from "./renames.ts";
 
 /** The state of the project on one host. */
 export interface HostState {
@@ -81,12 +81,12 @@ export interface Update {
 	 * Set if this is a new service that would write to the same data as an orphan that keeps running. Describes that
 	 * data.
 	 */
-	readonly rivalWriter: string | undefined;
+	readonly writeConflict: string | undefined;
 }
 
 /** Returns an update for each selected service, in the project's order. Has no side effects. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
-	const application = findApplication(project, host);
+	const application = findApplicationServices(project, host);
 
 	const containersOf = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
 
@@ -97,7 +97,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 		.filter((service) => isNew(service) && !service.isJob && service.replicas > 0)
 		.map((service) => ({ service, image: host.images.get(service.image), containers: containersOf(service) }));
 	const successors = assignOrphans(added, host.orphans, host.removesOrphans);
-	const remaining = host.orphans.filter((orphan) => !successors.has(orphan));
+	const unclaimedOrphans = host.orphans.filter((orphan) => !successors.has(orphan));
 
 	const updates: Update[] = [];
 	for (const service of project.services) {
@@ -110,15 +110,15 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 			isApplication: application.has(service.name),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
-		updates.push({ ...update, rivalWriter: versions && findRivalWriter(versions, remaining) });
+		updates.push({ ...update, writeConflict: versions && findWriteConflict(versions, unclaimedOrphans) });
 	}
 
 	// A job also runs if any service that depends on it changes, directly or through other jobs.
-	const isDue = ({ service, action }: Update): boolean => {
+	const mustRun = ({ service, action }: Update): boolean => {
 		const dependents = updates.filter((other) => other.service.definition.depends_on?.[service.name] !== undefined);
-		return action !== "none" || (service.isJob && dependents.some(isDue));
+		return action !== "none" || (service.isJob && dependents.some(mustRun));
 	};
-	return updates.map((update) => (update.service.isJob && isDue(update) ? { ...update, action: "job" } : update));
+	return updates.map((update) => (update.service.isJob && mustRun(update) ? { ...update, action: "job" } : update));
 }
 
 export function isReplacement(action: Update["action"]): boolean {
@@ -155,15 +155,15 @@ function planService(
 	project: Project,
 	host: HostState,
 	{ mustRestart, isApplication, renamed }: ServiceTraits,
-): Omit<Update, "rivalWriter"> {
+): Omit<Update, "writeConflict"> {
 	const key = `${service.name}@${host.node}`;
 	const image = host.images.get(service.image);
-	const recorded = host.pending[key];
+	const pendingIds = host.pending[key];
 
-	const own = host.containers.filter((container) => serviceName(container) === service.name);
-	const containers = [...renamed, ...own];
+	const serviceContainers = host.containers.filter((container) => serviceName(container) === service.name);
+	const containers = [...renamed, ...serviceContainers];
 
-	const outdated = [...renamed, ...own.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
+	const outdated = [...renamed, ...serviceContainers.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
 	const current = containers.filter((container) => !outdated.includes(container));
 	// When scaling down, keep running containers in preference to stopped ones.
 	const surplus = current.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a))).slice(service.replicas);
@@ -172,7 +172,7 @@ function planService(
 	const instances = instancesOf(containers, host.instances);
 	const hadRoute = instances.some((each) => each.hasRoute);
 	// The new version must keep the service's routes. It need not keep an orphan's routes, unless it claims one of them.
-	const routeOwners = [...own, ...renamed.filter((orphan) => claimsSameRoute(versions, orphan))];
+	const routeOwners = [...serviceContainers, ...renamed.filter((orphan) => claimsSameRoute(versions, orphan))];
 	const hasRoute = instancesOf(routeOwners, instances).some((each) => each.hasRoute) || declaresRoute(versions);
 
 	const isJob = (container: Container) =>
@@ -182,11 +182,11 @@ function planService(
 
 	const isComplete =
 		containers.length === service.replicas && containers.every(service.isJob ? hasCompleted : isRunning);
-	let action: Update["action"] = isComplete && recorded === undefined ? "none" : "start";
+	let action: Update["action"] = isComplete && pendingIds === undefined ? "none" : "start";
 	if (outdated.length > 0 && service.replicas > 0) action = obstacle === undefined ? "start-first" : "stop-first";
 
 	// After an unfinished run, only the containers that it recorded belong to the previous version.
-	const survivors = containers.filter((container) => recorded?.includes(shortId(container)) ?? true);
+	const recordedContainers = containers.filter((container) => pendingIds?.includes(shortId(container)) ?? true);
 	const hasNewImage = outdated.some(({ Image }) => Image !== image?.Id);
 	const [dataPath] = writablePaths(versions);
 	const replaced = { ...versions, containers: outdated };
@@ -200,8 +200,8 @@ function planService(
 		containers,
 		obsolete: [...outdated, ...surplus],
 		// If none of the recorded containers is running, a rollback must keep the ones that are serving now.
-		previous: survivors.some(isRunning) ? survivors : containers,
-		isResumed: recorded !== undefined,
+		previous: recordedContainers.some(isRunning) ? recordedContainers : containers,
+		isResumed: pendingIds !== undefined,
 		hasNewImage,
 		changes: findChanges(replaced),
 		hadRoute,

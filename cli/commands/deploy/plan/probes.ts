@@ -5,7 +5,7 @@ import type { Reading } from "./readings.ts";
  * Orders the states of a probe, which is a test request from a balancer to an instance, from worst to best. `responds`
  * means that the response, such as a 404, does not show whether the instance works.
  */
-const ranks = { pending: -1, fails: 0, responds: 1, works: 2 };
+const stateRanks = { pending: -1, fails: 0, responds: 1, works: 2 };
 /** An application or its proxy returns these statuses while it is not ready yet. */
 const startingStatuses = [502, 503, 504];
 const badRequest = 400;
@@ -24,7 +24,7 @@ export interface ProbeObstacle {
 
 export function bestProbe(probes: readonly (InstanceProbe | undefined)[]): InstanceProbe | undefined {
 	const finished = probes.filter((probe) => probe !== undefined).filter(({ State }) => State !== "pending");
-	return finished.toSorted((a, b) => ranks[b.State] - ranks[a.State])[0];
+	return finished.toSorted((a, b) => stateRanks[b.State] - stateRanks[a.State])[0];
 }
 
 /**
@@ -53,7 +53,7 @@ export function findProbeObstacle(
 
 	// A 400 ranks the same as a 404. But while a 404 is normal for an API without a front page, a new 400 means that the
 	// instance rejects the request itself, for example because of its Host header.
-	const isWorse = ranks[State] < ranks[before.State] || (Status === badRequest && before.Status !== badRequest);
+	const isWorse = stateRanks[State] < stateRanks[before.State] || (Status === badRequest && before.Status !== badRequest);
 	if (!isWorse) return undefined;
 	return { kind: startingStatuses.includes(Status ?? 0) ? "starting" : "worse", text };
 }

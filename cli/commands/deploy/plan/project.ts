@@ -84,19 +84,19 @@ interface Config {
  * Parses the output of `docker compose config --format json`. `json` describes the selected services, and
  * `allServicesJson` the entire project.
  */
-export function parseProject(json: string, wholeJson = "{}"): Project {
+export function parseProject(json: string, allServicesJson = "{}"): Project {
 	// Compose escapes each dollar sign in its output by doubling it.
-	const [selected, whole] = [json, wholeJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
-	const services = { ...whole.services, ...selected.services };
-	const config = { name: selected.name, services, volumes: { ...whole.volumes, ...selected.volumes } };
+	const [selected, entire] = [json, allServicesJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
+	const services = { ...entire.services, ...selected.services };
+	const config = { name: selected.name, services, volumes: { ...entire.volumes, ...selected.volumes } };
 
 	const definitions = new Map(Object.entries(services));
 	const names = Object.keys(selected.services ?? {});
 	if (names.length === 0) throw deployError("the Compose file has no active services");
 
-	const provided = names.find((name) => definitions.get(name)?.provider !== undefined);
-	if (provided !== undefined)
-		throw deployError(`service ${provided} uses a provider instead of containers; start it with docker compose up -d`);
+	const providerService = names.find((name) => definitions.get(name)?.provider !== undefined);
+	if (providerService !== undefined)
+		throw deployError(`service ${providerService} uses a provider instead of containers; start it with docker compose up -d`);
 
 	// Sort the services by dependency. Compose has already rejected cycles.
 	const ordered = new Map<string, Service>();

@@ -82,7 +82,7 @@ function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 }
 
 /** Returns whether a deployment keeps requests away from the instance, by putting it in standby or holding them. */
-const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
+const isBlockedByDeployment = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
 /**
  * Returns the nodes whose balancers do not use an instance yet, including those that did not report. A balancer uses
@@ -93,7 +93,7 @@ export function findBalancersNotUsing(report: TrafficReport, node: string, id: s
 	// HAProxy also has the instances that it has ejected, or that deliberately get no requests, for example with weight
 	// 0.
 	const isLoaded = (instance: InstanceTraffic) =>
-		instance.InRotation || instance.Ejected || (instance.StandsBy === true && !isGated(instance));
+		instance.InRotation || instance.Ejected || (instance.StandsBy === true && !isBlockedByDeployment(instance));
 	const isThisInstance = ({ Node, ID }: InstanceTraffic) => Node === node && ID === id;
 
 	const notUsing = report.Balancers.filter(({ Routes }) => {

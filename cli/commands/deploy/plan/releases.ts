@@ -7,7 +7,7 @@ import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;
 /** The repository under which the images of recent releases are tagged, so that Docker does not delete them. */
-export const keptRepository = "disco-release";
+export const releaseRepository = "disco-release";
 
 export interface ReleasedImage {
 	/** The name in the Compose file, which may point to a different image by now. */
@@ -52,14 +52,14 @@ export function formatReleases(releases: readonly Release[]): string {
  * project `store` becomes `disco-release/shop:0123456789ab.store`. The base name stays the same, because the
  * registrator names services after their images.
  */
-export function keptName(project: string, { Name, Id }: ReleasedImage): string {
+export function releaseImageName(project: string, { Name, Id }: ReleasedImage): string {
 	const baseName = imageBaseName(Name) ?? "image";
 	const tag = `${Id.replace(/^sha256:/, "").slice(0, 12)}.${project}`.slice(0, 128);
-	return `${keptRepository}/${baseName}:${tag}`;
+	return `${releaseRepository}/${baseName}:${tag}`;
 }
 
-export function isKeptName(project: string, name: string): boolean {
-	const [, owner] = new RegExp(`^${keptRepository}/[^:]+:[0-9a-f]{12}\\.(.+)$`).exec(name) ?? [];
+export function isReleaseImageName(project: string, name: string): boolean {
+	const [, owner] = new RegExp(`^${releaseRepository}/[^:]+:[0-9a-f]{12}\\.(.+)$`).exec(name) ?? [];
 	return owner === project;
 }
 
@@ -81,8 +81,8 @@ export function addRelease(
 	removed: readonly string[] = [],
 ): readonly Release[] {
 	const [last, ...older] = releases;
-	const kept = Object.entries(last?.Images ?? {}).filter(([key]) => !removed.includes(key));
-	const Images = { ...Object.fromEntries(kept), ...next.Images };
+	const carriedOver = Object.entries(last?.Images ?? {}).filter(([key]) => !removed.includes(key));
+	const Images = { ...Object.fromEntries(carriedOver), ...next.Images };
 
 	if (last !== undefined && !differsFromRelease(next.Images, last))
 		return [{ ...last, Images, ...(next.HasNewSettings && { HasNewSettings: true }) }, ...older];
@@ -108,9 +108,9 @@ export function undoReleases(
 			: release,
 	);
 
-	const repeatsNext = (release: Release, index: number) =>
+	const duplicatesOlderRelease = (release: Release, index: number) =>
 		index < targetIndex && !differsFromRelease(release.Images, rewritten[index + 1] ?? target);
-	return rewritten.filter((release, index) => !repeatsNext(release, index));
+	return rewritten.filter((release, index) => !duplicatesOlderRelease(release, index));
 }
 
 /** Gives a renamed service the history of its previous name, so that a rollback finds its images. */

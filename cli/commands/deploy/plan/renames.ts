@@ -24,10 +24,10 @@ export function assignOrphans(
 	for (const orphan of orphans) {
 		const ranked = candidates.map((versions) => ({
 			versions,
-			likeness: rateLikeness(versions, orphan, removesOrphans),
+			score: scoreSuccessor(versions, orphan, removesOrphans),
 		}));
-		const [best] = ranked.sort((a, b) => b.likeness - a.likeness);
-		if (best !== undefined && best.likeness > 0) successors.set(orphan, best.versions.service.name);
+		const [best] = ranked.sort((a, b) => b.score - a.score);
+		if (best !== undefined && best.score > 0) successors.set(orphan, best.versions.service.name);
 	}
 	return successors;
 }
@@ -36,20 +36,20 @@ export function assignOrphans(
  * Scores how likely the service is to be the orphan's successor; 0 means unrelated. Each piece of evidence is one bit
  * of the score, so it outweighs all later ones combined.
  */
-function rateLikeness(versions: Versions, orphan: Container, removesOrphans: boolean): number {
+function scoreSuccessor(versions: Versions, orphan: Container, removesOrphans: boolean): number {
 	const { image, definition } = versions.service;
 	const bindings = Object.values(orphan.HostConfig.PortBindings ?? {}).flatMap((each) => each ?? []);
-	const hasPort = bindings.some(({ HostPort }) =>
+	const hasSamePort = bindings.some(({ HostPort }) =>
 		definition.ports?.some(({ published }) => published && published === HostPort),
 	);
 
-	const signs = [
+	const evidence = [
 		claimsSameRoute(versions, orphan),
-		removesOrphans && (orphan.Name === definition.container_name || hasPort),
+		removesOrphans && (orphan.Name === definition.container_name || hasSamePort),
 		removesOrphans && findSharedData(versions, orphan) !== undefined,
 		removesOrphans && imageBaseName(image) === imageBaseName(orphan.Config.Image) && hasSameCommand(versions, orphan),
 	];
-	return signs.reduce((sum, sign) => 2 * sum + Number(sign), 0);
+	return evidence.reduce((sum, isPresent) => 2 * sum + Number(isPresent), 0);
 }
 
 function hasSameCommand({ service, image }: Versions, { Config }: Container): boolean {
@@ -61,7 +61,7 @@ function hasSameCommand({ service, image }: Versions, { Config }: Container): bo
  * "SERVICE would write to ...", or undefined if there is no conflict. `order: start-first` declares that sharing is
  * safe.
  */
-export function findRivalWriter(versions: Versions, orphans: readonly Container[]): string | undefined {
+export function findWriteConflict(versions: Versions, orphans: readonly Container[]): string | undefined {
 	if (versions.service.order === "start-first") return undefined;
 
 	for (const orphan of orphans.filter(isRunning)) {

@@ -1,6 +1,6 @@
 import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import {
-	chanceOfSplit,
+	approximatePValue,
 	countsSince,
 	failedRequests,
 	finishedRequests,
@@ -23,7 +23,7 @@ const overdueMin = 3;
  * The p-values at which an increase in failures is significant. The test is repeated many times during a watch, so a
  * route that always has some failures needs the stricter level to avoid false alarms.
  */
-const significance = { firstFailures: 1e-4, usualFailures: 1e-7 };
+const significance = { withoutUsualFailures: 1e-4, withUsualFailures: 1e-7 };
 /**
  * A symptom that lasts no longer than this is a harmless burst. To be confirmed, it must also show in later requests.
  */
@@ -32,13 +32,13 @@ const burstMs = 1_000;
  * Bounds for how long a request may stay unanswered. The limit is never below `min`, because cold starts are slow.
  * `withoutBaseline` is the limit if there are no earlier responses to compare with.
  */
-const overdueMs = { min: 5_000, unknown: 30_000 };
+const overdueLimitsMs = { min: 5_000, withoutBaseline: 30_000 };
 /** If there are too few failures to decide, the watch is extended to at most this many times its normal length. */
-const extensionMax = 3;
+const extensionFactorMax = 3;
 
-const share = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
-const failedShare = (counts: TrafficCounts) => share(failedRequests(counts), finishedRequests(counts));
-const clientErrorShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
+const ratio = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
+const failureRate = (counts: TrafficCounts) => ratio(failedRequests(counts), finishedRequests(counts));
+const clientErrorRate = (counts: TrafficCounts) => ratio(counts.ClientErrors, finishedRequests(counts));
 
 /** Compares the requests since a switch to the new version with those before the deployment. Does no I/O. */
 export class TrafficWindow {
@@ -53,7 +53,7 @@ export class TrafficWindow {
 	 */
 	#arrivals: { readonly atMs: number; readonly requests: number }[] = [];
 	/** Set while a symptom awaits confirmation: when it was first seen, and the counts after the initial burst. */
-	#suspicion: { readonly atMs: number; counts: TrafficCounts } | undefined;
+	#unconfirmed: { readonly atMs: number; counts: TrafficCounts } | undefined;
 
 	/**
 	 * With `toleratesBurst`, failures count only if they persist. This is meant for traffic that involves containers that
@@ -88,9 +88,9 @@ export class TrafficWindow {
 		const unanswered = unansweredRequests(counts);
 		const isUnresponsive = unanswered > 0 && finishedRequests(counts) === 0;
 		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
-		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueMs + monitorMs) return true;
+		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueAfterMs + monitorMs) return true;
 
-		return (this.hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
+		return (this.hasMoreFailures || this.#unconfirmed !== undefined) && watchedMs < extensionFactorMax * monitorMs;
 	}
 
 	/**
@@ -99,11 +99,11 @@ export class TrafficWindow {
 	 */
 	conclude(): string | undefined {
 		const { counts, usual } = this;
-		const [failed, now, before] = [failedRequests(counts), failedShare(counts), failedShare(usual)];
+		const [failed, rate, usualRate] = [failedRequests(counts), failureRate(counts), failureRate(usual)];
 
 		// A low-traffic site never has enough requests for the statistical test in `update`, so use simple thresholds.
-		const failsMost = failed >= 2 && now > 0.5 && before <= 0.25;
-		const failsOften = failed >= 3 && now >= 0.2 && finishedRequests(usual) > 0 && before <= now / 4;
+		const failsMost = failed >= 2 && rate > 0.5 && usualRate <= 0.25;
+		const failsOften = failed >= 3 && rate >= 0.2 && finishedRequests(usual) > 0 && usualRate <= rate / 4;
 
 		const isPastBurst = this.#toleratesBurst && this.#hasRecovered();
 		return (failsMost || failsOften) && !isPastBurst ? this.#describeErrors(counts) : undefined;
@@ -111,29 +111,29 @@ export class TrafficWindow {
 
 	/** Whether the failure rate is clearly above the usual one, although that may not be statistically significant. */
 	get hasMoreFailures(): boolean {
-		return failedShare(this.counts) > 2 * failedShare(this.usual) + 0.02;
+		return failureRate(this.counts) > 2 * failureRate(this.usual) + 0.02;
 	}
 
 	#hasRecovered(): boolean {
-		const since = countsSince(this.#suspicion?.counts, this.counts);
-		return this.#suspicion !== undefined && finishedRequests(since) > 0 && failedRequests(since) === 0;
+		const since = countsSince(this.#unconfirmed?.counts, this.counts);
+		return this.#unconfirmed !== undefined && finishedRequests(since) > 0 && failedRequests(since) === 0;
 	}
 
 	#findErrors(counts: TrafficCounts): string | undefined {
-		const [now, before] = [failedShare(counts), failedShare(this.usual)];
+		const [rate, usualRate] = [failureRate(counts), failureRate(this.usual)];
 		if (failedRequests(counts) < failuresMin) return undefined;
 
-		const chance = chanceOfSplit(
+		const pValue = approximatePValue(
 			{ hits: failedRequests(counts), total: finishedRequests(counts) },
 			{ hits: failedRequests(this.usual), total: finishedRequests(this.usual) },
 		);
-		const pValueMax = before === 0 ? significance.firstFailures : significance.usualFailures;
-		const isSignificant = chance <= pValueMax;
+		const pValueMax = usualRate === 0 ? significance.withoutUsualFailures : significance.withUsualFailures;
+		const isSignificant = pValue <= pValueMax;
 
 		// The increase must also be large: more than twice the usual rate or, if that is already high, halfway to 100 %.
-		const isHigher = now > Math.min(2 * before + 0.02, (1 + before) / 2);
+		const isHigher = rate > Math.min(2 * usualRate + 0.02, (1 + usualRate) / 2);
 
-		const failsMost = now > 0.5 && before <= 0.1;
+		const failsMost = rate > 0.5 && usualRate <= 0.1;
 		return failsMost || (isSignificant && isHigher) ? this.#describeErrors(counts) : undefined;
 	}
 
@@ -143,8 +143,8 @@ export class TrafficWindow {
 	}
 
 	#findClientErrors(counts: TrafficCounts): string | undefined {
-		const isKnown = finishedRequests(this.usual) >= failuresMin && clientErrorShare(this.usual) < 0.25;
-		if (!isKnown || counts.ClientErrors < clientErrorsMin || clientErrorShare(counts) <= 0.5) return undefined;
+		const areUsuallyRare = finishedRequests(this.usual) >= failuresMin && clientErrorRate(this.usual) < 0.25;
+		if (!areUsuallyRare || counts.ClientErrors < clientErrorsMin || clientErrorRate(counts) <= 0.5) return undefined;
 
 		const comparison = this.#describeUsual(({ ClientErrors }) => ClientErrors);
 		return `returned 4xx for ${counts.ClientErrors} of ${finishedRequests(counts)} requests${comparison}`;
@@ -161,14 +161,14 @@ export class TrafficWindow {
 	 */
 	#confirm(symptom: string | undefined, nowMs: number): string | undefined {
 		if (symptom === undefined) {
-			this.#suspicion = undefined;
+			this.#unconfirmed = undefined;
 			return undefined;
 		}
 
-		this.#suspicion ??= { atMs: nowMs, counts: this.counts };
-		if (nowMs - this.#suspicion.atMs < burstMs) this.#suspicion.counts = this.counts;
+		this.#unconfirmed ??= { atMs: nowMs, counts: this.counts };
+		if (nowMs - this.#unconfirmed.atMs < burstMs) this.#unconfirmed.counts = this.counts;
 
-		const since = countsSince(this.#suspicion.counts, this.counts);
+		const since = countsSince(this.#unconfirmed.counts, this.counts);
 		return (this.#findErrors(since) ?? this.#findClientErrors(since)) === undefined ? undefined : symptom;
 	}
 
@@ -178,16 +178,16 @@ export class TrafficWindow {
 		this.#arrivals.push({ atMs: nowMs, requests: counts.Requests });
 
 		// Find out how many requests arrived so long ago that they should have finished by now.
-		const last = this.#arrivals.findLastIndex(({ atMs }) => nowMs - atMs >= this.#overdueMs);
-		const due = this.#arrivals[last]?.requests ?? 0;
-		this.#arrivals = this.#arrivals.slice(Math.max(0, last));
+		const sampleIndex = this.#arrivals.findLastIndex(({ atMs }) => nowMs - atMs >= this.#overdueAfterMs);
+		const expectedFinished = this.#arrivals[sampleIndex]?.requests ?? 0;
+		this.#arrivals = this.#arrivals.slice(Math.max(0, sampleIndex));
 
 		// Some requests, such as long polls, wait for a long time by design. Allow as many as were waiting before the
 		// deployment.
-		const overdue = due - finishedRequests(counts);
+		const overdue = expectedFinished - finishedRequests(counts);
 		if (overdue < overdueMin + usual.Waiting || unansweredRequests(counts) <= counts.Requests / 2) return undefined;
 
-		const limit = `${Math.round(this.#overdueMs / 1_000)} s`;
+		const limit = `${Math.round(this.#overdueAfterMs / 1_000)} s`;
 		return `left ${unansweredRequests(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
 	}
 
@@ -195,12 +195,12 @@ export class TrafficWindow {
 	 * How long a request may wait before it is overdue: twice as long as the slowest response before the deployment. That
 	 * response may be an outlier, so the limit is capped at 30 seconds or four times the mean, whichever is longer.
 	 */
-	get #overdueMs(): number {
+	get #overdueAfterMs(): number {
 		const { usual } = this;
-		if (usual.Responses === 0) return overdueMs.unknown;
+		if (usual.Responses === 0) return overdueLimitsMs.withoutBaseline;
 
-		const plausibleMs = Math.max(overdueMs.unknown, 4 * meanResponseMs(usual));
+		const capMs = Math.max(overdueLimitsMs.withoutBaseline, 4 * meanResponseMs(usual));
 		const slowestMs = Math.max(usual.SlowestMs, meanResponseMs(usual));
-		return Math.max(overdueMs.min, Math.min(2 * slowestMs, plausibleMs));
+		return Math.max(overdueLimitsMs.min, Math.min(2 * slowestMs, capMs));
 	}
 }

@@ -7,7 +7,7 @@ import { type Context, polls } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
 import { countsBetween, listReadings, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
-import { type Member, Members } from "./members.ts";
+import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
 import { describeSilence, silenceError, silenceMsMax } from "./reports.ts";
 
@@ -33,7 +33,7 @@ export interface Baseline {
 	readonly routes: ReadonlyMap<string, RouteBaseline>;
 	/** All instances of these routes at all balancers. */
 	readonly report: TrafficReport;
-	readonly members: Members;
+	readonly members: RouteMembers;
 }
 
 type ProbedReading = Reading & { readonly container: Container };
@@ -46,12 +46,12 @@ type ProbedReading = Reading & { readonly container: Container };
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
 	unproven: readonly Container[],
-	earlier: ReadonlyMap<string, TrafficCounts>,
+	recordedTraffic: ReadonlyMap<string, TrafficCounts>,
 	context: Context,
 ): Promise<Baseline> {
 	const [{ agent }] = hosts;
-	const members = await Members.read(hosts);
-	context.output.waiting("probing the routes");
+	const members = await RouteMembers.read(hosts);
+	context.output.showWaiting("probing the routes");
 
 	// If a route fails in the baseline, the new version is allowed to fail too, so confirm any failure with a second
 	// probe.
@@ -59,20 +59,20 @@ export async function readBaseline(
 	const failed = probed.filter((reading) => reading.Probe?.State === "fails" && !members.isCritical(reading));
 	if (failed.length > 0) ({ report, probed } = await probeOnce(agent, members, unproven, context));
 
-	for (const { container, where } of findUnserved(members, listReadings(report)))
+	for (const { container, onHost } of findUnserved(members, listReadings(report)))
 		context.output.warn(
-			`no balancer serves a route of ${container.Name}${where}, so that route is not checked; see disco routes`,
+			`no balancer serves a route of ${container.Name}${onHost}, so that route is not checked; see disco routes`,
 		);
 
 	const recent = probed.length === 0 ? report : await agent.recentTraffic(members.services);
 	const routes = new Map<string, RouteBaseline>();
-	for (const [route, own] of groupBy(probed, (reading) => reading.route)) {
-		const byContainer = [...groupBy(own, ({ container }) => container.Id)];
+	for (const [route, routeReadings] of groupBy(probed, (reading) => reading.route)) {
+		const byContainer = [...groupBy(routeReadings, ({ container }) => container.Id)];
 		routes.set(route, {
-			probe: bestProbe(own.map(({ Probe }) => Probe)),
+			probe: bestProbe(routeReadings.map(({ Probe }) => Probe)),
 			probes: new Map(byContainer.map(([id, each]) => [id, bestProbe(each.map(({ Probe }) => Probe))])),
-			containers: own.map(({ container }) => container),
-			usual: earlier.get(route) ?? usualTraffic(route, report, recent, own),
+			containers: routeReadings.map(({ container }) => container),
+			usual: recordedTraffic.get(route) ?? usualTraffic(route, report, recent, routeReadings),
 		});
 	}
 
@@ -83,7 +83,7 @@ export async function readBaseline(
  * Probes all instances, and waits for the results. Fails if a balancer does not report, because any version would pass
  * against an unknown baseline.
  */
-async function probeOnce(agent: DeployAgent, members: Members, unproven: readonly Container[], context: Context) {
+async function probeOnce(agent: DeployAgent, members: RouteMembers, unproven: readonly Container[], context: Context) {
 	const prober = new Prober(agent, context.clock);
 	let report: TrafficReport = { Balancers: [], Silent: [] };
 	let probed: readonly ProbedReading[] = [];
@@ -94,8 +94,8 @@ async function probeOnce(agent: DeployAgent, members: Members, unproven: readonl
 		const found = await prober.read(members.services, isMember, (reading) => !members.isCritical(reading));
 		report = found.report;
 		probed = found.readings.flatMap((reading) => {
-			const { container } = members.find(reading) as Member;
-			return isAmong(unproven, container) ? [] : { ...members.withChecks(reading), container };
+			const { container } = members.find(reading) as RouteMember;
+			return isAmong(unproven, container) ? [] : { ...members.applyHealthChecks(reading), container };
 		});
 
 		const isPending = probed.some(({ Probe }) => Probe?.State === "pending");
@@ -114,7 +114,7 @@ async function probeOnce(agent: DeployAgent, members: Members, unproven: readonl
 }
 
 /** Returns the instances that no balancer lists. */
-function findUnserved(members: Members, readings: readonly Reading[]): readonly Member[] {
+function findUnserved(members: RouteMembers, readings: readonly Reading[]): readonly RouteMember[] {
 	return members.all.filter((member) => !readings.some((reading) => members.find(reading) === member));
 }
 

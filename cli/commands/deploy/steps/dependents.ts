@@ -5,11 +5,11 @@ import { type Container, instancesOf, isAmong, isRunning, listAddresses, service
 import { sharesMount } from "../plan/mounts.ts";
 import { selectReadings } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
-import { EarlyHealth } from "./docker-health.ts";
+import { EarlyHealthCheck } from "./docker-health.ts";
 import { cachesAddresses } from "./processes.ts";
-import type { Finding } from "./route-probes.ts";
+import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
-import { readContainers, recordNames, type Target } from "./target.ts";
+import { readContainers, journalNames, type Target } from "./target.ts";
 
 /** How long to wait for the dependents' open requests to finish. */
 const drainMs = 5_000;
@@ -18,7 +18,7 @@ const listenCheckMs = 3_000;
  * If a replacement takes longer than this, the held requests are released if the dependents work without the service.
  * This must happen before the requests time out, which is after 15 seconds by default.
  */
-const releaseMs = 10_000;
+const earlyReleaseMs = 10_000;
 /** The probe statuses of a proxy that cannot reach its upstream. Undefined means that there was no response. */
 const gatewayErrors = [undefined, 502, 504];
 
@@ -31,7 +31,7 @@ export class Dependents {
 	readonly #target: Target;
 	/** The service's addresses when the dependents last resolved them. */
 	#knownAddresses: string;
-	#hasMoved = false;
+	#hasAddressChanged = false;
 	/** The containers that were restarted since the addresses last changed. */
 	#restarted: readonly Container[] = [];
 
@@ -41,13 +41,13 @@ export class Dependents {
 	}
 
 	/** Returns whether a failed probe concerns one of the dependents. */
-	readonly ownsFinding = ({ containers }: Finding): boolean =>
+	readonly ownsFinding = ({ containers }: RouteFinding): boolean =>
 		containers.some((container) => this.#target.dependents.includes(serviceName(container)));
 
 	/**
 	 * Checks whether the previous version listens on a port, and whether the dependents may need it to serve a request.
 	 */
-	async observeUse(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
+	async inspectUsage(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
 		const previous = this.#target.previous.find(isRunning);
 		const dependents = await this.#readRunning();
 		if (previous === undefined || dependents.length === 0) return { listens: false, isNeeded: false };
@@ -73,7 +73,7 @@ export class Dependents {
 		if (instances.length === 0 || run.journal.held.has(this)) return;
 
 		const routed = containers.filter((container) => instancesOf([container], instances).length > 0);
-		run.journal.held.set(this, recordNames(this.#target, routed));
+		run.journal.held.set(this, journalNames(this.#target, routed));
 		await run.journal.save();
 
 		// Wait only for requests that have no response headers yet. Streams that are already open may not involve the
@@ -112,7 +112,7 @@ export class Dependents {
 	}
 
 	async #releaseEarly(run: Run): Promise<void> {
-		await pause(releaseMs, run.clock, run.signal);
+		await pause(earlyReleaseMs, run.clock, run.signal);
 		if (!run.journal.held.has(this)) return;
 
 		const skipRepair = async () => false;
@@ -127,16 +127,16 @@ export class Dependents {
 	 * Returns the running dependents that resolve names only at startup, and so must be restarted after an address
 	 * change.
 	 */
-	async findPinned(): Promise<readonly Container[]> {
-		const { host, neighbours } = this.#target;
-		const pinned: Container[] = [];
+	async findCachingProxies(): Promise<readonly Container[]> {
+		const { host, projectContainers } = this.#target;
+		const proxies: Container[] = [];
 
 		for (const container of await this.#readRunning()) {
 			// Skip a container whose network namespace other containers use, because a restart would cut them off.
-			const lendsNetwork = neighbours.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
-			if (!lendsNetwork && (await cachesAddresses(host, container))) pinned.push(container);
+			const sharesItsNetwork = projectContainers.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
+			if (!sharesItsNetwork && (await cachesAddresses(host, container))) proxies.push(container);
 		}
-		return pinned;
+		return proxies;
 	}
 
 	/**
@@ -147,46 +147,46 @@ export class Dependents {
 		const addresses = listAddresses(await readContainers(this.#target));
 		if (addresses === this.#knownAddresses) return;
 		this.#knownAddresses = addresses;
-		this.#hasMoved = true;
+		this.#hasAddressChanged = true;
 
 		// Also start any proxy that we restarted earlier and that has since exited, which nginx does if its upstream is
 		// down.
-		const [running, pinned] = [await this.#readRunning(), await this.findPinned()];
+		const [running, proxies] = [await this.#readRunning(), await this.findCachingProxies()];
 		const stopped = (await this.#target.host.containers()).filter(
 			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
 		);
 
 		this.#restarted = [];
-		for (const container of [...stopped, ...pinned]) await this.#restart(container, run);
+		for (const container of [...stopped, ...proxies]) await this.#restart(container, run);
 	}
 
 	/**
 	 * Restarts the container of a failed probe if the likely cause is that it still uses the service's old address. Each
 	 * container is restarted at most once per address change. Returns whether it was restarted.
 	 */
-	async repair({ member, status }: Finding, run: Run): Promise<boolean> {
-		if (member === undefined || member.host !== this.#target.host || !this.#hasMoved) return false;
+	async repair({ member, status }: RouteFinding, run: Run): Promise<boolean> {
+		if (member === undefined || member.host !== this.#target.host || !this.#hasAddressChanged) return false;
 		const { container, instance } = member;
 
-		const isOwn = serviceName(container) === this.#target.service.name;
+		const isReplacedService = serviceName(container) === this.#target.service.name;
 		const isStarting = instance.isStarting || (status === undefined && isAmong(run.routes.added, container));
-		if (isOwn || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status)) return false;
+		if (isReplacedService || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status)) return false;
 
 		await this.#restart(container, run);
 		return true;
 	}
 
 	async #restart(container: Container, run: Run): Promise<void> {
-		const { host, service, where } = this.#target;
+		const { host, service, onHost } = this.#target;
 		await this.hold(run);
 		this.#restarted = [...this.#restarted, container];
-		run.output.line(`  restarting ${container.Name}${where}, because the address of ${service.name} has changed`);
+		run.output.line(`  restarting ${container.Name}${onHost}, because the address of ${service.name} has changed`);
 
 		await host.engine.restart(container);
 		if (container.State.Health === undefined) return;
 
 		// The container's route is checked next, so there is no need to fail here if the health command never passes.
-		const health = new EarlyHealth(this.#target, container, run);
+		const health = new EarlyHealthCheck(this.#target, container, run);
 		for await (const elapsedMs of polls(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
 	}
 

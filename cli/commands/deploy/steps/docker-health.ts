@@ -7,21 +7,21 @@ import { polls } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
 import { healthCommand, RepeatedCommand } from "./commands.ts";
 import type { Run } from "./run-context.ts";
-import { type Place, recordNames } from "./target.ts";
+import { type NamedHost, journalNames } from "./target.ts";
 
 /** How long to wait for the registrator to forward Docker's result to the agent. It normally takes much less time. */
 const registrationMs = 10_000;
 
 /** Runs a container's health command, and notifies the balancers when it passes. */
-export class EarlyHealth {
+export class EarlyHealthCheck {
 	readonly #command: RepeatedCommand | undefined;
-	readonly #name: string;
+	readonly #journalName: string;
 	readonly #run: Run;
 
-	constructor(place: Place, container: Container, run: Run) {
-		const words = healthCommand(container);
-		this.#command = words && new RepeatedCommand(place.host.engine, container, words, run.clock);
-		this.#name = recordNames(place, [container]).join();
+	constructor(place: NamedHost, container: Container, run: Run) {
+		const command = healthCommand(container);
+		this.#command = command && new RepeatedCommand(place.host.engine, container, command, run.clock);
+		this.#journalName = journalNames(place, [container]).join();
 		this.#run = run;
 	}
 
@@ -29,9 +29,9 @@ export class EarlyHealth {
 		if (!(await this.#command?.hasSucceeded())) return false;
 
 		const { journal } = this.#run;
-		if (journal.healthy.has(this.#name)) return true;
+		if (journal.healthy.has(this.#journalName)) return true;
 
-		journal.healthy.add(this.#name);
+		journal.healthy.add(this.#journalName);
 		await journal.save();
 		return true;
 	}
@@ -45,23 +45,23 @@ export class EarlyHealth {
 export async function awaitDockerHealth(
 	hosts: readonly Host[],
 	run: Run,
-	meanwhile: () => Promise<void>,
+	onPoll: () => Promise<void>,
 ): Promise<void> {
 	for (const host of hosts) {
-		const isEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
+		const hasPassedEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
 		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;
 
-		let startingMs = 0;
+		let lastSeenStartingMs = 0;
 		for await (const elapsedMs of polls(run, 500)) {
-			const containers = (await host.containers()).filter(isEarly);
+			const containers = (await host.containers()).filter(hasPassedEarly);
 			const starting = containers.filter(isStarting);
-			if (starting.length > 0) startingMs = elapsedMs;
+			if (starting.length > 0) lastSeenStartingMs = elapsedMs;
 			if (starting.length > 0 && elapsedMs === 0)
-				run.output.waiting(`awaiting Docker's check of ${listNames(starting)}`);
+				run.output.showWaiting(`awaiting Docker's check of ${listNames(starting)}`);
 
 			const isRegistered = !instancesOf(containers, await host.agent.instances()).some((each) => each.isStarting);
-			if (starting.length === 0 && (isRegistered || elapsedMs - startingMs > registrationMs)) break;
-			await meanwhile();
+			if (starting.length === 0 && (isRegistered || elapsedMs - lastSeenStartingMs > registrationMs)) break;
+			await onPoll();
 		}
 	}
 }

@@ -4,13 +4,13 @@ import { type Context, polls } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
-import type { Place, Target } from "./target.ts";
+import type { NamedHost, Target } from "./target.ts";
 
 /**
  * How long to drain an instance without a route. Its users, such as templates and DNS clients, cannot confirm that they
  * have dropped it.
  */
-const unroutedMs = 2_000;
+const unroutedDrainMs = 2_000;
 /** How long to wait for the balancers to use a container again after its maintenance has ended. */
 const returnTimeoutMs = 15_000;
 /** A hook may run for this long, or for the service's `stop_grace_period` if that is longer. */
@@ -33,14 +33,14 @@ interface DrainOptions {
 	/** When the maintenance began (default: now). */
 	readonly startMs?: number;
 	/** Called repeatedly during the wait. It can end the wait by throwing. */
-	readonly meanwhile?: () => Promise<void>;
+	readonly onPoll?: () => Promise<void>;
 }
 
 /**
  * Starts or ends maintenance for containers, and returns their instances. Maintenance that an operator started is left
  * alone.
  */
-export async function setMaintenance({ host }: Place, containers: readonly Container[], mode: MaintenanceMode) {
+export async function setMaintenance({ host }: NamedHost, containers: readonly Container[], mode: MaintenanceMode) {
 	const instances = instancesOf(containers, await host.agent.instances());
 	const ids = instances.map(({ id }) => id);
 	if (ids.length > 0) await host.agent.setMaintenance(ids, mode);
@@ -52,18 +52,18 @@ export async function setMaintenance({ host }: Place, containers: readonly Conta
  * balancers that have not confirmed that they stopped sending new requests.
  */
 export async function drain(
-	target: Place,
+	target: NamedHost,
 	containers: readonly Container[],
 	options: DrainOptions,
 	context: Context,
 ): Promise<readonly string[]> {
-	const { host, where } = target;
-	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), meanwhile } = options;
+	const { host, onHost } = target;
+	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), onPoll } = options;
 	const confirmed = new Set<string>();
 	let unconfirmed: readonly string[] = [];
 
 	if (containers.length === 0) return [];
-	context.output.waiting(`draining ${listNames(containers)}`);
+	context.output.showWaiting(`draining ${listNames(containers)}`);
 
 	for await (const _ of polls(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
@@ -72,7 +72,7 @@ export async function drain(
 		const instances = await setMaintenance(target, containers, mode);
 		if (instances.length === 0) return [];
 		if (!instances.some(({ hasRoute }) => hasRoute)) {
-			if (elapsedMs >= unroutedMs || mode === "hold") return [];
+			if (elapsedMs >= unroutedDrainMs || mode === "hold") return [];
 			continue;
 		}
 
@@ -98,13 +98,13 @@ export async function drain(
 
 		const limitMs = deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0);
 		if (elapsedMs < limitMs) {
-			await meanwhile?.();
+			await onPoll?.();
 			continue;
 		}
 
 		if (open > 0)
 			context.output.line(
-				`  ${open} ${open === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${where} after ${formatSeconds(deadlineMs)} of draining`,
+				`  ${open} ${open === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${onHost} after ${formatSeconds(deadlineMs)} of draining`,
 			);
 		break;
 	}
@@ -124,7 +124,7 @@ export async function drainForRollback(
 	await drain(target, containers, mode === "hold" ? holdDrainOptions : rollbackDrainOptions, context).catch(
 		(error: unknown) => {
 			if (!(error instanceof DiscoError)) throw error;
-			context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
+			context.output.warn(`failed to drain ${listNames(containers)}${target.onHost}: ${error.message}`);
 		},
 	);
 }
@@ -152,14 +152,14 @@ export async function returnToRotation(
 /** Runs a container's hooks. A failing hook is only a warning, because the container has to stop or start anyway. */
 export async function runHooks(
 	kind: "pre_stop" | "post_start",
-	{ host, service, where }: Target,
+	{ host, service, onHost }: Target,
 	container: Container,
 	context: Context,
 ): Promise<void> {
 	if (!isRunning(container)) return;
 
 	const limitMs = Math.max(hookMsMin, service.graceMs);
-	const warn = (problem: string) => context.output.warn(`${kind} of ${container.Name}${where} ${problem}`);
+	const warn = (problem: string) => context.output.warn(`${kind} of ${container.Name}${onHost} ${problem}`);
 
 	for (const hook of service.definition[kind] ?? []) {
 		try {
@@ -183,7 +183,7 @@ export async function stopContainers(
 	containers: readonly Container[],
 	context: Context,
 ): Promise<void> {
-	if (containers.some(isRunning)) context.output.waiting(`stopping ${listNames(containers)}`);
+	if (containers.some(isRunning)) context.output.showWaiting(`stopping ${listNames(containers)}`);
 
 	const stops = containers.map(async (container) => {
 		await runHooks("pre_stop", target, container, context);

@@ -34,7 +34,7 @@ async function fetchFor(services: object, { local = [], registry = [], pull = fa
 			pullImage: (image: string) => fetch("pull", image),
 		},
 	} as unknown as Host;
-	const output = { line() {}, waiting() {}, warn: () => events.push("warning") };
+	const output = { line() {}, showWaiting() {}, warn: () => events.push("warning") };
 	const context = { output, signal: new AbortController().signal } as unknown as Context;
 
 	await fetchImages(project, host, { pull, build }, context).catch((error: Error) => events.push(error.message));

@@ -21,7 +21,7 @@ export interface ImageOptions {
  * Matches the policies that pull periodically. We pull on every run instead. Compose measures the period from the time
  * when the image was last tagged, and each deployment tags the image for a rollback, so the period might never expire.
  */
-const periodicPolicy = /^(?:daily|weekly|every_)/;
+const periodicPolicyPattern = /^(?:daily|weekly|every_)/;
 
 /**
  * Pulls and builds the images that `docker compose up` would, so that a missing image stops the command before it
@@ -68,14 +68,14 @@ class ImageFetcher {
 
 		// A failed pull is fatal, unless the image can be built, or a local copy exists and the policy allows using it.
 		const isMissing = await this.#isMissing(use);
-		const isOptional = use.kind === "volume" || use.policy === "never" || periodicPolicy.test(use.policy);
-		if (use.builder === undefined && (isMissing || !isOptional))
+		const allowsLocalCopy = use.kind === "volume" || use.policy === "never" || periodicPolicyPattern.test(use.policy);
+		if (use.builder === undefined && (isMissing || !allowsLocalCopy))
 			throw deployError(`failed to pull ${use.image} on ${this.#host.node}: ${failure}`);
 
-		const isBuilt = isMissing || use.builder?.definition.pull_policy === "build";
-		const instead = isBuilt ? "it will be built instead" : "the host's local copy will be used";
+		const willBuild = isMissing || use.builder?.definition.pull_policy === "build";
+		const fallback = willBuild ? "it will be built instead" : "the host's local copy will be used";
 		if (isFirst)
-			this.#context.output.warn(`failed to pull ${use.image} on ${this.#host.node}, so ${instead}: ${failure}`);
+			this.#context.output.warn(`failed to pull ${use.image} on ${this.#host.node}, so ${fallback}: ${failure}`);
 	}
 
 	async buildIfDue(use: ImageUse): Promise<void> {
@@ -111,7 +111,7 @@ class ImageFetcher {
 		if (this.#forced.pull) return true;
 
 		if (policy === "never" || policy === "build" || builder?.definition.pull_policy === "build") return false;
-		return policy === "always" || periodicPolicy.test(policy) || this.#isMissing(use);
+		return policy === "always" || periodicPolicyPattern.test(policy) || this.#isMissing(use);
 	}
 
 	/** Pulls an image. Returns the error message if the pull fails. */
@@ -122,9 +122,9 @@ class ImageFetcher {
 
 		// Prefer Compose, because it also reads DOCKER_DEFAULT_PLATFORM from `.env`. However, it cannot pull a service's
 		// image without also pulling those of its hooks.
-		const isForCompose = kind === "service" && hookImages(service).length === 0;
+		const usesCompose = kind === "service" && hookImages(service).length === 0;
 		try {
-			if (isForCompose) await compose.fetchImages("pull", [service.name], signal);
+			if (usesCompose) await compose.fetchImages("pull", [service.name], signal);
 			else await compose.pullImage(image, platform, signal);
 			return undefined;
 		} catch (error) {
@@ -135,7 +135,7 @@ class ImageFetcher {
 
 	#announce(activity: "Pulling" | "Building", image: string): void {
 		this.#context.output.line(`${activity} ${image} on ${this.#host.node}.`);
-		this.#context.output.waiting("waiting for images");
+		this.#context.output.showWaiting("waiting for images");
 	}
 
 	async #isMissing({ image, platform }: ImageUse): Promise<boolean> {

@@ -7,13 +7,13 @@ import { Rollout } from "./rollout.ts";
 export class Job extends Rollout {
 	async apply(): Promise<void> {
 		const { clock, output } = this.run;
-		const { containers: before, host, obsolete, where } = this.target;
+		const { containers: before, host, obsolete, onHost } = this.target;
 		const startMs = clock.monotonicMs();
 
 		// An interrupted deployment may have left the job running. If that run succeeds and is up to date, it is not
 		// repeated.
-		const earlier = before.some(isRunning) ? await this.#awaitExit() : undefined;
-		const isDone = obsolete.length === 0 && earlier?.every(hasCompleted) === true;
+		const earlierRun = before.some(isRunning) ? await this.#awaitExit() : undefined;
+		const isDone = obsolete.length === 0 && earlierRun?.every(hasCompleted) === true;
 
 		// Compose reuses an unchanged container, whose log still contains earlier runs. Note the time, so that an error
 		// shows only this run's lines.
@@ -23,10 +23,10 @@ export class Job extends Rollout {
 		const ended = await this.#awaitExit();
 		const failed = ended.find((container) => !hasCompleted(container));
 		if (failed !== undefined)
-			throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
+			throw await this.monitor.containerError(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
 
 		this.markReplaced();
-		output.line(`  ${listNames(ended)}${where} completed in ${formatSeconds(clock.monotonicMs() - startMs)}`);
+		output.line(`  ${listNames(ended)}${onHost} completed in ${formatSeconds(clock.monotonicMs() - startMs)}`);
 	}
 
 	async rollBack(): Promise<string> {
@@ -35,7 +35,7 @@ export class Job extends Rollout {
 
 	async #awaitExit(): Promise<readonly Container[]> {
 		let containers: readonly Container[] = [];
-		this.run.output.waiting(`running ${this.target.service.name}`);
+		this.run.output.showWaiting(`running ${this.target.service.name}`);
 
 		for await (const elapsedMs of polls(this.run)) {
 			containers = await this.containers();

@@ -76,35 +76,35 @@ export class Journal {
 		this.healthy.clear();
 		for (const [key, each] of Object.entries(Gates?.Switches ?? {})) this.switches.set(key, each);
 		for (const name of Gates?.Healthy ?? []) this.healthy.add(name);
-		this.#dropSettledGates();
+		this.#dropFinishedGates();
 		return lock;
 	}
 
 	/** Acquires the lock, and returns whether it had to wait. */
 	async lock(): Promise<boolean> {
 		const { output } = this.#context;
-		let awaited: string | undefined;
+		let announcedWait: string | undefined;
 
 		for await (const _ of polls(this.#context)) {
 			const { holder, progress } = await this.read();
 			const origin = progress ? ` that ${progress.Author} began at ${progress.Since}` : "";
 			const deployment = `deployment of ${this.#project}${origin}`;
-			this.#since = this.now();
+			this.#since = this.timestamp();
 
 			if (holder === "none" && (await this.#write())) {
 				if (this.#pending.size > 0) output.line(`Continuing the unfinished ${deployment}.`);
 				break;
 			}
-			if (holder === "other" && awaited !== deployment) {
+			if (holder === "other" && announcedWait !== deployment) {
 				output.line(`Waiting for the ${deployment}.`);
-				awaited = deployment;
+				announcedWait = deployment;
 			}
 		}
-		return awaited !== undefined;
+		return announcedWait !== undefined;
 	}
 
 	/** Marks `SERVICE@NODE` as pending, and records the containers that a rollback would keep. */
-	open(key: string, containers: readonly Container[]): void {
+	markPending(key: string, containers: readonly Container[]): void {
 		this.#pending.set(key, containers.map(shortId));
 	}
 
@@ -126,15 +126,15 @@ export class Journal {
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
 		this.held.clear();
 		if (outcome === "deployed") this.usual = new Map();
-		this.#dropSettledGates();
+		this.#dropFinishedGates();
 		await this.save();
 
-		const result = { Outcome: outcome, Time: this.now(), Text: text.slice(0, resultLengthMax) };
+		const result = { Outcome: outcome, Time: this.timestamp(), Text: text.slice(0, resultLengthMax) };
 		await this.#agent.writeResult(this.#project, result, this.author);
 	}
 
 	/** Returns the current time in ISO format, without fractions of a second. */
-	now(): string {
+	timestamp(): string {
 		return new Date(this.#context.clock.nowMs()).toISOString().replace(/\.\d+/, "");
 	}
 
@@ -142,7 +142,7 @@ export class Journal {
 	 * Removes the gates of services that are no longer pending. Otherwise, a container could stay in standby although
 	 * `disco status` reports no unfinished deployment that would explain it.
 	 */
-	#dropSettledGates(): void {
+	#dropFinishedGates(): void {
 		for (const key of this.switches.keys()) if (!this.#pending.has(key)) this.switches.delete(key);
 		if (this.#pending.size === 0) this.healthy.clear();
 	}

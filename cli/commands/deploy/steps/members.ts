@@ -1,38 +1,38 @@
 import type { Host } from "../adapters/hosts.ts";
 import { type Container, type Instance, instancesOf, isRunning } from "../plan/container.ts";
 import type { Reading } from "../plan/readings.ts";
-import type { Place } from "./target.ts";
+import type { NamedHost } from "./target.ts";
 
 /** An instance with a route, and the running container that it belongs to. */
-export interface Member extends Place {
+export interface RouteMember extends NamedHost {
 	readonly container: Container;
 	readonly instance: Instance;
 }
 
 /** A snapshot of the project's routed instances on all of its hosts. */
-export class Members {
-	readonly all: readonly Member[];
+export class RouteMembers {
+	readonly all: readonly RouteMember[];
 	/** Their service names in the catalog. */
 	readonly services: readonly string[];
 
-	constructor(all: readonly Member[]) {
+	constructor(all: readonly RouteMember[]) {
 		this.all = all;
 		this.services = [...new Set(all.map(({ instance }) => instance.service))];
 	}
 
-	static async read(hosts: readonly Host[]): Promise<Members> {
-		const onHosts = hosts.map(async (host) => {
+	static async read(hosts: readonly Host[]): Promise<RouteMembers> {
+		const membersPerHost = hosts.map(async (host) => {
 			const [containers, instances] = await Promise.all([host.containers(), host.agent.instances()]);
-			const where = hosts.length === 1 ? "" : ` on ${host.node}`;
+			const onHost = hosts.length === 1 ? "" : ` on ${host.node}`;
 
 			const routed = instances.filter(({ hasRoute }) => hasRoute);
 			return containers
 				.filter(isRunning)
 				.flatMap((container) =>
-					instancesOf([container], routed).map((instance) => ({ host, where, container, instance })),
+					instancesOf([container], routed).map((instance) => ({ host, onHost, container, instance })),
 				);
 		});
-		return new Members((await Promise.all(onHosts)).flat());
+		return new RouteMembers((await Promise.all(membersPerHost)).flat());
 	}
 
 	/**
@@ -50,13 +50,13 @@ export class Members {
 	 * Returns the reading, with its probe marked as failed if the instance is critical. The real probe of such an
 	 * instance would stay pending forever.
 	 */
-	withChecks(reading: Reading): Reading {
+	applyHealthChecks(reading: Reading): Reading {
 		return this.isCritical(reading)
 			? { ...reading, Probe: { State: "fails", Text: "its health checks are not passing" } }
 			: reading;
 	}
 
-	find({ Node, ID }: Reading): Member | undefined {
+	find({ Node, ID }: Reading): RouteMember | undefined {
 		return this.all.find(({ host, instance }) => host.node === Node && instance.id === ID);
 	}
 }

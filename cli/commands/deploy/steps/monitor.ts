@@ -14,9 +14,9 @@ import {
 } from "../plan/container.ts";
 import { selectReadings } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
-import { EarlyHealth } from "./docker-health.ts";
+import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
-import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMs, timedObstacle } from "./readiness.ts";
+import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMsMax, timedObstacle } from "./readiness.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
@@ -36,7 +36,7 @@ interface Candidate {
 	/** The kind of the current obstacle, when that kind began, and when the first obstacle of any kind appeared. */
 	obstacle: { readonly kind: string; readonly sinceMs: number; readonly firstMs: number } | undefined;
 	/** Runs the container's health command. */
-	health: EarlyHealth | undefined;
+	health: EarlyHealthCheck | undefined;
 	/** Checks whether the container listens on a port. */
 	listener: RepeatedCommand | undefined;
 }
@@ -90,13 +90,13 @@ export class Monitor {
 	}
 
 	/** Starts monitoring these containers, which were started at `startMs`. */
-	follow(containers: readonly Container[], startMs: number): void {
+	track(containers: readonly Container[], startMs: number): void {
 		const fresh = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
 		this.#candidates.push(...containers.map((container): Candidate => ({ container, phase: "starting", ...fresh })));
 	}
 
 	/** Stops monitoring all containers, and no longer requires their routes to exist. */
-	forget(): void {
+	untrackAll(): void {
 		const { expected } = this.#run.routes;
 		for (const [route, [owner]] of expected)
 			if (owner !== undefined && isAmong(this.containers, owner)) expected.delete(route);
@@ -104,10 +104,10 @@ export class Monitor {
 	}
 
 	/** Waits until all containers have reached a phase. */
-	async await(phase: "ready" | "serving"): Promise<void> {
+	async waitUntil(phase: "ready" | "serving"): Promise<void> {
 		const isBehind = (candidate: Candidate) => candidate.phase !== phase && candidate.phase !== "serving";
 		if (!this.#candidates.some(isBehind)) return;
-		this.#run.output.waiting(`starting ${listNames(this.containers)}`);
+		this.#run.output.showWaiting(`starting ${listNames(this.containers)}`);
 
 		for await (const _ of polls(this.#run)) {
 			await this.check();
@@ -126,9 +126,9 @@ export class Monitor {
 		this.#instances = instancesOf(this.containers, instances);
 
 		for (const candidate of this.#candidates) {
-			const now = containers.find(({ Id }) => Id === candidate.container.Id);
-			if (now === undefined) throw await this.failure(candidate.container, "was removed by another program");
-			await this.#checkProcess(candidate, now);
+			const latest = containers.find(({ Id }) => Id === candidate.container.Id);
+			if (latest === undefined) throw await this.containerError(candidate.container, "was removed by another program");
+			await this.#checkProcess(candidate, latest);
 		}
 
 		// Check the containers themselves first, and then the routes of those that have passed or were switched on.
@@ -147,12 +147,12 @@ export class Monitor {
 	/**
 	 * Returns an error that consists of the container's name and `text`, with the container's last log lines as details.
 	 */
-	failure(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
-		return this.blame(`${container.Name}${this.#target.where} ${text}`, container, details, sinceMs);
+	containerError(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
+		return this.errorWithLog(`${container.Name}${this.#target.onHost} ${text}`, container, details, sinceMs);
 	}
 
 	/** Returns an error with this message, and with a container's last log lines as details. */
-	async blame(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
+	async errorWithLog(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
 		const { host, service } = this.#target;
 		const readLog = async () => (container === undefined ? [] : host.engine.lastLogLines(container.Id, sinceMs));
 		const log = await readLog().catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
@@ -162,34 +162,34 @@ export class Monitor {
 	/**
 	 * Throws if a container has exited, restarted or become unhealthy. In lenient mode, it first gets time to recover.
 	 */
-	async #checkProcess(candidate: Candidate, now: Container): Promise<void> {
-		const hasRestarted = now.RestartCount > candidate.container.RestartCount;
-		candidate.container = now;
-		if (this.#isCompletedTask(now)) return;
+	async #checkProcess(candidate: Candidate, latest: Container): Promise<void> {
+		const hasRestarted = latest.RestartCount > candidate.container.RestartCount;
+		candidate.container = latest;
+		if (this.#isCompletedTask(latest)) return;
 
-		const { Status, ExitCode, OOMKilled, Health } = now.State;
-		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(now);
+		const { Status, ExitCode, OOMKilled, Health } = latest.State;
+		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(latest);
 		const isUnhealthy = Health?.Status === "unhealthy";
 
-		const hasTime = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
-		const mayRecover = isRunning(now) || Status === "restarting";
-		if (hasTime && mayRecover) {
-			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined)
+		const isInGracePeriod = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
+		const mayRecover = isRunning(latest) || Status === "restarting";
+		if (isInGracePeriod && mayRecover) {
+			if (hasRestarted || !isRunning(latest) || isUnhealthy || failingCheck !== undefined)
 				this.#resetToStarting(candidate);
 			return;
 		}
 
-		if (Status === "paused") throw await this.failure(now, "is paused");
-		if (!isRunning(now))
-			throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
-		if (hasRestarted) throw await this.failure(now, "exited and was restarted by Docker");
+		if (Status === "paused") throw await this.containerError(latest, "is paused");
+		if (!isRunning(latest))
+			throw await this.containerError(latest, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
+		if (hasRestarted) throw await this.containerError(latest, "exited and was restarted by Docker");
 		if (isUnhealthy)
-			throw await this.failure(
-				now,
+			throw await this.containerError(
+				latest,
 				"is unhealthy",
 				Health.Log?.slice(-1).map(({ Output }) => Output),
 			);
-		if (failingCheck !== undefined) throw await this.failure(now, "fails a check", [failingCheck]);
+		if (failingCheck !== undefined) throw await this.containerError(latest, "fails a check", [failingCheck]);
 	}
 
 	/** Returns whether the container is a one-off task that has finished, as opposed to a server that has exited. */
@@ -220,13 +220,13 @@ export class Monitor {
 
 		const advice = "Check its labels. To remove the last route on purpose, run docker compose up -d.";
 		if (this.#routedInstances(container).length > 0) return undefined;
-		if (this.#target.hasRoute) return timedObstacle("has no route", routingMs, advice);
+		if (this.#target.hasRoute) return timedObstacle("has no route", routingMsMax, advice);
 
 		return (await this.#listensIfNeeded(candidate)) ? undefined : timedObstacle("does not listen", readyMs);
 	}
 
 	#passesHealthCommand(candidate: Candidate): Promise<boolean> {
-		candidate.health ??= new EarlyHealth(this.#target, candidate.container, this.#run);
+		candidate.health ??= new EarlyHealthCheck(this.#target, candidate.container, this.#run);
 		return candidate.health.hasPassed();
 	}
 
@@ -250,7 +250,7 @@ export class Monitor {
 	async #findRouteObstacles(candidates: readonly Candidate[]): Promise<readonly [Candidate, Obstacle | undefined][]> {
 		const target = this.#target;
 		const { routes, readyMs } = this.#run;
-		const routed = (phase: Candidate["phase"]) =>
+		const instancesInPhase = (phase: Candidate["phase"]) =>
 			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routedInstances(container));
 		const listServices = (instances: readonly Instance[]) => [...new Set(instances.map(({ service }) => service))];
 
@@ -262,11 +262,11 @@ export class Monitor {
 		const servicesToQuery = (instances: readonly Instance[]) =>
 			instances.length === 0 ? [] : listServices([...instances, ...previousMembers.map(({ instance }) => instance)]);
 
-		const [unprobed, unused] = [routed("starting"), routed("ready")];
-		const probed = await this.#prober.read(servicesToQuery(unprobed), ({ Node, ID }) =>
-			unprobed.some(({ id }) => id === ID && Node === target.host.node),
+		const [startingInstances, readyInstances] = [instancesInPhase("starting"), instancesInPhase("ready")];
+		const probed = await this.#prober.read(servicesToQuery(startingInstances), ({ Node, ID }) =>
+			startingInstances.some(({ id }) => id === ID && Node === target.host.node),
 		);
-		const report = unused.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(unused));
+		const report = readyInstances.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(readyInstances));
 
 		return candidates.map((candidate) => {
 			const instances = this.#routedInstances(candidate.container);
@@ -300,8 +300,8 @@ export class Monitor {
 			const sinceMs = earlier?.kind === kind ? earlier.sinceMs : nowMs;
 			candidate.obstacle = { kind, sinceMs, firstMs: earlier?.firstMs ?? nowMs };
 
-			const isEndless = nowMs - candidate.obstacle.firstMs > limitFactorMax * Math.max(limitMs, readyMs);
-			if (nowMs - sinceMs <= limitMs && !isEndless) return;
+			const exceedsTotalLimit = nowMs - candidate.obstacle.firstMs > limitFactorMax * Math.max(limitMs, readyMs);
+			if (nowMs - sinceMs <= limitMs && !exceedsTotalLimit) return;
 			if (!obstacle.passesOnTimeout) throw await this.#notReadyError(container, obstacle);
 		}
 
@@ -312,16 +312,16 @@ export class Monitor {
 		}
 
 		if (candidate.readySinceMs === 0)
-			output.line(`  started ${container.Name}${this.#target.where}, ready after ${formatSeconds(nowMs - startMs)}`);
+			output.line(`  started ${container.Name}${this.#target.onHost}, ready after ${formatSeconds(nowMs - startMs)}`);
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
 	async #notReadyError(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
-		if (!kind.startsWith("is not used")) return this.failure(container, text, detail === undefined ? [] : [detail]);
+		if (!kind.startsWith("is not used")) return this.containerError(container, text, detail === undefined ? [] : [detail]);
 
 		// Only the balancer knows why it rejected a route.
-		return this.failure(container, text, await this.#target.host.agent.routeProblems(services));
+		return this.containerError(container, text, await this.#target.host.agent.routeProblems(services));
 	}
 
 	#routedInstances(container: Container): readonly Instance[] {

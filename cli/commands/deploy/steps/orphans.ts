@@ -1,12 +1,12 @@
 import type { Context } from "../context.ts";
 import { type Container, isRunning, listNames } from "../plan/container.ts";
 import { drain, setMaintenance } from "./drain.ts";
-import type { Place } from "./target.ts";
+import type { NamedHost } from "./target.ts";
 
 const drainMs = 30_000;
 
 /** The containers of one host whose services are no longer in the Compose file, and that no other service replaces. */
-export interface Orphans extends Place {
+export interface Orphans extends NamedHost {
 	readonly containers: readonly Container[];
 }
 
@@ -22,8 +22,8 @@ export async function restartOrphans(orphans: Orphans): Promise<void> {
 	await setMaintenance(orphans, orphans.containers, "off");
 }
 
-export async function removeOrphans({ host, where, containers }: Orphans, { output }: Context): Promise<void> {
+export async function removeOrphans({ host, onHost, containers }: Orphans, { output }: Context): Promise<void> {
 	for (const container of containers) await host.engine.stopAndRemove(container);
 	if (containers.length > 0)
-		output.line(`  removed ${listNames(containers)}${where}, which the Compose file no longer defines`);
+		output.line(`  removed ${listNames(containers)}${onHost}, which the Compose file no longer defines`);
 }

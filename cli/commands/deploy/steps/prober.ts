@@ -38,7 +38,7 @@ export class Prober {
 	 */
 	async read(
 		services: readonly string[],
-		isWanted: (reading: Reading) => boolean,
+		isSelected: (reading: Reading) => boolean,
 		isAwaited: (reading: Reading) => boolean = () => true,
 	): Promise<{ report: TrafficReport; readings: readonly Reading[] }> {
 		if (services.length === 0) return { report: { Balancers: [], Silent: [] }, readings: [] };
@@ -48,7 +48,7 @@ export class Prober {
 			this.#round = { token: `${Math.round(this.#clock.nowMs())}-${++rounds}`, startMs, isOver: false };
 
 		const report = await this.#agent.traffic(services, this.#round.token);
-		const readings = listReadings(report).filter(isWanted);
+		const readings = listReadings(report).filter(isSelected);
 		const isPending = readings.filter(isAwaited).some(({ Probe }) => Probe?.State === "pending");
 		this.#round.isOver = !isPending && describeSilence(report) === undefined;
 

@@ -5,28 +5,28 @@ import { findProbeObstacle } from "../plan/probes.ts";
 import { findBalancersNotUsing, type Reading } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
 import { describeSilence, silenceMsMax } from "./reports.ts";
-import { worseMs } from "./routes.ts";
+import { worseMsMax } from "./routes.ts";
 import type { Target } from "./target.ts";
 
 /**
  * How long to wait for a new container's route to reach the balancers. With correct labels, it takes much less time.
  */
-export const routingMs = 20_000;
+export const routingMsMax = 20_000;
 /**
  * How long a container in standby may respond worse than the previous version. This is longer than `worseMsMax`, to
  * allow for a cold start, because no request is waiting for such a container.
  */
-const worseInStandbyMs = 10_000;
+const worseInStandbyMsMax = 10_000;
 /**
  * How long a container with a passing health check may leave probes unanswered. A probe times out after ten seconds, so
  * this allows for a second one.
  */
-const hangsMs = 11_000;
+const unresponsiveMsMax = 11_000;
 /**
  * How long to wait for a balancer to try connecting to an instance that is not probed. Some instances are tried only
  * after the switch, so the container passes when this time is up.
  */
-const untriedMs = 2_000;
+const connectionAttemptMsMax = 2_000;
 
 /** Why a container is not ready, and how long that may last. */
 export interface Obstacle {
@@ -68,7 +68,7 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 	if (silence !== undefined)
 		return { kind: "unknown", text: `cannot be probed, because ${silence}`, limitMs: silenceMsMax };
 	if (instances.some(({ id }) => !readings.some(({ ID }) => ID === id)))
-		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMs);
+		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMsMax);
 
 	for (const reading of readings) {
 		const obstacle = findProbeObstacle(reading, baseline.routes.get(reading.route)?.probe);
@@ -81,9 +81,9 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 		// time to respond.
 		const limits = {
 			pending: Math.max(probeMsMax, readyMs),
-			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, hangsMs),
+			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, unresponsiveMsMax),
 			starting: readyMs,
-			worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMs : worseMs),
+			worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMsMax : worseMsMax),
 		};
 		const advice =
 			kind === "worse" || kind === "starting" ? "; if that is intended, set a different path with ROUTE_PROBE" : "";
@@ -95,7 +95,7 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
 	const isUntried = ({ ID }: Reading) => !unprobed.some((other) => other.ID === ID && other.Reachable === true);
-	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", untriedMs), passesOnTimeout: true } : undefined;
+	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", connectionAttemptMsMax), passesOnTimeout: true } : undefined;
 }
 
 /** Returns why a container that has been switched on is not yet receiving requests from all balancers. */
@@ -111,13 +111,13 @@ export function findRotationObstacle({
 	const { node } = target.host;
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
 	// Until some balancer has connected to an instance, report the balancer on the instance's own node.
-	const lacking = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(report, node, id) : node));
-	if (lacking.length === 0) return undefined;
+	const notUsing = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(report, node, id) : node));
+	if (notUsing.length === 0) return undefined;
 
 	// Use a fixed kind, so that the time limit does not restart when the list of balancers changes.
 	const obstacle = timedObstacle(
-		`is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`,
-		routingMs,
+		`is not used by the balancer on ${[...new Set(notUsing)].sort().join(", ")}`,
+		routingMsMax,
 	);
 	return { ...obstacle, kind: "is not used" };
 }

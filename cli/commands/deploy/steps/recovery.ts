@@ -14,12 +14,12 @@ import type { Target } from "./target.ts";
 /** Undoes the rollouts of a deployment that has failed. */
 export class Recovery {
 	/** Describes the outcome of the rollback for each target. */
-	readonly fates = new Map<Target, string>();
-	readonly #begun: readonly Rollout[];
+	readonly rollbackResults = new Map<Target, string>();
+	readonly #startedRollouts: readonly Rollout[];
 	readonly #run: Run;
 
 	constructor(begun: readonly Rollout[], run: Run) {
-		this.#begun = begun;
+		this.#startedRollouts = begun;
 		this.#run = run;
 	}
 
@@ -27,10 +27,10 @@ export class Recovery {
 	 * Keeps the failed containers for inspection, but sends requests to the previous version wherever it is still
 	 * running.
 	 */
-	async pause(culprits: readonly Rollout[]): Promise<void> {
-		await this.#switchBack(culprits);
+	async pause(failedRollouts: readonly Rollout[]): Promise<void> {
+		await this.#switchBack(failedRollouts);
 
-		for (const rollout of culprits) {
+		for (const rollout of failedRollouts) {
 			const { target } = rollout;
 			const containers = await rollout.containers();
 			const previous = containers.filter((container) => isAmong(target.previous, container));
@@ -43,35 +43,35 @@ export class Recovery {
 	}
 
 	/** Rolls back every rollout that has started. `targets` are all targets of the plan, including untouched ones. */
-	async rollBack(targets: readonly Target[], culprits: readonly Rollout[]): Promise<void> {
+	async rollBack(targets: readonly Target[], failedRollouts: readonly Rollout[]): Promise<void> {
 		const { journal, output } = this.#run;
-		await this.#switchBack(this.#begun);
+		await this.#switchBack(this.#startedRollouts);
 
 		// Roll back in dependency order, because a recreated container needs its dependencies in order to start. Rollouts
 		// that only have to remove containers are not urgent, so they come last, in reverse order.
 		const canWait = (rollout: Rollout) =>
 			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
-		const later = this.#begun.filter(canWait).reverse();
+		const later = this.#startedRollouts.filter(canWait).reverse();
 
 		// A failed stop-first update goes first, because its requests are being held. That is safe because the services
 		// before it have passed their checks. It is not safe if one of those checks was postponed, or if the service uses
 		// another container's network.
 		const mayGoFirst = (rollout: Rollout) =>
 			rollout instanceof StopFirst && !rollout.target.service.definition.network_mode?.includes(":");
-		const isAnyCheckPostponed = this.#begun.some(({ isUrgent }) => isUrgent);
-		const first = isAnyCheckPostponed ? [] : culprits.filter(mayGoFirst).reverse();
+		const isAnyCheckPostponed = this.#startedRollouts.some(({ hasPostponedCheck }) => hasPostponedCheck);
+		const first = isAnyCheckPostponed ? [] : failedRollouts.filter(mayGoFirst).reverse();
 
-		const ordered = new Set([...first, ...this.#begun.filter((each) => !canWait(each)), ...later]);
+		const ordered = new Set([...first, ...this.#startedRollouts.filter((each) => !canWait(each)), ...later]);
 		for (const rollout of ordered) {
 			const { target } = rollout;
 			try {
 				const obstacle = await rollout.rollBack(this.#run);
-				this.fates.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
+				this.rollbackResults.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
 				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);
 			} catch (error) {
 				// Continue, so that the other services and hosts are still rolled back.
 				printError(error, output);
-				this.fates.set(target, "the rollback failed");
+				this.rollbackResults.set(target, "the rollback failed");
 			}
 		}
 
@@ -85,12 +85,12 @@ export class Recovery {
 
 	/** Recreates an untouched service if it uses the network of a container that the rollback has replaced. */
 	async #reattach(target: Target): Promise<void> {
-		if (this.fates.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
+		if (this.rollbackResults.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
 
 		await new StopFirst(target, this.#run).reattach(this.#run).catch((error: unknown) => {
 			printError(error, this.#run.output);
-			this.fates.set(target, "it has lost its network");
-			this.#run.journal.open(target.key, target.previous);
+			this.rollbackResults.set(target, "it has lost its network");
+			this.#run.journal.markPending(target.key, target.previous);
 		});
 	}
 }

@@ -7,22 +7,22 @@ import type { Session } from "../session.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Target } from "./target.ts";
 
-export async function rejectUnsafePlan(targets: readonly Target[], { choices }: Session): Promise<void> {
+export async function rejectUnsafePlan(targets: readonly Target[], { userOptions }: Session): Promise<void> {
 	for (const target of targets) {
-		const { service, host, where, obsolete, movedData } = target;
+		const { service, host, onHost, obsolete, movedData } = target;
 		if (host.disco !== undefined && isAmong(obsolete, host.disco))
 			throw deployError(
 				`disco cannot replace its own container; run docker compose up -d ${service.name} first, or deploy only the other services by name`,
 			);
 
-		if (movedData.length > 0 && !choices.allowsNewMounts)
+		if (movedData.length > 0 && !userOptions.allowsNewMounts)
 			throw deployError(
-				`${service.name}${where} would lose access to its data, because the deployment changes the source of ${movedData.join(", and ")}; deploy from the same directory as before, or use -allow-new-mounts to accept the move`,
+				`${service.name}${onHost} would lose access to its data, because the deployment changes the source of ${movedData.join(", and ")}; deploy from the same directory as before, or use -allow-new-mounts to accept the move`,
 			);
 
-		if (target.rivalWriter !== undefined)
+		if (target.writeConflict !== undefined)
 			throw deployError(
-				`${service.name}${where} would write to ${target.rivalWriter}; if you have renamed that container's service, deploy with -remove-orphans; if the two can share the data, set order: start-first`,
+				`${service.name}${onHost} would write to ${target.writeConflict}; if you have renamed that container's service, deploy with -remove-orphans; if the two can share the data, set order: start-first`,
 			);
 
 		await requirePreviousImage(target);
@@ -34,14 +34,14 @@ export async function rejectUnsafePlan(targets: readonly Target[], { choices }: 
  * deletes a running container's image when a build outside of disco takes over its name.
  */
 async function requirePreviousImage(target: Target): Promise<void> {
-	const { action, service, host, where, previous } = target;
+	const { action, service, host, onHost, previous } = target;
 	const wouldRollBack = (service.failureAction ?? "rollback") === "rollback" && rollbackObstacle(target) === undefined;
 	if (action !== "stop-first" || !wouldRollBack) return;
 
 	for (const { Name, Image } of previous.filter(isRunning)) {
 		if ((await host.engine.image(Image)) !== undefined) continue;
 		throw deployError(
-			`the image of ${Name}${where} no longer exists, so a failure could not be rolled back; replace the container once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
+			`the image of ${Name}${onHost} no longer exists, so a failure could not be rolled back; replace the container once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
 		);
 	}
 }

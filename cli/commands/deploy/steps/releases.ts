@@ -8,9 +8,9 @@ import {
 	addRelease,
 	differsFromRelease,
 	formatReleases,
-	isKeptName,
-	keptName,
-	keptRepository,
+	isReleaseImageName,
+	releaseImageName,
+	releaseRepository,
 	parseReleases,
 	type Release,
 	type ReleasedImage,
@@ -51,21 +51,21 @@ export class Releases {
 	 * Returns the image that each service currently runs on each host. Prefers a container that is serving, then any
 	 * running one, and then a stopped one.
 	 */
-	async readPresent(): Promise<ReleasedImages> {
+	async readCurrentImages(): Promise<ReleasedImages> {
 		const images: Record<string, ReleasedImage> = {};
 
 		for (const host of this.#hosts) {
 			const containers = await host.containers();
 			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
 				const key = `${name}@${host.node}`;
-				const own = containers.filter((container) => serviceName(container) === name);
-				const serving = own.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
+				const serviceContainers = containers.filter((container) => serviceName(container) === name);
+				const serving = serviceContainers.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
 
-				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
+				const container = serving.find(isRunning) ?? serviceContainers.find(isRunning) ?? serviceContainers[0];
 
 				// A task that exits on its own, such as a migration, is not part of a release. A service that is in the last
 				// release is not a task, even if it has exited.
-				const isTask = own.every(hasCompleted) && this.list[0]?.Images[key] === undefined;
+				const isTask = serviceContainers.every(hasCompleted) && this.list[0]?.Images[key] === undefined;
 				if (container !== undefined && !isTask)
 					images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
 			}
@@ -78,7 +78,7 @@ export class Releases {
 	 * tag, or only by ID.
 	 */
 	#originalName({ Config, Image }: Container): string | undefined {
-		if (!Config.Image.startsWith("sha256:") && !isKeptName(this.#project.name, Config.Image)) return Config.Image;
+		if (!Config.Image.startsWith("sha256:") && !isReleaseImageName(this.#project.name, Config.Image)) return Config.Image;
 		return this.list.flatMap(({ Images }) => Object.values(Images)).find(({ Id }) => Id === Image)?.Name;
 	}
 
@@ -87,7 +87,7 @@ export class Releases {
 	 * image when a build or a pull takes over its last name. Also records them as a release, in case they were started
 	 * with plain Compose.
 	 */
-	async keepRunning(): Promise<void> {
+	async preserveRunningImages(): Promise<void> {
 		const { pending } = this.#journal;
 		const proven: Record<string, ReleasedImage> = {};
 
@@ -103,7 +103,7 @@ export class Releases {
 
 				const key = `${name}@${host.node}`;
 				const running = { Name: this.#originalName(container) ?? service?.image ?? name, Id: container.Image };
-				const exists = await host.engine.tagImage(running.Id, keptName(this.#project.name, running));
+				const exists = await host.engine.tagImage(running.Id, releaseImageName(this.#project.name, running));
 
 				// A container that an unfinished deployment has started may be broken, so it is not part of a release.
 				const isProven = pending[key]?.includes(shortId(container)) ?? true;
@@ -112,7 +112,7 @@ export class Releases {
 		}
 
 		if (Object.keys(proven).length > 0)
-			await this.write(addRelease(this.list, { Time: this.#journal.now(), Author: "", Images: proven }));
+			await this.write(addRelease(this.list, { Time: this.#journal.timestamp(), Author: "", Images: proven }));
 	}
 
 	/**
@@ -120,13 +120,13 @@ export class Releases {
 	 * recent release.
 	 */
 	async record({ removed, renamed, hasNewSettings }: ReleaseChanges, context: Context): Promise<void> {
-		const Images = await this.readPresent();
+		const Images = await this.readCurrentImages();
 		for (const host of this.#hosts) {
 			for (const image of imagesOn(host, Images))
-				await host.engine.tagImage(image.Id, keptName(this.#project.name, image));
+				await host.engine.tagImage(image.Id, releaseImageName(this.#project.name, image));
 		}
 
-		const release = { Time: this.#journal.now(), Author: this.#journal.author, Images };
+		const release = { Time: this.#journal.timestamp(), Author: this.#journal.author, Images };
 		await this.write(
 			addRelease(
 				withNewNames(this.list, renamed),
@@ -148,12 +148,12 @@ export class Releases {
 		const { name: project } = this.#project;
 		const used = (await host.containers()).map(({ Image }) => ({ Name: "", Id: Image }));
 		const extractTag = (name: string) => name.slice(name.indexOf(":"));
-		const kept = [...used, ...this.list.flatMap(({ Images }) => imagesOn(host, Images))].map((image) =>
-			extractTag(keptName(project, image)),
+		const neededTags = [...used, ...this.list.flatMap(({ Images }) => imagesOn(host, Images))].map((image) =>
+			extractTag(releaseImageName(project, image)),
 		);
 
-		const names = await host.engine.imageNames(`${keptRepository}/*`);
-		for (const name of names.filter((each) => isKeptName(project, each) && !kept.includes(extractTag(each)))) {
+		const names = await host.engine.imageNames(`${releaseRepository}/*`);
+		for (const name of names.filter((each) => isReleaseImageName(project, each) && !neededTags.includes(extractTag(each)))) {
 			await host.engine.removeImageName(name).catch((error: unknown) => {
 				if (!(error instanceof DiscoError && error.code === "DOCKER_REFUSED")) throw error;
 				output.warn(`failed to remove the old image ${name}: ${error.message}`);
@@ -165,12 +165,12 @@ export class Releases {
 	 * Returns the services (`SERVICE@NODE`) that an unfinished deployment has left on an image that is not in the last
 	 * release.
 	 */
-	async findAhead(): Promise<readonly string[]> {
+	async findUnreleased(): Promise<readonly string[]> {
 		const [last] = this.list;
 		const pending = Object.keys(this.#journal.pending);
 		if (last === undefined || pending.length === 0) return [];
 
-		const present = Object.entries(await this.readPresent());
+		const present = Object.entries(await this.readCurrentImages());
 		return present.flatMap(([key, image]) =>
 			pending.includes(key) && differsFromRelease({ [key]: image }, last) ? key : [],
 		);
@@ -180,7 +180,7 @@ export class Releases {
 	 * Returns the selected services (`SERVICE@NODE`) that the last release ran on cluster nodes that were not listed with
 	 * -H.
 	 */
-	findElsewhere(): readonly string[] {
+	findOnUnlistedHosts(): readonly string[] {
 		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
 		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));
 		return keys.filter((key) => this.list[0]?.Images[key] !== undefined);
@@ -200,7 +200,7 @@ export async function findImageName(
 	project: string,
 	image: ReleasedImage,
 ): Promise<string | undefined> {
-	for (const name of [image.Name, keptName(project, image)])
+	for (const name of [image.Name, releaseImageName(project, image)])
 		if ((await engine.image(name))?.Id === image.Id) return name;
 	return undefined;
 }

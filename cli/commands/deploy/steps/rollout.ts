@@ -4,7 +4,7 @@ import { type Container, isAmong, isRunning } from "../plan/container.ts";
 import { Dependents } from "./dependents.ts";
 import { setMaintenance, stopContainers } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
-import type { Finding } from "./route-probes.ts";
+import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
@@ -21,7 +21,7 @@ export abstract class Rollout {
 	 * Set if a dependent's route fails with this new version, but may recover once a later rollout replaces that
 	 * dependent. The traffic watch is then skipped, because it would only prolong the outage.
 	 */
-	isUrgent = false;
+	hasPostponedCheck = false;
 	protected readonly run: Run;
 	protected readonly dependents: Dependents;
 
@@ -58,7 +58,7 @@ export abstract class Rollout {
 		const obsolete = (await this.partition()).obsolete.filter(({ State }) => State.Status !== "exited");
 		if (obsolete.length === 0) return false;
 
-		const hasProxies = (await this.dependents.findPinned()).length > 0;
+		const hasProxies = (await this.dependents.findCachingProxies()).length > 0;
 		if (hasProxies) {
 			// Restarting the proxies disrupts requests, which must not count against the new version.
 			run.routes.stopCounting();
@@ -68,13 +68,13 @@ export abstract class Rollout {
 		await stopContainers(this.target, obsolete, run);
 		await this.dependents.refresh(run);
 
-		if (hasProxies) await this.verify(this.requireRoutes(this.dependents.ownsFinding, run));
+		if (hasProxies) await this.awaitStep(this.requireRoutes(this.dependents.ownsFinding, run));
 		await this.releaseDependents(run);
 		return hasProxies;
 	}
 
 	/** Restarts a container that may still use this service's previous address. Returns whether it did. */
-	repair(finding: Finding, run: Run): Promise<boolean> {
+	repair(finding: RouteFinding, run: Run): Promise<boolean> {
 		return this.dependents.repair(finding, run);
 	}
 
@@ -86,14 +86,14 @@ export abstract class Rollout {
 	 * Fails if a selected route responds worse than before. If a later rollout will replace that route's container, this
 	 * only prints a warning.
 	 */
-	protected async requireRoutes(isSelected: (finding: Finding) => boolean, run: Run): Promise<void> {
+	protected async requireRoutes(isSelected: (finding: RouteFinding) => boolean, run: Run): Promise<void> {
 		const finding = await run.routes.awaitProbes(isSelected, run, (each) => this.repair(each, run));
 		if (finding === undefined) return;
 
-		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.where}: ${finding.text}`;
-		if (!run.routes.isDue(finding)) throw await this.monitor.blame(text);
+		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.onHost}: ${finding.text}`;
+		if (!run.routes.willBeReplaced(finding)) throw await this.monitor.errorWithLog(text);
 		run.output.warn(`${text}; it will be checked again after its own container has been replaced`);
-		this.isUrgent = true;
+		this.hasPostponedCheck = true;
 	}
 
 	/**
@@ -101,18 +101,18 @@ export abstract class Rollout {
 	 * failures.
 	 */
 	async fail(text: string): Promise<void> {
-		const failure = await this.monitor.blame(text);
-		await this.verify(Promise.reject(failure));
+		const failure = await this.monitor.errorWithLog(text);
+		await this.awaitStep(Promise.reject(failure));
 	}
 
 	/** Awaits a step, and tolerates a bad version if the service has `failure_action: continue`. */
-	async verify(step: Promise<void>): Promise<void> {
+	async awaitStep(step: Promise<void>): Promise<void> {
 		try {
 			await step;
 		} catch (error) {
 			if (!(error instanceof BadVersion) || !this.tolerates(error)) throw error;
 			this.run.output.details(error.details);
-			this.monitor.forget();
+			this.monitor.untrackAll();
 		}
 	}
 
@@ -122,23 +122,23 @@ export abstract class Rollout {
 
 		this.run.output.line(`  ${failure.message}; continuing because of failure_action: continue`);
 		this.ignoredFailure ??= failure;
-		this.run.routes.stopJudging();
+		this.run.routes.disableChecks();
 		return true;
 	}
 
 	protected async composeUp(...options: readonly string[]): Promise<void> {
-		const { host, service, where } = this.target;
+		const { host, service, onHost } = this.target;
 		this.run.signal.throwIfAborted();
-		this.run.output.waiting(`starting ${service.name}`);
+		this.run.output.showWaiting(`starting ${service.name}`);
 
 		await host.compose.up(service.name, options).catch((error: unknown) => {
-			throw new BadVersion(service.name, `Compose failed to start ${service.name}${where}`, [errorMessage(error)]);
+			throw new BadVersion(service.name, `Compose failed to start ${service.name}${onHost}`, [errorMessage(error)]);
 		});
 	}
 
 	/** Registers containers of the new version with the monitor and the route checks. */
-	protected follow(containers: readonly Container[], startMs: number): void {
-		this.monitor.follow(containers, startMs);
+	protected track(containers: readonly Container[], startMs: number): void {
+		this.monitor.track(containers, startMs);
 		this.run.routes.added.push(...containers);
 	}
 
@@ -156,8 +156,8 @@ export abstract class Rollout {
 
 		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
 		monitor.mustListen = this.monitor.mustListen;
-		monitor.follow(stopped, startMs);
-		await monitor.await("ready");
+		monitor.track(stopped, startMs);
+		await monitor.waitUntil("ready");
 	}
 
 	/**
@@ -165,6 +165,6 @@ export abstract class Rollout {
 	 */
 	protected markReplaced(): void {
 		const { routes } = this.run;
-		routes.due = routes.due.filter((container) => !isAmong(this.target.obsolete, container));
+		routes.notYetReplaced = routes.notYetReplaced.filter((container) => !isAmong(this.target.obsolete, container));
 	}
 }

@@ -5,17 +5,17 @@ import type { Container } from "../plan/container.ts";
 import { bestProbe, findProbeObstacle, type ProbeObstacle } from "../plan/probes.ts";
 import type { Reading } from "../plan/readings.ts";
 import type { Baseline } from "./baseline.ts";
-import { type Member, Members } from "./members.ts";
+import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
 import { describeSilence } from "./reports.ts";
 
 /**
  * A problem with a route: one of its instances responds worse than before the deployment, or it has no instances left.
  */
-export interface Finding extends ProbeObstacle {
+export interface RouteFinding extends ProbeObstacle {
 	readonly route: string;
 	/** Undefined if the route has no instances left. */
-	readonly member: Member | undefined;
+	readonly member: RouteMember | undefined;
 	/** The member's container or, without a member, the containers that the route used to have. */
 	readonly containers: readonly Container[];
 	/** The HTTP status of the probe, if there was a response. */
@@ -23,7 +23,7 @@ export interface Finding extends ProbeObstacle {
 }
 
 export interface RouteResults {
-	readonly findings: readonly Finding[];
+	readonly findings: readonly RouteFinding[];
 	/** The best result for each route that has an instance; undefined if the route is not probed. */
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 }
@@ -46,7 +46,7 @@ export class RouteProbes {
 	}
 
 	async read(): Promise<RouteResults> {
-		const members = await Members.read(this.#hosts);
+		const members = await RouteMembers.read(this.#hosts);
 		// Ignore the instances that are in standby (role `waits`).
 		const isServing = (reading: Reading) =>
 			members.find(reading) !== undefined && (reading.Role !== "waits" || reading.InRotation);
@@ -63,11 +63,11 @@ export class RouteProbes {
 			return { findings: [unknown], probes: new Map() };
 		}
 
-		const findings: Finding[] = [];
+		const findings: RouteFinding[] = [];
 		const probes = new Map<string, InstanceProbe | undefined>();
 		for (const rawReading of readings) {
-			const member = members.find(rawReading) as Member;
-			const reading = members.withChecks(rawReading);
+			const member = members.find(rawReading) as RouteMember;
+			const reading = members.applyHealthChecks(rawReading);
 			const { route, Probe } = reading;
 			probes.set(route, bestProbe([probes.get(route), Probe]));
 

@@ -17,13 +17,13 @@ import {
 } from "../plan/readings.ts";
 import { TrafficWindow } from "../plan/traffic-window.ts";
 import type { Baseline } from "./baseline.ts";
-import type { Members } from "./members.ts";
+import type { RouteMembers } from "./members.ts";
 import { describeSilence, silenceMsMax } from "./reports.ts";
 
 /**
  * The traffic that one `TrafficWindow` evaluates: either all requests to a route, or only those to its new containers.
  */
-interface Subject {
+interface WatchedTraffic {
 	readonly route: string;
 	/** The name at the start of a failure message. */
 	readonly name: string;
@@ -32,25 +32,25 @@ interface Subject {
 	readonly start: Counters;
 	latest: Counters;
 	/** Extracts the relevant counters from a report. */
-	readonly counters: (report: TrafficReport) => Counters;
+	readonly readCounters: (report: TrafficReport) => Counters;
 }
 
 interface Selection {
 	/** The containers that this deployment has started. */
 	readonly added: readonly Container[];
 	/** The containers that it has yet to replace. Their routes are skipped, and evaluated after the replacement. */
-	readonly due: readonly Container[];
+	readonly notYetReplaced: readonly Container[];
 }
 
 /** Evaluates the real requests to the project's HTTP routes, starting from the moment when this object is created. */
 export class RouteTraffic {
 	readonly services: readonly string[];
-	readonly #subjects: Subject[] = [];
+	readonly #watched: WatchedTraffic[] = [];
 	readonly #startMs: number;
 	/** Whether the last report included all balancers. */
 	#isComplete = true;
 
-	constructor(baseline: Baseline, members: Members, { added, due }: Selection, report: TrafficReport, nowMs: number) {
+	constructor(baseline: Baseline, members: RouteMembers, { added, notYetReplaced }: Selection, report: TrafficReport, nowMs: number) {
 		this.services = members.services;
 		this.#startMs = nowMs;
 
@@ -61,18 +61,18 @@ export class RouteTraffic {
 
 		const readings = listReadings(report).filter((reading) => members.find(reading) !== undefined);
 		for (const route of new Set(readings.map(({ route }) => route))) {
-			const own = readings.filter((reading) => reading.route === route);
-			if (/^(?:tcp|tls):/.test(route) || own.some(belongsTo(due))) continue;
+			const routeReadings = readings.filter((reading) => reading.route === route);
+			if (/^(?:tcp|tls):/.test(route) || routeReadings.some(belongsTo(notYetReplaced))) continue;
 
 			const before = baseline.routes.get(route);
-			const watchTraffic = (scope: "new-containers" | "route", name: string, counters: Subject["counters"]) => {
+			const watchTraffic = (scope: "new-containers" | "route", name: string, readCounters: WatchedTraffic["readCounters"]) => {
 				const toleratesBurst = scope === "route";
 				const window = new TrafficWindow(before?.usual ?? noCounts, toleratesBurst, nowMs);
-				this.#subjects.push({ route, name, window, counters, start: counters(report), latest: new Map() });
+				this.#watched.push({ route, name, window, readCounters, start: readCounters(report), latest: new Map() });
 			};
 
-			const newMembers = own.filter(belongsTo(added)).flatMap((reading) => members.find(reading) ?? []);
-			const names = [...new Set(newMembers.map(({ container, where }) => container.Name + where))].join(", ");
+			const newMembers = routeReadings.filter(belongsTo(added)).flatMap((reading) => members.find(reading) ?? []);
+			const names = [...new Set(newMembers.map(({ container, onHost }) => container.Name + onHost))].join(", ");
 			const isNew = (reading: Reading) => reading.route === route && belongsTo(added)(reading);
 			if (newMembers.length > 0)
 				watchTraffic("new-containers", names, (now) => instanceCounters(listReadings(now).filter(isNew)));
@@ -88,10 +88,10 @@ export class RouteTraffic {
 	update(report: TrafficReport, nowMs: number): string | undefined {
 		this.#isComplete = describeSilence(report) === undefined;
 
-		return this.#findFailure((subject) => {
+		return this.#findFailure((watched) => {
 			// A balancer that is briefly silent keeps its last counts.
-			subject.latest = new Map([...subject.latest, ...subject.counters(report)]);
-			return subject.window.update(countsBetween(subject.start, subject.latest), nowMs);
+			watched.latest = new Map([...watched.latest, ...watched.readCounters(report)]);
+			return watched.window.update(countsBetween(watched.start, watched.latest), nowMs);
 		});
 	}
 
@@ -100,7 +100,7 @@ export class RouteTraffic {
 	 */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
 		if (!this.#isComplete && nowMs - this.#startMs < monitorMs + silenceMsMax) return true;
-		return this.#subjects.some(({ window }) => window.isUndecided(monitorMs, nowMs));
+		return this.#watched.some(({ window }) => window.isUndecided(monitorMs, nowMs));
 	}
 
 	/**
@@ -114,14 +114,14 @@ export class RouteTraffic {
 
 	/** Returns a route's requests since the start of the watch. */
 	counts(route: string): TrafficCounts {
-		return this.#subjects.findLast((subject) => subject.route === route)?.window.counts ?? noCounts;
+		return this.#watched.findLast((watched) => watched.route === route)?.window.counts ?? noCounts;
 	}
 
 	/** Summarizes all routes. Returns undefined if the project has no HTTP route. */
 	describe(): { readonly text: string; readonly warnings: readonly string[] } | undefined {
 		// Use one window per route, so that no request is counted twice. The last one covers the whole route, if there is
 		// one.
-		const windows = [...new Map(this.#subjects.map(({ route, window }) => [route, window])).values()];
+		const windows = [...new Map(this.#watched.map(({ route, window }) => [route, window])).values()];
 		if (windows.length === 0) return undefined;
 
 		const now = windows.map(({ counts }) => counts).reduce(addCounts, noCounts);
@@ -130,7 +130,7 @@ export class RouteTraffic {
 		// Requests from just before the watch also count if they finish during it.
 		const requests = Math.max(now.Requests, finishedRequests(now));
 		const comparison = usual.Requests === 0 ? "" : ` (before: ${describeQuality(usual)} in ${usual.Requests})`;
-		const basis = requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
+		const lowTrafficNote = requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
 
 		const isSlow = now.Responses >= 8 && usual.Responses >= 8 && meanResponseMs(now) > 4 * meanResponseMs(usual) + 250;
 		const warnings = [
@@ -140,13 +140,13 @@ export class RouteTraffic {
 		];
 
 		return {
-			text: `${formatCount(requests, "request")}, ${describeQuality(now)}${comparison}${basis}`,
+			text: `${formatCount(requests, "request")}, ${describeQuality(now)}${comparison}${lowTrafficNote}`,
 			warnings: warnings.filter((warning) => warning !== false),
 		};
 	}
 
-	#findFailure(judge: (subject: Subject) => string | undefined): string | undefined {
-		const failures = this.#subjects.map((subject) => [subject.name, judge(subject)] as const);
+	#findFailure(evaluate: (watched: WatchedTraffic) => string | undefined): string | undefined {
+		const failures = this.#watched.map((watched) => [watched.name, evaluate(watched)] as const);
 		return failures.find(([, text]) => text !== undefined)?.join(" ");
 	}
 }

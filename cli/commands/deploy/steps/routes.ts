@@ -6,16 +6,16 @@ import { deployError } from "../errors.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { countsBetween, routeCounters } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
-import { Members } from "./members.ts";
+import { RouteMembers } from "./members.ts";
 import { readCompleteReport, silenceMsMax } from "./reports.ts";
-import { type Finding, RouteProbes, type RouteResults } from "./route-probes.ts";
+import { type RouteFinding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
 /**
  * How long an instance may respond worse than before the deployment, if its response does not suggest that it is
  * starting.
  */
-export const worseMs = 3_000;
+export const worseMsMax = 3_000;
 
 /** A route that is failing for its visitors. */
 export interface Outage {
@@ -36,13 +36,13 @@ export class ProjectRoutes {
 	 */
 	readonly expected = new Map<string, readonly Container[]>();
 	/** The obsolete containers whose services have not been updated yet. */
-	due: readonly Container[];
+	notYetReplaced: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
 	traffic: RouteTraffic | undefined;
 	readonly #hosts: readonly [Host, ...Host[]];
 	/** Like `traffic`, but kept after counting has stopped, for the final report. */
 	#lastTraffic: RouteTraffic | undefined;
-	#isJudging = true;
+	#areChecksEnabled = true;
 
 	constructor(
 		hosts: readonly [Host, ...Host[]],
@@ -53,13 +53,13 @@ export class ProjectRoutes {
 		this.#hosts = hosts;
 		this.baseline = baseline;
 		this.obsolete = [...replaced, ...orphans];
-		this.due = replaced;
+		this.notYetReplaced = replaced;
 	}
 
 	/** Starts a new count of the visitors' requests. */
 	async startCounting(context: Context): Promise<void> {
-		const members = await Members.read(this.#hosts);
-		if (members.services.length === 0 || !this.#isJudging) return this.stopCounting();
+		const members = await RouteMembers.read(this.#hosts);
+		if (members.services.length === 0 || !this.#areChecksEnabled) return this.stopCounting();
 
 		const report = await readCompleteReport(this.#hosts[0].agent, members.services, context);
 		this.traffic = new RouteTraffic(this.baseline, members, this, report, context.clock.monotonicMs());
@@ -86,8 +86,8 @@ export class ProjectRoutes {
 	 * Disables all route checks after a failure that `failure_action: continue` tolerates, because they would report it
 	 * again.
 	 */
-	stopJudging(): void {
-		this.#isJudging = false;
+	disableChecks(): void {
+		this.#areChecksEnabled = false;
 		this.stopCounting();
 	}
 
@@ -105,21 +105,21 @@ export class ProjectRoutes {
 	 * too long, it returns that finding instead. `repair` may try to fix a finding, and returns whether it did anything.
 	 */
 	async awaitProbes(
-		isSelected: (finding: Finding) => boolean,
+		isSelected: (finding: RouteFinding) => boolean,
 		context: Context,
-		repair: (finding: Finding) => Promise<boolean>,
-	): Promise<Finding | undefined> {
-		if (!this.#isJudging) return undefined;
+		repair: (finding: RouteFinding) => Promise<boolean>,
+	): Promise<RouteFinding | undefined> {
+		if (!this.#areChecksEnabled) return undefined;
 
 		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		const firstSeenMs = new Map<string, number>();
 
 		for await (const elapsedMs of polls(context)) {
 			const { findings } = await probes.read();
-			const open = findings.filter((finding) => isSelected(finding) && !this.#isRemovedOnPurpose(finding));
-			if (open.length === 0) break;
+			const unresolved = findings.filter((finding) => isSelected(finding) && !this.#isRemovedOnPurpose(finding));
+			if (unresolved.length === 0) break;
 
-			for (const finding of open) {
+			for (const finding of unresolved) {
 				const { kind, route, member } = finding;
 				const key = `${kind} ${route} ${member?.container.Id}`;
 				const sinceMs = firstSeenMs.get(key) ?? elapsedMs;
@@ -127,15 +127,15 @@ export class ProjectRoutes {
 				const lastedMs = elapsedMs - sinceMs;
 
 				// After a repair, the earlier results are out of date, so start over.
-				const mayRepair = kind !== "pending" && lastedMs > worseMs / 3;
+				const mayRepair = kind !== "pending" && lastedMs > worseMsMax / 3;
 				if (mayRepair && (await repair(finding))) {
 					probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 					firstSeenMs.clear();
 					break;
 				}
 
-				const isUnlikelyToRecover = kind === "worse" || this.isDue(finding);
-				const limitMs = isUnlikelyToRecover ? worseMs : Math.max(context.readyMs, probeMsMax);
+				const isUnlikelyToRecover = kind === "worse" || this.willBeReplaced(finding);
+				const limitMs = isUnlikelyToRecover ? worseMsMax : Math.max(context.readyMs, probeMsMax);
 				if (lastedMs > limitMs) return finding;
 			}
 		}
@@ -146,8 +146,8 @@ export class ProjectRoutes {
 	 * Returns whether a later step will replace the finding's container. If so, the problem may be temporary, because the
 	 * replacement may be compatible with the other new containers.
 	 */
-	isDue({ kind, containers }: Finding): boolean {
-		return kind !== "pending" && containers.some((container) => isAmong(this.due, container));
+	willBeReplaced({ kind, containers }: RouteFinding): boolean {
+		return kind !== "pending" && containers.some((container) => isAmong(this.notYetReplaced, container));
 	}
 
 	/**
@@ -155,43 +155,43 @@ export class ProjectRoutes {
 	 * `startupMs` for instances that seem to be starting.
 	 */
 	async findOutages(
-		patienceMs: number,
+		recoveryMs: number,
 		context: Context,
-		startMs = 0,
+		startupMs = 0,
 	): Promise<{
 		/** The routes that are down, whether or not they were down before. */
 		outages: readonly Outage[];
 		/** The routes whose probe fails as it did before, although their real requests succeed. */
-		doubts: readonly Outage[];
+		failingProbes: readonly Outage[];
 		/** The routes that the deployment has removed on purpose. */
-		gone: readonly string[];
+		removedRoutes: readonly string[];
 		/** The routes that respond worse than before, or have no instances. */
-		worse: readonly Outage[];
+		degraded: readonly Outage[];
 	}> {
 		const probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		let results: RouteResults = { findings: [], probes: new Map() };
-		const failing = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
+		const listOutages = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
 
 		for await (const elapsedMs of polls(context)) {
 			results = await probes.read();
 			const pending = results.findings.find(({ kind }) => kind === "pending");
-			if (pending !== undefined && elapsedMs > startMs + silenceMsMax)
+			if (pending !== undefined && elapsedMs > startupMs + silenceMsMax)
 				throw deployError(`cannot probe ${pending.route}: ${pending.text}`);
 			if (pending !== undefined) continue;
 
 			const mayBeStarting = results.findings.some(({ kind }) => kind === "silent" || kind === "starting");
-			if (mayBeStarting && elapsedMs < startMs) continue;
-			if (elapsedMs >= patienceMs || failing().length === 0) break;
+			if (mayBeStarting && elapsedMs < startupMs) continue;
+			if (elapsedMs >= recoveryMs || listOutages().length === 0) break;
 		}
 
-		const outages = failing();
-		const doubts = [...results.probes].flatMap(([route, probe]) =>
+		const outages = listOutages();
+		const failingProbes = [...results.probes].flatMap(([route, probe]) =>
 			probe?.State === "fails" && !outages.some((each) => each.route === route) ? { route, reason: probe.Text } : [],
 		);
-		const gone = results.findings.filter((finding) => this.#isRemovedOnPurpose(finding)).map(({ route }) => route);
-		const worse = results.findings.map(({ route, text }) => ({ route, reason: text }));
+		const removedRoutes = results.findings.filter((finding) => this.#isRemovedOnPurpose(finding)).map(({ route }) => route);
+		const degraded = results.findings.map(({ route, text }) => ({ route, reason: text }));
 
-		return { outages, doubts, gone, worse };
+		return { outages, failingProbes, removedRoutes, degraded };
 	}
 
 	/** Returns the routes that were already failing before the deployment. */
@@ -224,11 +224,11 @@ export class ProjectRoutes {
 	}
 
 	/** A route was removed on purpose if all its containers were replaced, and no new container claims it. */
-	#isRemovedOnPurpose({ kind, member, containers }: Finding): boolean {
+	#isRemovedOnPurpose({ kind, member, containers }: RouteFinding): boolean {
 		return (
 			kind !== "pending" &&
 			member === undefined &&
-			containers.every((each) => isAmong(this.obsolete, each) && !isAmong(this.due, each))
+			containers.every((each) => isAmong(this.obsolete, each) && !isAmong(this.notYetReplaced, each))
 		);
 	}
 }

@@ -36,7 +36,7 @@ export async function saveContainer({ host, service }: Target, container: Contai
  * that Compose uses, `HEX_NAME`, because the original name is still taken.
  */
 export async function restoreContainer(
-	{ host: { engine }, neighbours }: Target,
+	{ host: { engine }, projectContainers }: Target,
 	{ container, files }: SavedContainer,
 ): Promise<string> {
 	const { Config, HostConfig, NetworkSettings } = container;
@@ -45,27 +45,27 @@ export async function restoreContainer(
 
 	// By default, the hostname is the container's ID, or comes from the container whose network it shares. Do not copy
 	// that.
-	const hasOwnHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
+	const hasCustomHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
 
 	// A container whose network or volumes this one shares may have been recreated too, so refer to it by name.
-	const byName = (reference: string) =>
-		reference.replace(/[0-9a-f]{64}/, (id) => neighbours.find(({ Id }) => Id === id)?.Name ?? id);
+	const replaceIdWithName = (reference: string) =>
+		reference.replace(/[0-9a-f]{64}/, (id) => projectContainers.find(({ Id }) => Id === id)?.Name ?? id);
 
 	const endpoints = Object.entries(NetworkSettings.Networks).map(
 		([network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress }]) =>
-			[network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: unlessDerived(MacAddress) }] as const,
+			[network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: keepCustomMacAddress(MacAddress) }] as const,
 	);
 
 	const id = await engine.create(`${randomBytes(6).toString("hex")}_${container.Name}`, {
 		...Config,
 		Image: image ?? container.Image,
-		Hostname: hasOwnHostname ? Config.Hostname : "",
+		Hostname: hasCustomHostname ? Config.Hostname : "",
 		HostConfig: {
 			...HostConfig,
-			NetworkMode: byName(HostConfig.NetworkMode),
-			PidMode: byName(HostConfig.PidMode),
-			IpcMode: byName(HostConfig.IpcMode),
-			VolumesFrom: HostConfig.VolumesFrom?.map(byName),
+			NetworkMode: replaceIdWithName(HostConfig.NetworkMode),
+			PidMode: replaceIdWithName(HostConfig.PidMode),
+			IpcMode: replaceIdWithName(HostConfig.IpcMode),
+			VolumesFrom: HostConfig.VolumesFrom?.map(replaceIdWithName),
 			Mounts: mountsWithVolumeNames(container),
 		},
 		NetworkingConfig: { EndpointsConfig: Object.fromEntries(endpoints) },
@@ -85,7 +85,7 @@ export async function restoreContainer(
  * Returns the MAC address, or undefined if Docker derived it from the IP address, as it did before version 28. A
  * derived address must not be reused, because another container may have that IP address now.
  */
-function unlessDerived(macAddress: unknown): unknown {
+function keepCustomMacAddress(macAddress: unknown): unknown {
 	return String(macAddress).startsWith("02:42:") ? undefined : macAddress;
 }
 
@@ -99,9 +99,9 @@ function mountsWithVolumeNames({ HostConfig, Mounts }: Container) {
 		...named.map(({ Target }) => Target),
 		...(HostConfig.Binds ?? []).map((bind) => bind.split(":")[1] ?? ""),
 	];
-	const covered = new Set(targets.map((path) => posix.resolve("/", path)));
+	const explicitTargets = new Set(targets.map((path) => posix.resolve("/", path)));
 
-	const anonymous = Mounts.filter(({ Type, Destination }) => Type === "volume" && !covered.has(Destination));
+	const anonymous = Mounts.filter(({ Type, Destination }) => Type === "volume" && !explicitTargets.has(Destination));
 	return [
 		...named,
 		...anonymous.map(({ Type, Name, Destination, RW }) => ({ Type, Source: Name, Target: Destination, ReadOnly: !RW })),

@@ -10,7 +10,7 @@ import { drain, removeContainers } from "./drain.ts";
 import { Job } from "./job.ts";
 import { type Orphans, removeOrphans, stopOrphans } from "./orphans.ts";
 import type { Rollout } from "./rollout.ts";
-import type { Finding } from "./route-probes.ts";
+import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { Start } from "./start.ts";
 import { StartFirst } from "./start-first.ts";
@@ -31,7 +31,7 @@ export interface Plan {
 	/** The orphans to remove. */
 	readonly orphans: readonly Orphans[];
 	/** The keys of the targets that an earlier, unfinished run has left on an image that is not in the last release. */
-	readonly ahead?: readonly string[];
+	readonly unreleased?: readonly string[];
 }
 
 /**
@@ -40,7 +40,7 @@ export interface Plan {
  */
 export class Sequence {
 	/** The rollouts that have started so far, in order. */
-	readonly begun: Rollout[] = [];
+	readonly startedRollouts: Rollout[] = [];
 	hasStoppedOrphans = false;
 	isCommitted = false;
 	readonly #plan: Plan;
@@ -62,7 +62,7 @@ export class Sequence {
 
 		// Services that replace nothing are watched together, so that a first deployment does not wait for each one
 		// separately.
-		const starts = this.begun.filter((rollout) => rollout instanceof Start);
+		const starts = this.startedRollouts.filter((rollout) => rollout instanceof Start);
 		for (const start of starts) await start.awaitServing();
 		if (starts.length === 0) return;
 
@@ -75,7 +75,7 @@ export class Sequence {
 		const rollouts = targets.flatMap((target) =>
 			target.action === "none" ? [] : new strategies[target.action](target, run),
 		);
-		const overlapping = rollouts.filter((rollout) => rollout instanceof StartFirst);
+		const startFirstRollouts = rollouts.filter((rollout) => rollout instanceof StartFirst);
 
 		for (const target of targets) {
 			for (const line of describeTarget(target, this.#plan.targets)) run.output.line(line);
@@ -89,15 +89,15 @@ export class Sequence {
 			// count.
 			run.routes.stopCounting();
 
-			run.journal.open(target.key, target.previous);
+			run.journal.markPending(target.key, target.previous);
 			await run.journal.save();
-			this.begun.push(rollout);
+			this.startedRollouts.push(rollout);
 
-			if (rollout === overlapping[0]) await StartFirst.prepare(overlapping, run);
+			if (rollout === startFirstRollouts[0]) await StartFirst.prepare(startFirstRollouts, run);
 			await rollout.apply();
 		}
 
-		if (overlapping.length > 0) await StartFirst.switchOver(overlapping, run);
+		if (startFirstRollouts.length > 0) await StartFirst.switchOver(startFirstRollouts, run);
 	}
 
 	/**
@@ -112,7 +112,7 @@ export class Sequence {
 			if (!this.#plan.targets.some(isDependency)) continue;
 
 			// A replacement may not crash even once, so first wait until a newly started dependency is ready.
-			const started = this.begun.find((rollout) => isDependency(rollout.target));
+			const started = this.startedRollouts.find((rollout) => isDependency(rollout.target));
 			if (started instanceof Start && isReplacement(action)) await started.awaitServing();
 			if (condition !== "service_healthy" || required === false) continue;
 
@@ -120,7 +120,7 @@ export class Sequence {
 				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
 				if (unready === undefined) break;
 				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
-					throw await monitor.failure(unready, `is not healthy, but ${service.name} requires it to be`);
+					throw await monitor.containerError(unready, `is not healthy, but ${service.name} requires it to be`);
 			}
 		}
 	}
@@ -135,7 +135,7 @@ export class Sequence {
 		// Stop in reverse dependency order, because an old container may need its dependencies until it has stopped.
 		const run = uninterrupted(this.#run);
 		const behindProxies: Rollout[] = [];
-		for (const rollout of this.begun.toReversed()) if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
+		for (const rollout of this.startedRollouts.toReversed()) if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
 
 		this.hasStoppedOrphans = true;
 		for (const each of orphans) await stopOrphans(each, run);
@@ -152,11 +152,11 @@ export class Sequence {
 	async #drainAll(): Promise<void> {
 		const startMs = this.#run.clock.monotonicMs();
 
-		for (const rollout of this.begun) {
+		for (const rollout of this.startedRollouts) {
 			const { target } = rollout;
 			const { obsolete } = await rollout.partition();
 			const deadlineMs = Math.max(drainMsMin, target.service.graceMs);
-			const options = { mode: "drain", deadlineMs, startMs, meanwhile: () => this.#checkAll() } as const;
+			const options = { mode: "drain", deadlineMs, startMs, onPoll: () => this.#checkAll() } as const;
 
 			const unconfirmed = await drain(target, obsolete, options, this.#run);
 			if (unconfirmed.length > 0)
@@ -169,8 +169,8 @@ export class Sequence {
 
 	/** Fails if any route responds worse than before. Restarts containers that may still use an old address. */
 	async #requireRoutes(run: Run): Promise<void> {
-		const repair = async (finding: Finding) => {
-			for (const rollout of this.begun) {
+		const repair = async (finding: RouteFinding) => {
+			for (const rollout of this.startedRollouts) {
 				if (!(await rollout.repair(finding, run))) continue;
 				await rollout.releaseDependents(run);
 				return true;
@@ -178,27 +178,27 @@ export class Sequence {
 			return false;
 		};
 
-		run.output.waiting("probing the routes");
+		run.output.showWaiting("probing the routes");
 		const finding = await run.routes.awaitProbes(() => true, run, repair);
-		if (finding !== undefined) await this.#blame(`${finding.route} fails after the deployment: ${finding.text}`);
-		for (const rollout of this.begun) await rollout.verify(rollout.monitor.check());
+		if (finding !== undefined) await this.#failRoute(`${finding.route} fails after the deployment: ${finding.text}`);
+		for (const rollout of this.startedRollouts) await rollout.awaitStep(rollout.monitor.check());
 	}
 
 	/** Removes the old containers. From here on, the deployment cannot be rolled back. */
 	async commit(): Promise<void> {
 		const run = uninterrupted(this.#run);
 		const partitions = await Promise.all(
-			this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
+			this.startedRollouts.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
 		);
 
 		// Record the new containers as the ones to keep, in case this command is killed before it has finished.
-		for (const { target, current } of partitions) run.journal.open(target.key, current);
+		for (const { target, current } of partitions) run.journal.markPending(target.key, current);
 		await run.journal.save();
 		this.isCommitted = true;
 
 		for (const { target, obsolete } of partitions.reverse()) {
 			await removeContainers(target, obsolete, run);
-			if (obsolete.length > 0) run.output.line(`  drained and removed ${listNames(obsolete)}${target.where}`);
+			if (obsolete.length > 0) run.output.line(`  drained and removed ${listNames(obsolete)}${target.onHost}`);
 			run.journal.markDone(target.key);
 		}
 		for (const each of this.#plan.orphans) await removeOrphans(each, run);
@@ -207,12 +207,12 @@ export class Sequence {
 	/** Fails if the traffic has become worse, or if a new container has failed. */
 	async #checkAll(): Promise<void> {
 		const failure = await this.#run.routes.checkTraffic(this.#run);
-		if (failure !== undefined) await this.#blame(failure);
+		if (failure !== undefined) await this.#failRoute(failure);
 		await this.#checkContainers();
 	}
 
 	async #checkContainers(): Promise<void> {
-		for (const rollout of this.begun) await rollout.verify(rollout.monitor.check());
+		for (const rollout of this.startedRollouts) await rollout.awaitStep(rollout.monitor.check());
 		this.#run.signal.throwIfAborted();
 	}
 
@@ -220,8 +220,8 @@ export class Sequence {
 	 * Fails because of a route. The error includes the log of the service that was replaced last, which is the likely
 	 * cause.
 	 */
-	async #blame(text: string): Promise<void> {
-		const culprit = this.begun.findLast(({ target }) => isReplacement(target.action)) ?? this.begun.at(-1);
+	async #failRoute(text: string): Promise<void> {
+		const culprit = this.startedRollouts.findLast(({ target }) => isReplacement(target.action)) ?? this.startedRollouts.at(-1);
 		if (culprit === undefined) throw new BadVersion("", text, []);
 		await culprit.fail(text);
 	}

@@ -3,7 +3,7 @@ import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
 import { listReadings } from "../plan/readings.ts";
 import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
-import { routingMs } from "./readiness.ts";
+import { routingMsMax } from "./readiness.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { watch } from "./watch.ts";
@@ -31,7 +31,7 @@ export class StartFirst extends Rollout {
 			const { key, containers, previous } = rollout.target;
 			const recorded = run.journal.switches.get(key)?.Serving ?? [];
 			const serving = containers.filter((container) => isRunning(container) && recorded.includes(container.Name));
-			rollout.#serve(serving.length > 0 ? serving : previous);
+			rollout.#setServing(serving.length > 0 ? serving : previous);
 		}
 		await run.journal.save();
 
@@ -48,11 +48,11 @@ export class StartFirst extends Rollout {
 				({ Node, ID, Role }) =>
 					Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
 			);
-			const lacking = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
-			if (lacking.length === 0) return;
-			if (elapsedMs > routingMs)
+			const unconfirmed = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
+			if (unconfirmed.length === 0) return;
+			if (elapsedMs > routingMsMax)
 				throw deployError(
-					`the balancer on ${lacking.join(", ")} has not confirmed that new containers stay in standby`,
+					`the balancer on ${unconfirmed.join(", ")} has not confirmed that new containers stay in standby`,
 				);
 		}
 	}
@@ -64,7 +64,7 @@ export class StartFirst extends Rollout {
 		await run.checkContainers();
 
 		for (const rollout of rollouts) {
-			rollout.#serve(rollout.#started);
+			rollout.#setServing(rollout.#started);
 			rollout.monitor.isSwitchedOn = true;
 		}
 		await run.journal.save();
@@ -77,23 +77,23 @@ export class StartFirst extends Rollout {
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
-		monitor.mustListen = !target.hasRoute && (await this.dependents.observeUse(run)).listens;
+		monitor.mustListen = !target.hasRoute && (await this.dependents.inspectUsage(run)).listens;
 
 		// Remove stopped obsolete containers, because Compose would start them again.
 		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
 		await removeContainers(target, stopped, run);
 
 		while (this.#started.length < service.replicas) {
-			const step = this.#started.length === 0 ? 1 : service.parallelism;
+			const batchSize = this.#started.length === 0 ? 1 : service.parallelism;
 			const startMs = run.clock.monotonicMs();
-			const current = await this.#scaleTo(Math.min(service.replicas, this.#started.length + step));
+			const current = await this.#scaleTo(Math.min(service.replicas, this.#started.length + batchSize));
 
 			const added = current.filter((container) => !isAmong(this.#started, container));
-			if (added.length === 0) throw deployError(`Compose did not add a container to ${service.name}${target.where}`);
+			if (added.length === 0) throw deployError(`Compose did not add a container to ${service.name}${target.onHost}`);
 
 			this.#started = current;
-			this.follow(added, startMs);
-			await this.verify(monitor.await("ready"));
+			this.track(added, startMs);
+			await this.awaitStep(monitor.waitUntil("ready"));
 		}
 	}
 
@@ -117,11 +117,11 @@ export class StartFirst extends Rollout {
 
 	/** Switches visitors back to the previous version. Takes effect when the journal is next saved. */
 	switchBack(): void {
-		if (this.target.previous.some(isRunning)) this.#serve(this.target.previous);
+		if (this.target.previous.some(isRunning)) this.#setServing(this.target.previous);
 	}
 
 	/** Records in the journal that only these containers of the service may receive requests. */
-	#serve(containers: readonly Container[]): void {
+	#setServing(containers: readonly Container[]): void {
 		const { key, service, hasRoute, containers: before } = this.target;
 		if (!hasRoute) return;
 
@@ -150,7 +150,7 @@ export class StartFirst extends Rollout {
 
 		await drainForRollback(target, added, "drain", run);
 		await removeContainers(target, added, run);
-		run.output.line(`  removed ${listNames(added)}${target.where}`);
+		run.output.line(`  removed ${listNames(added)}${target.onHost}`);
 
 		await this.dependents.refresh(run);
 		await this.releaseDependents(run);

@@ -31,9 +31,9 @@ export class Start extends Rollout {
 		const before = await this.partition();
 		await setMaintenance(target, before.current, "off");
 		const total = before.obsolete.length + target.service.replicas;
-		await this.verify(this.composeUp("--no-recreate", `--scale=${target.service.name}=${total}`));
+		await this.awaitStep(this.composeUp("--no-recreate", `--scale=${target.service.name}=${total}`));
 
-		this.follow((await this.partition()).current, startMs);
+		this.track((await this.partition()).current, startMs);
 		this.markReplaced();
 	}
 
@@ -43,11 +43,11 @@ export class Start extends Rollout {
 	 */
 	async awaitServing(): Promise<void> {
 		const { monitor, run, target } = this;
-		await this.verify(monitor.await("ready"));
+		await this.awaitStep(monitor.waitUntil("ready"));
 
 		if (run.journal.switches.delete(target.key)) await run.journal.save();
 		monitor.isSwitchedOn = true;
-		await this.verify(monitor.await("serving"));
+		await this.awaitStep(monitor.waitUntil("serving"));
 	}
 
 	protected override tolerates(failure: BadVersion): boolean {
@@ -66,14 +66,14 @@ export class Start extends Rollout {
 		const added = containers.filter((container) => !previous.includes(container));
 
 		// If the project's very first start fails, keep the containers, as Compose would, so that their logs can be read.
-		const isFirstStart = !target.neighbours.some(isRunning) && run.routes.baseline.members.all.length === 0;
+		const isFirstStart = !target.projectContainers.some(isRunning) && run.routes.baseline.members.all.length === 0;
 		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
 
 		await this.startAgain(previous, run);
 		await returnToRotation(target, previous, run);
 		await drainForRollback(target, added, "drain", run);
 		await removeContainers(target, added, run);
-		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.where}`);
+		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.onHost}`);
 		return undefined;
 	}
 }

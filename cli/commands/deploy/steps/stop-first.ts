@@ -15,7 +15,7 @@ import { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
-import { recordNames } from "./target.ts";
+import { journalNames } from "./target.ts";
 import { watch } from "./watch.ts";
 
 const defaultStopSeconds = 10;
@@ -33,25 +33,25 @@ export class StopFirst extends Rollout {
 	async apply(): Promise<void> {
 		const { target, run, monitor, dependents } = this;
 		await this.#save();
-		this.#usage = await dependents.observeUse(run);
+		this.#usage = await dependents.inspectUsage(run);
 		monitor.mustListen = this.#usage.listens;
 
 		await this.#hold(run);
 		await dependents.holdDuring(async () => {
 			await this.#recreate();
-			await this.verify(monitor.await("ready"));
+			await this.awaitStep(monitor.waitUntil("ready"));
 		}, run);
 
 		this.markReplaced();
 		await dependents.refresh(run);
-		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.ownsFinding, run));
+		if (target.dependents.length > 0) await this.awaitStep(this.requireRoutes(dependents.ownsFinding, run));
 
 		// Start counting only after the release. Held requests that timed out are the cost of stopping first, and must not
 		// count against the new version.
 		await this.#release(monitor, run);
-		await this.verify(monitor.await("serving"));
+		await this.awaitStep(monitor.waitUntil("serving"));
 		await run.routes.startCounting(run);
-		if (!this.isUrgent) await watch([this], run);
+		if (!this.hasPostponedCheck) await watch([this], run);
 	}
 
 	async #recreate(): Promise<void> {
@@ -67,12 +67,12 @@ export class StopFirst extends Rollout {
 		const unconfirmed = await drain(target, target.containers, holdDrainOptions, run);
 		if (unconfirmed.length > 0)
 			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the drain`);
-		run.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
+		run.output.line(`  stopping ${listNames(target.containers)}${target.onHost}`);
 
 		// Compose does not know about the containers from before a rename, so we remove those ourselves.
 		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
-		const own = target.containers.filter((container) => !renamed.includes(container));
-		await Promise.all(own.map((container) => runHooks("pre_stop", target, container, run)));
+		const sameService = target.containers.filter((container) => !renamed.includes(container));
+		await Promise.all(sameService.map((container) => runHooks("pre_stop", target, container, run)));
 		await removeContainers(target, renamed, run);
 
 		const startMs = run.clock.monotonicMs();
@@ -83,7 +83,7 @@ export class StopFirst extends Rollout {
 		// maintenance.
 		const containers = await this.containers();
 		await setMaintenance(target, containers, "off");
-		this.follow(containers, startMs);
+		this.track(containers, startMs);
 	}
 
 	/**
@@ -102,7 +102,7 @@ export class StopFirst extends Rollout {
 		run.routes.stopCounting();
 
 		// A new container reuses the old one's name, so clear the record that this name has passed its health command.
-		for (const name of recordNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
+		for (const name of journalNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
 		if (target.hasRoute)
 			journal.held.set(
 				this,
@@ -173,9 +173,9 @@ export class StopFirst extends Rollout {
 	 */
 	async reattach(run: Run): Promise<void> {
 		const { target } = this;
-		const modes = (await target.host.containers()).map(({ Id }) => `container:${Id}`);
+		const validNetworkModes = (await target.host.containers()).map(({ Id }) => `container:${Id}`);
 		const isCutOff = ({ HostConfig: { NetworkMode } }: Container) =>
-			NetworkMode.startsWith("container:") && !modes.includes(NetworkMode);
+			NetworkMode.startsWith("container:") && !validNetworkModes.includes(NetworkMode);
 		if (!target.previous.filter(isRunning).some(isCutOff)) return;
 
 		await this.#save();
@@ -185,12 +185,12 @@ export class StopFirst extends Rollout {
 	// Announces a recreation to the host, so that it can rescue the service if this command is interrupted.
 	#guard(
 		replaced: readonly Container[],
-		choices: Pick<Recreation, "mayStartReplaced" | "mayStartSuccessors">,
+		rescueOptions: Pick<Recreation, "mayStartReplaced" | "mayStartSuccessors">,
 	): Promise<void> {
 		const { host, service } = this.target;
 		const stopTimesMs = replaced.map(({ Config }) => 1_000 * (Config.StopTimeout ?? defaultStopSeconds));
 		return host.guard(service.name, {
-			...choices,
+			...rescueOptions,
 			replaced: replaced.map(({ Id }) => Id),
 			graceMs: Math.max(0, ...stopTimesMs),
 		});
@@ -205,7 +205,7 @@ export class StopFirst extends Rollout {
 		const { target } = this;
 		const { engine } = target.host;
 		const startMs = run.clock.monotonicMs();
-		run.output.line(`  restoring ${listNames(target.previous)}${target.where}`);
+		run.output.line(`  restoring ${listNames(target.previous)}${target.onHost}`);
 
 		// Create the copies first, so that each anonymous volume belongs to a container at all times.
 		const copies = new Map<string, string>();
@@ -225,11 +225,11 @@ export class StopFirst extends Rollout {
 
 		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
 		monitor.mustListen = this.#usage.listens;
-		monitor.follow(restored, startMs);
-		await monitor.await("ready");
+		monitor.track(restored, startMs);
+		await monitor.waitUntil("ready");
 
 		await this.dependents.refresh(run);
 		await this.#release(monitor, run);
-		await monitor.await("serving");
+		await monitor.waitUntil("serving");
 	}
 }

@@ -17,7 +17,7 @@ import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";
 import { onAllHosts, type Session } from "../session.ts";
 import type { Orphans } from "./orphans.ts";
-import { isOnlyProxy } from "./processes.ts";
+import { runsOnlyProxy } from "./processes.ts";
 import type { Plan } from "./sequence.ts";
 import type { Target } from "./target.ts";
 
@@ -36,11 +36,11 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 	// If a service is updated start-first on some hosts, use start-first also where it is new. Otherwise, that host would
 	// serve the new version before the others switch to it.
 	const targets = project.services.flatMap(({ name }) => {
-		const own = all.filter(({ service }) => service.name === name);
-		const overlaps = own.some(({ action }) => action === "start-first");
+		const serviceTargets = all.filter(({ service }) => service.name === name);
+		const startsFirstElsewhere = serviceTargets.some(({ action }) => action === "start-first");
 		const isNew = ({ action, obsolete, hasRoute, containers, isResumed }: Target) =>
 			action === "start" && hasRoute && obsolete.length === 0 && (containers.length === 0 || isResumed);
-		return own.map((target): Target => (overlaps && isNew(target) ? { ...target, action: "start-first" } : target));
+		return serviceTargets.map((target): Target => (startsFirstElsewhere && isNew(target) ? { ...target, action: "start-first" } : target));
 	});
 
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
@@ -52,7 +52,7 @@ async function surveyHost(
 	host: Host,
 	session: Session,
 ): Promise<{ targets: readonly Target[]; orphans: Orphans | undefined }> {
-	const { output, choices, journal } = session;
+	const { output, userOptions, journal } = session;
 	if (project.services.length === 0) return { targets: [], orphans: undefined };
 
 	const containers = await host.containers();
@@ -85,28 +85,28 @@ async function surveyHost(
 		proxies,
 		pending: journal.pending,
 	};
-	const updates = planHost(project, { ...state, removesOrphans: choices.removesOrphans });
+	const updates = planHost(project, { ...state, removesOrphans: userOptions.removesOrphans });
 
-	const where = session.hosts.length === 1 ? "" : ` on ${host.node}`;
+	const onHost = session.hosts.length === 1 ? "" : ` on ${host.node}`;
 	const targets = updates.map((update) => ({
 		...update,
 		host,
-		where,
-		neighbours: containers,
+		onHost,
+		projectContainers: containers,
 		dependents: findDependents(project, update.service.name).map(({ name }) => name),
-		isImageUnknown: choices.isDryRun && update.action === "none" && mayFetch(update.service, session),
+		isImageUnknown: userOptions.isDryRun && update.action === "none" && mayFetch(update.service, session),
 	}));
 
 	// Orphans that no service takes over are removed with -remove-orphans, and otherwise cause a warning.
 	const unclaimed = orphans.filter((orphan) => !updates.some((update) => isAmong(update.containers, orphan)));
 	if (unclaimed.length === 0) return { targets, orphans: undefined };
-	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: unclaimed } };
+	if (userOptions.removesOrphans) return { targets, orphans: { host, onHost, containers: unclaimed } };
 
 	const isRouted = instancesOf(unclaimed, instances).some(({ hasRoute }) => hasRoute);
 	const unroutedOutcome = unclaimed.some(isRunning) ? "keep running" : "are kept";
 	const outcome = isRouted ? "keep running and serving their routes" : unroutedOutcome;
 	output.warn(
-		`the Compose file has no service for ${listNames(unclaimed)}${where}; such containers ${outcome} until you deploy with -remove-orphans`,
+		`the Compose file has no service for ${listNames(unclaimed)}${onHost}; such containers ${outcome} until you deploy with -remove-orphans`,
 	);
 	return { targets, orphans: undefined };
 }
@@ -121,7 +121,7 @@ async function findProxies(
 
 	for (const { name } of all.filter(({ definition }) => Object.keys(definition.depends_on ?? {}).length > 0)) {
 		const container = containers.find((each) => serviceName(each) === name && isRunning(each));
-		if (container !== undefined && (await isOnlyProxy(host, container))) proxies.add(name);
+		if (container !== undefined && (await runsOnlyProxy(host, container))) proxies.add(name);
 	}
 	return proxies;
 }
@@ -134,14 +134,14 @@ async function findOutdated(
 	project: Project,
 	host: Host,
 	containers: readonly Container[],
-	{ choices }: Session,
+	{ userOptions }: Session,
 ): Promise<ReadonlySet<string>> {
 	const belongsTo = (names: readonly string[]) => (container: Container) => names.includes(serviceName(container));
 	const selected = containers.filter(belongsTo(project.services.map(({ name }) => name)));
 	const outdated = await host.compose.findOutdated(project, selected);
-	if (!choices.forcesRecreation) return outdated;
+	if (!userOptions.forcesRecreation) return outdated;
 
-	const forced = choices.services.length === 0 ? selected : selected.filter(belongsTo(choices.services));
+	const forced = userOptions.services.length === 0 ? selected : selected.filter(belongsTo(userOptions.services));
 	return new Set([...outdated, ...forced.map(({ Name }) => Name)]);
 }
 
@@ -171,10 +171,10 @@ async function findOrphans(
 }
 
 /** Returns whether a real run would build or pull the service's image, even though the host already has it. */
-function mayFetch({ image, definition }: Service, { project, choices }: Session): boolean {
+function mayFetch({ image, definition }: Service, { project, userOptions }: Session): boolean {
 	const builders = project.services.filter((other) => other.image === image && other.definition.build !== undefined);
-	const isBuilt = builders.some((builder) => choices.build || builder.definition.pull_policy === "build");
-	return isBuilt || choices.pull || /^(?:always|daily|weekly|every_)/.test(definition.pull_policy ?? "");
+	const isBuilt = builders.some((builder) => userOptions.build || builder.definition.pull_policy === "build");
+	return isBuilt || userOptions.pull || /^(?:always|daily|weekly|every_)/.test(definition.pull_policy ?? "");
 }
 
 /**
@@ -183,7 +183,7 @@ function mayFetch({ image, definition }: Service, { project, choices }: Session)
  *
  * The Compose process of a killed run may still be doing these steps, so we first wait for as long as they can take.
  */
-export async function settleRecreations(project: Project, host: Host, context: Context): Promise<void> {
+export async function cleanUpRecreations(project: Project, host: Host, context: Context): Promise<void> {
 	for await (const elapsedMs of polls(context)) {
 		const containers = await host.containers();
 		const successors = project.services.flatMap(({ name, graceMs }) =>

@@ -3,16 +3,16 @@ import { type Container, serviceName } from "../plan/container.ts";
 import type { Update } from "../plan/plan.ts";
 
 /** A host, and how to refer to it in messages. */
-export interface Place {
+export interface NamedHost {
 	readonly host: Host;
 	/** The suffix for a name in a message: ` on NODE`, or empty if there is only one host. */
-	readonly where: string;
+	readonly onHost: string;
 }
 
 /** The planned update of one service, together with the host that it applies to. */
-export interface Target extends Update, Place {
+export interface Target extends Update, NamedHost {
 	/** The project's containers on the host before the deployment. */
-	readonly neighbours: readonly Container[];
+	readonly projectContainers: readonly Container[];
 	/** The services that depend on this one, directly or indirectly. */
 	readonly dependents: readonly string[];
 	/** Set in a dry run if a build or a pull would come first, and might change the plan. */
@@ -26,6 +26,6 @@ export async function readContainers({ host, service, containers }: Target): Pro
 }
 
 /** Returns the containers' names as the journal stores them: `NAME@NODE`. */
-export function recordNames({ host }: Place, containers: readonly Container[]): readonly string[] {
+export function journalNames({ host }: NamedHost, containers: readonly Container[]): readonly string[] {
 	return containers.map(({ Name }) => `${Name}@${host.node}`);
 }

@@ -15,48 +15,48 @@ const containerCheckMs = 500;
  */
 export async function watch(rollouts: readonly Rollout[], run: Run): Promise<void> {
 	const { clock, output, routes } = run;
-	const followed = () => rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
-	const culprit = rollouts.at(-1);
-	if (culprit === undefined || rollouts.every(({ monitor }) => monitor.containers.length === 0)) return;
+	const listActive = () => rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
+	const lastRollout = rollouts.at(-1);
+	if (lastRollout === undefined || rollouts.every(({ monitor }) => monitor.containers.length === 0)) return;
 
 	const monitorMs = Math.max(...rollouts.map(({ target }) => target.service.monitorMs));
 	const startMs = clock.monotonicMs();
-	const fail = async (text: string | undefined) => {
-		if (text !== undefined) await culprit.fail(text);
+	const failIfDefined = async (text: string | undefined) => {
+		if (text !== undefined) await lastRollout.fail(text);
 	};
 
-	output.waiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
+	output.showWaiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
 
-	let trafficMs = Number.NEGATIVE_INFINITY;
-	let checkedMs = Number.NEGATIVE_INFINITY;
+	let lastTrafficCheckMs = Number.NEGATIVE_INFINITY;
+	let lastContainerCheckMs = Number.NEGATIVE_INFINITY;
 	for await (const elapsedMs of polls(run, earlyPhase.pollMs)) {
-		if (elapsedMs > earlyPhase.forMs && elapsedMs - trafficMs < pollMs) continue;
-		trafficMs = elapsedMs;
-		await fail(await routes.checkTraffic(run));
+		if (elapsedMs > earlyPhase.forMs && elapsedMs - lastTrafficCheckMs < pollMs) continue;
+		lastTrafficCheckMs = elapsedMs;
+		await failIfDefined(await routes.checkTraffic(run));
 
 		// Check the containers less often than the traffic, but also as soon as the `monitor` time has passed.
-		const isDue = elapsedMs >= monitorMs && checkedMs < monitorMs;
-		if (elapsedMs - checkedMs < containerCheckMs && !isDue) continue;
-		checkedMs = elapsedMs;
+		const hasJustReachedMonitorTime = elapsedMs >= monitorMs && lastContainerCheckMs < monitorMs;
+		if (elapsedMs - lastContainerCheckMs < containerCheckMs && !hasJustReachedMonitorTime) continue;
+		lastContainerCheckMs = elapsedMs;
 		await run.checkContainers();
 
 		// A container may restart during its first startup. The requests that failed in the meantime do not show that the
 		// version is bad, so start a new count.
-		if (followed().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
+		if (listActive().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
 
 		const hasServed = ({ monitor, target }: Rollout) => (monitor.servingMs ?? -1) >= target.service.monitorMs;
-		const isOver = followed().length === 0 || (followed().every(hasServed) && elapsedMs >= monitorMs);
+		const isOver = listActive().length === 0 || (listActive().every(hasServed) && elapsedMs >= monitorMs);
 		if (isOver && !routes.traffic?.isUndecided(monitorMs, clock.monotonicMs())) break;
 	}
 
-	await fail(routes.traffic?.conclude());
+	await failIfDefined(routes.traffic?.conclude());
 	printSummary(rollouts, clock.monotonicMs() - startMs, run);
 }
 
 function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
 	for (const { monitor, target } of rollouts)
 		for (const { Name } of monitor.containers.filter(hasCompleted))
-			output.line(`  ${Name}${target.where} has completed`);
+			output.line(`  ${Name}${target.onHost} has completed`);
 
 	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
 	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));

@@ -5,7 +5,7 @@ import { traefikContainerRouters } from "./own-routers.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /** Matches a Traefik rule that accepts every host, such as HostRegexp(`.+`) in v3 or HostRegexp(`{host:.+}`) in v2. */
-const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
+const anyHostRulePattern = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
 /**
  * The lowest priority at which a router can count as a catch-all. Traefik's default priority is the length of the rule,
  * and every rule with a host is at least this long. A router with a lower priority therefore loses to all of them, and
@@ -18,7 +18,7 @@ export function redirectsAllHosts(setup: TraefikSetup, middlewares: ReadonlyMap<
 	const redirects = (name: string) =>
 		middlewares.get(middlewareSetName(name))?.settings.get("redirectscheme.scheme") === "https";
 	const isCatchAll = (router: Settings) =>
-		anyHostRule.test(router.get("rule") ?? "") && (Number(router.get("priority")) || priorityMin) >= priorityMin;
+		anyHostRulePattern.test(router.get("rule") ?? "") && (Number(router.get("priority")) || priorityMin) >= priorityMin;
 
 	return [...setup.routers, ...traefikContainerRouters(setup)].some(
 		([, router]) => isCatchAll(router) && splitList(router.get("middlewares")).some(redirects),

@@ -8,7 +8,7 @@ import { formatImportReport } from "./report.ts";
 import { parseTraefikSetup } from "./setup.ts";
 import { commitChanges, computeChanges } from "./store.ts";
 
-const traefik = simpleCommand({
+const importTraefikCommand = simpleCommand({
 	usage: "[options] FILE...",
 	about:
 		'Import the middlewares, routers, entry points and certificates of Traefik 2 or 3. A FILE is a dynamic or static configuration file, acme.json, a directory of such files, the output of "docker inspect", or - for standard input.',
@@ -65,5 +65,5 @@ const traefik = simpleCommand({
 });
 
 export const routesImport = commandGroup("Import the configuration of another balancer.", {
-	traefik: { summary: "Import Traefik's configuration files", load: async () => traefik },
+	traefik: { summary: "Import Traefik's configuration files", load: async () => importTraefikCommand },
 });

@@ -18,18 +18,18 @@ export interface ContainerRouter {
  * Matches the settings of middlewares that are passed to the registrator as labels, because their translation depends
  * on the router's rule and they hold no secrets. All other middlewares become option sets.
  */
-const ruleDependentKey = /^(?:redirectscheme|redirectregex|addprefix)\./;
+const ruleDependentKeyPattern = /^(?:redirectscheme|redirectregex|addprefix)\./;
 
 /**
  * Returns the value of `DISCO_TRAEFIK_ROUTERS`: a JSON object that maps each container's name to its additional labels.
  * Returns an empty string if no router points at a container.
  */
-export function routersVariable(routers: readonly ContainerRouter[], defined: ReadonlyMap<string, Middleware>): string {
+export function routersVariable(routers: readonly ContainerRouter[], definedMiddlewares: ReadonlyMap<string, Middleware>): string {
 	const byContainer = new Map<string, Map<string, string>>();
 	for (const [at, router] of routers.entries()) {
 		const sanitize = (name: string) => name.toLowerCase().replaceAll(/[^\w-]/g, "-");
 		const hasNameClash = routers.some((other) => other !== router && sanitize(other.name) === sanitize(router.name));
-		const labels = buildLabels(`${sanitize(router.name)}${hasNameClash ? `-${at}` : ""}`, router, defined);
+		const labels = buildLabels(`${sanitize(router.name)}${hasNameClash ? `-${at}` : ""}`, router, definedMiddlewares);
 		for (const { name } of router.target.containers)
 			byContainer.set(name, new Map([...(byContainer.get(name) ?? []), ...labels]));
 	}
@@ -47,7 +47,7 @@ export function routersVariable(routers: readonly ContainerRouter[], defined: Re
  * Returns the Traefik labels, without the `traefik.` prefix, that define a router together with its service and its
  * rule-dependent middlewares.
  */
-function buildLabels(name: string, { settings, target }: ContainerRouter, defined: ReadonlyMap<string, Middleware>) {
+function buildLabels(name: string, { settings, target }: ContainerRouter, definedMiddlewares: ReadonlyMap<string, Middleware>) {
 	const labels = new Map<string, string>();
 	const add = (section: string, pairs: Settings) => {
 		for (const [key, value] of pairs) labels.set(`http.${section}.${key}`, value);
@@ -55,15 +55,15 @@ function buildLabels(name: string, { settings, target }: ContainerRouter, define
 
 	const middlewares = splitList(settings.get("middlewares")).map((reference) => {
 		const baseName = reference.replace(/@.*/s, "");
-		const found = defined.get(middlewareSetName(baseName));
+		const middleware = definedMiddlewares.get(middlewareSetName(baseName));
 		const isRuleDependent =
-			found !== undefined &&
-			found.settings.size > 0 &&
-			[...found.settings.keys()].every((key) => ruleDependentKey.test(key));
+			middleware !== undefined &&
+			middleware.settings.size > 0 &&
+			[...middleware.settings.keys()].every((key) => ruleDependentKeyPattern.test(key));
 		// A reference with `@file` resolves to the option set that the import creates for the middleware.
-		if (!isRuleDependent || found.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
+		if (!isRuleDependent || middleware.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
 
-		add(`middlewares.${baseName}`, found.settings);
+		add(`middlewares.${baseName}`, middleware.settings);
 		return baseName;
 	});
 

@@ -22,20 +22,20 @@ export interface ContainerTarget {
  * Returns a container's router or service labels, grouped by name. The result is empty for a container with
  * `traefik.enable=false`, because Traefik ignores its labels.
  */
-function labelGroups(container: Container, kind: "routers" | "services"): ReadonlyMap<string, Settings> {
+function groupLabels(container: Container, kind: "routers" | "services"): ReadonlyMap<string, Settings> {
 	const labels = Object.entries(container.labels).map(([key, value]) => [key.trim().toLowerCase(), value] as const);
 	return groupSettings(new Map(isFalse(enableLabel(container)) ? [] : labels), `traefik.http.${kind}`);
 }
 
 /** Returns the containers behind the Traefik service `NAME@docker`, or undefined if there is no usable target. */
 export function resolveDockerService(name: string, setup: TraefikSetup): ContainerTarget | undefined {
-	const named = setup.containers.filter((each) => labelGroups(each, "services").has(name.toLowerCase()));
+	const named = setup.containers.filter((each) => groupLabels(each, "services").has(name.toLowerCase()));
 	if (named.length > 0) return toUsableTarget(named, name, setup);
 
 	// If a container's labels define no service, Traefik creates one with a default name.
-	const hasDefault = (each: Container) =>
-		defaultName(each) === name && labelGroups(each, "services").size === 0 && !isFalse(enableLabel(each));
-	return toUsableTarget(setup.containers.filter(hasDefault), "", setup);
+	const hasDefaultService = (each: Container) =>
+		defaultName(each) === name && groupLabels(each, "services").size === 0 && !isFalse(enableLabel(each));
+	return toUsableTarget(setup.containers.filter(hasDefaultService), "", setup);
 }
 
 /**
@@ -81,7 +81,7 @@ function toUsableTarget(containers: readonly Container[], service: ContainerTarg
 	const hasUnreadLabels =
 		setup.settings !== undefined &&
 		!isEnabled(setup.settings, "providers.docker") &&
-		setup.containers.some((each) => each !== setup.traefik && labelGroups(each, "routers").size > 0);
+		setup.containers.some((each) => each !== setup.traefik && groupLabels(each, "routers").size > 0);
 
 	const isUsable = isOneApplication && !hasUnreadLabels && containers.every((each) => each !== setup.traefik);
 	return isUsable ? { containers, service } : undefined;
@@ -98,7 +98,7 @@ export function hasOwnRouterAt(
 	const hasDefaultRule = setup.settings?.has("providers.docker.defaultrule") ?? true;
 
 	return containers.some((container) => {
-		const rules = [...labelGroups(container, "routers").values()].map((router) => router.get("rule"));
+		const rules = [...groupLabels(container, "routers").values()].map((router) => router.get("rule"));
 		// An enabled container without router labels gets a router from the default rule, which could match any host.
 		if (rules.length === 0) return hasDefaultRule && !isFalse(enableLabel(container) ?? "false");
 		// A missing rule matches every host.

@@ -8,7 +8,7 @@ import { type MappingOptions, servicesFromContainer } from "../../../../registra
 import { valueAtPath } from "./tree.ts";
 
 /** These options produce the same service names and routes as the registrator in disco-edge. */
-const mapping: MappingOptions = {
+const mappingOptions: MappingOptions = {
 	owner: "",
 	hostAddress: "",
 	localOnly: true,
@@ -73,7 +73,7 @@ export function surveyContainers(containers: readonly Container[], traefik: Trae
 	const services = containers
 		.filter((container) => !isTraefik(container))
 		.flatMap(
-			(each) => neighbours.visit(each, () => servicesFromContainer(each, each, "", { ...mapping, traefik })).services,
+			(each) => neighbours.visit(each, () => servicesFromContainer(each, each, "", { ...mappingOptions, traefik })).services,
 		);
 
 	const pairs = services.flatMap(({ meta }) => Object.entries(meta));

@@ -29,7 +29,7 @@ export interface Variables {
  * Matches the keys that identify a static configuration or a Compose file. Such files are not rendered as templates,
  * because Traefik does that only for dynamic files.
  */
-const plainFile = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
+const nonTemplatePattern = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
 
 /** Returns whether a file begins like the output of `docker inspect`. */
 export function isDockerInspectOutput({ name, bytes }: InputFile): boolean {
@@ -40,7 +40,7 @@ export function isDockerInspectOutput({ name, bytes }: InputFile): boolean {
 export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const { name } = file;
 	const source = decodeText(file.bytes, name);
-	const isTemplate = source.includes("{{") && !plainFile.test(source) && !isDockerInspectOutput(file);
+	const isTemplate = source.includes("{{") && !nonTemplatePattern.test(source) && !isDockerInspectOutput(file);
 	const text = isTemplate ? renderTemplate(source, name, variables) : source;
 
 	const looksLikeJson = /^\s*\[?\s*\{\s*"/.test(text);

@@ -24,14 +24,14 @@ export interface EntryPoint {
 }
 
 /** Matches the entry point settings that the import translates. All others are reported as left out. */
-const translatedKey =
+const translatedKeyPattern =
 	/^(?:$|address|asdefault|http3|forwardedheaders\.trustedips|http\.(?:middlewares$|tls|redirections))/;
 
 /**
  * Reads the entry points from the static configuration, and derives each one's role from its public port or its name.
  */
-export function readEntryPoints({ settings: all = new Map(), traefik }: TraefikSetup): readonly EntryPoint[] {
-	return [...groupSettings(all, "entrypoints")].map(([name, settings]) => {
+export function readEntryPoints({ settings: staticSettings = new Map(), traefik }: TraefikSetup): readonly EntryPoint[] {
+	return [...groupSettings(staticSettings, "entrypoints")].map(([name, settings]) => {
 		const containerPort = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
 		// Docker may publish the port under a different number, or only on a private address. Only a binding to all
 		// addresses (`0.0.0.0` or `::`) counts as public.
@@ -50,13 +50,13 @@ export function readEntryPoints({ settings: all = new Map(), traefik }: TraefikS
  * Returns the options that the static configuration applies to all routes. Settings that cannot be translated are added
  * to `leftOut`.
  */
-export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: string[]): Options {
+export function entryPointOptions(staticSettings: Settings, setup: TraefikSetup, leftOut: string[]): Options {
 	const entryPoints = readEntryPoints(setup);
-	const served = entryPoints.filter(({ role }) => role !== undefined);
-	const redirects = ({ role, settings }: EntryPoint) => role === "web" && isEnabled(settings, "http.redirections");
+	const supported = entryPoints.filter(({ role }) => role !== undefined);
+	const redirectsToHttps = ({ role, settings }: EntryPoint) => role === "web" && isEnabled(settings, "http.redirections");
 
-	const use = served
-		.filter((each) => !redirects(each))
+	const use = supported
+		.filter((each) => !redirectsToHttps(each))
 		.flatMap(({ settings }) => [
 			...splitList(settings.get("http.middlewares")).map(middlewareSetName),
 			...splitList(settings.get("http.tls.options")).map(tlsSetName),
@@ -64,22 +64,22 @@ export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: s
 	// The `traefik` option applies two static settings to routers from labels: TLS is on by default (`tls`), and
 	// containers must be enabled explicitly (`explicit`).
 	const traefik = [
-		served.some(({ role, settings }) => role === "websecure" && isEnabled(settings, "http.tls")) ? "tls" : [],
-		isFalse(all.get("providers.docker.exposedbydefault")) ? "explicit" : [],
+		supported.some(({ role, settings }) => role === "websecure" && isEnabled(settings, "http.tls")) ? "tls" : [],
+		isFalse(staticSettings.get("providers.docker.exposedbydefault")) ? "explicit" : [],
 	].flat();
 
 	leftOut.push(...entryPoints.flatMap(listUntranslated));
-	for (const name of groupSettings(all, "providers").keys()) {
+	for (const name of groupSettings(staticSettings, "providers").keys()) {
 		if (!/^(?:docker|file|providersthrottleduration)$/.test(name))
 			leftOut.push(`provider ${displayName(name)}: only files and the labels of containers are read`);
 	}
 
 	// A problem disables all routes, so that nothing is exposed that Traefik kept private.
 	const problem =
-		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? constraintProblem(all, setup.containers);
+		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? findConstraintProblem(staticSettings, setup.containers);
 	return {
 		...(use.length > 0 && { use: [...new Set(use)].join(",") }),
-		...(served.some(redirects) && { https_only: "true" }),
+		...(supported.some(redirectsToHttps) && { https_only: "true" }),
 		...(traefik.length > 0 && { traefik: traefik.join(",") }),
 		...(problem !== undefined && { problem }),
 	};
@@ -95,7 +95,7 @@ function listUntranslated({ name, role, settings }: EntryPoint): readonly string
 		];
 
 	const texts = [...settings.keys()].flatMap((key) =>
-		translatedKey.test(key) ? [] : `${displayName(key)} is not translated`,
+		translatedKeyPattern.test(key) ? [] : `${displayName(key)} is not translated`,
 	);
 	return texts.map(withPrefix);
 }
@@ -110,10 +110,10 @@ function findEntryPointProblem({ name, role, settings }: EntryPoint): string | u
 			? `the entry point ${displayName(name)} is the default, and may be private`
 			: undefined;
 
-	const stray = [...settings.keys()].find((key) => key.includes("middleware") && key !== "http.middlewares");
+	const unknownMiddlewareKey = [...settings.keys()].find((key) => key.includes("middleware") && key !== "http.middlewares");
 	return (
-		stray &&
-		`${displayName(stray)} on the entry point ${displayName(name)} is not known, and may have been intended to protect it`
+		unknownMiddlewareKey &&
+		`${displayName(unknownMiddlewareKey)} on the entry point ${displayName(name)} is not known, and may have been intended to protect it`
 	);
 }
 
@@ -122,17 +122,17 @@ function findEntryPointProblem({ name, role, settings }: EntryPoint): string | u
  * which the balancer would expose. A constraint is harmless if it requires a single label that every container with
  * routers has.
  */
-function constraintProblem(all: Settings, containers: TraefikSetup["containers"]): string | undefined {
-	const constraints = all.get("providers.docker.constraints");
+function findConstraintProblem(staticSettings: Settings, containers: TraefikSetup["containers"]): string | undefined {
+	const constraints = staticSettings.get("providers.docker.constraints");
 	if (!constraints) return undefined;
 
 	const [, key, value] = /^Label\(`([^`]+)`,\s*`([^`]*)`\)$/.exec(constraints) ?? [];
-	const routed = containers.filter(
+	const routedContainers = containers.filter(
 		(each) =>
 			!isFalse(enableLabel(each)) && Object.keys(each.labels).some((name) => /^traefik\.http\.routers\./i.test(name)),
 	);
 
-	const isHarmless = key !== undefined && routed.length > 0 && routed.every(({ labels }) => labels[key] === value);
+	const isHarmless = key !== undefined && routedContainers.length > 0 && routedContainers.every(({ labels }) => labels[key] === value);
 	if (isHarmless) return undefined;
 	return "providers.docker.constraints may keep containers private; label those containers traefik.enable=false, then import without the constraint";
 }

@@ -7,17 +7,17 @@ import { describeFileError } from "../../../output/file-reason.ts";
 import type { InputFile } from "./document.ts";
 import { invalidImport } from "./tree.ts";
 
-const limit = { maxBytes: 16 * 1024 * 1024 };
+const sizeLimit = { maxBytes: 16 * 1024 * 1024 };
 const filesMax = 1_000;
 
-export const readFile = (path: string, io: CommandIo) => readDataArgument(`@${path}`, io, limit);
+export const readFile = (path: string, io: CommandIo) => readDataArgument(`@${path}`, io, sizeLimit);
 
 /** Reads the files and directories given on the command line, and standard input for `-`. */
 export async function readInputs(paths: readonly string[], io: CommandIo): Promise<readonly InputFile[]> {
 	const files: InputFile[] = [];
 	for (const path of new Set(paths)) {
 		if (path === "-") {
-			files.push({ name: "standard input", bytes: await io.stdin(limit.maxBytes) });
+			files.push({ name: "standard input", bytes: await io.stdin(sizeLimit.maxBytes) });
 			continue;
 		}
 
@@ -37,9 +37,9 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 async function listInputFiles(path: string): Promise<readonly string[]> {
 	if (!(await stat(path)).isDirectory()) return [path];
 	// Files whose names begin with `._` hold macOS metadata.
-	const isWanted = (name: string) => /\.(?:ya?ml|toml)$|acme[^/]*\.json$/i.test(name) && !/(?:^|\/)\._/.test(name);
+	const isCandidate = (name: string) => /\.(?:ya?ml|toml)$|acme[^/]*\.json$/i.test(name) && !/(?:^|\/)\._/.test(name);
 	return (await readdir(path, { recursive: true }))
-		.filter(isWanted)
+		.filter(isCandidate)
 		.sort()
 		.map((name) => join(path, name));
 }

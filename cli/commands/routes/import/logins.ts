@@ -8,7 +8,7 @@ import type { TraefikSetup } from "./setup.ts";
  * Finds the forward auth services that the registrator would not register, because their containers have no route.
  * Returns a map from each service's host name to `CONTAINER:PORT`.
  */
-export function unregisteredLogins(
+export function findUnregisteredAuthServices(
 	middlewares: Iterable<Middleware>,
 	{ containers }: TraefikSetup,
 	neighbours: Neighbours,

@@ -10,11 +10,11 @@ import { ciphersVariable } from "./ciphers.ts";
 import { type ContainerRouter, routersVariable } from "./container-routers.ts";
 import { surveyContainers } from "./containers.ts";
 import { entryPointOptions } from "./entry-points.ts";
-import { unregisteredLogins } from "./logins.ts";
+import { findUnregisteredAuthServices } from "./logins.ts";
 import { collectMiddlewares, type Middleware, type Provider } from "./middlewares.ts";
 import { type ExternalService, translateFileRouters } from "./routers.ts";
 import type { TraefikSetup } from "./setup.ts";
-import { tlsOptionsSet } from "./tls-options.ts";
+import { translateTlsOptions } from "./tls-options.ts";
 import { type ReadFile, readBasicAuthUsers } from "./users.ts";
 import { balancerVariables } from "./variables.ts";
 
@@ -27,7 +27,7 @@ const sharedSetNames = {
 	redirect: "traefik-catch-all",
 	tls: tlsSetName("default"),
 };
-const validName = /^\w[\w.-]{0,63}$/;
+const setNamePattern = /^\w[\w.-]{0,63}$/;
 
 export interface PlannedSet {
 	readonly options: Options;
@@ -72,17 +72,17 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 	};
 	const survey = surveyContainers(setup.containers, parseTraefikSettings(environment));
 
-	const sets = sharedSets(setup, middlewares, leftOut);
+	const sets = buildSharedSets(setup, middlewares, leftOut);
 	const defaults = Object.values(sharedSetNames).filter((name) => sets.has(name));
-	const taken = [...sets.keys()].find((name) => middlewares.has(name));
-	if (taken !== undefined)
+	const clashingName = [...sets.keys()].find((name) => middlewares.has(name));
+	if (clashingName !== undefined)
 		throw new DiscoError(
 			"IMPORT_INVALID",
-			`the import reserves the name ${taken} for an option set; rename that middleware`,
+			`the import reserves the name ${clashingName} for an option set; rename that middleware`,
 		);
 
 	// Create a set for each middleware that disappears with Traefik, or that a route or another set refers to.
-	const wanted = new Set([
+	const neededSets = new Set([
 		...[...middlewares].flatMap(([name, { isOwnedByTraefik }]) => (isOwnedByTraefik ? name : [])),
 		...survey.sets,
 		...[...sets.values()].flatMap(({ options }) => splitList(options["use"])),
@@ -93,22 +93,22 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 	const userLists = new Set(survey.users);
 
 	// The loop also visits the names that it adds, so the members of a middleware chain are included too.
-	for (const name of wanted) {
+	for (const name of neededSets) {
 		const middleware = middlewares.get(name);
 		if (middleware === undefined) continue;
 
-		const options = middlewareSet(middleware, survey.neighbours);
+		const options = translateMiddlewareToSet(middleware, survey.neighbours);
 		sets.set(name, { options, provider: middleware.provider });
-		for (const member of splitList(options["use"])) wanted.add(member);
+		for (const member of splitList(options["use"])) neededSets.add(member);
 		if (options["auth"] !== undefined) userLists.add(options["auth"]);
 	}
 
 	// A route may refer to the TLS options `default` although no file defines them. Traefik then uses its built-in
 	// defaults, so an empty set stands in for them.
-	if (wanted.has(sharedSetNames.tls) && !sets.has(sharedSetNames.tls) && setup.hasDynamic)
+	if (neededSets.has(sharedSetNames.tls) && !sets.has(sharedSetNames.tls) && setup.hasDynamic)
 		sets.set(sharedSetNames.tls, { options: {}, provider: "file", isAssumed: true });
 
-	for (const name of [...sets.keys()].filter((each) => !validName.test(each))) {
+	for (const name of [...sets.keys()].filter((each) => !setNamePattern.test(each))) {
 		sets.delete(name);
 		leftOut.push(
 			`${displayName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
@@ -118,7 +118,7 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 	const users = new Map<string, { text: string; provider: Provider }>();
 	for (const middleware of middlewares.values()) {
 		const { name, conflict, provider } = middleware;
-		if (!userLists.has(name) || !validName.test(name)) continue;
+		if (!userLists.has(name) || !setNamePattern.test(name)) continue;
 		if (conflict !== undefined) leftOut.push(`users of ${name}: ${conflict}`);
 		users.set(name, {
 			text: conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "",
@@ -126,7 +126,7 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		});
 	}
 
-	const authServices = unregisteredLogins(middlewares.values(), setup, survey.neighbours);
+	const authServices = findUnregisteredAuthServices(middlewares.values(), setup, survey.neighbours);
 	const variables = Object.entries({
 		...environment,
 		DISCO_TRAEFIK_LOGINS: [...authServices].map((pair) => pair.join("=")).join(),
@@ -141,7 +141,7 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 	return {
 		sets,
 		defaults,
-		missing: [...wanted].filter((name) => !sets.has(name)),
+		missing: [...neededSets].filter((name) => !sets.has(name)),
 		users,
 		services,
 		containerRouters,
@@ -155,7 +155,7 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
  * Translates the settings that are not middlewares into option sets: entry points, a catch-all redirect, and TLS
  * options.
  */
-function sharedSets(
+function buildSharedSets(
 	setup: TraefikSetup,
 	middlewares: ReadonlyMap<string, Middleware>,
 	leftOut: string[],
@@ -166,11 +166,11 @@ function sharedSets(
 
 	if (setup.settings !== undefined) add(sharedSetNames.entryPoints, entryPointOptions(setup.settings, setup, leftOut));
 	if (redirectsAllHosts(setup, middlewares)) add(sharedSetNames.redirect, { https_only: "true" });
-	for (const [name, settings] of setup.tlsOptions) add(tlsSetName(name), tlsOptionsSet(name, settings, setup, leftOut));
+	for (const [name, settings] of setup.tlsOptions) add(tlsSetName(name), translateTlsOptions(name, settings, setup, leftOut));
 	return sets;
 }
 
-function middlewareSet({ name, settings, conflict }: Middleware, neighbours: Neighbours): Options {
+function translateMiddlewareToSet({ name, settings, conflict }: Middleware, neighbours: Neighbours): Options {
 	if (conflict !== undefined) return { problem: conflict };
 
 	const outcome = translateMiddleware({ middleware: name, settings, isSecure: true, neighbours });
@@ -183,11 +183,11 @@ function middlewareSet({ name, settings, conflict }: Middleware, neighbours: Nei
  * Returns the options with each value on a single line. If the balancer would reject one of them, returns only the
  * problem.
  */
-function validateOptions(given: Options): Options {
-	if (given["problem"] !== undefined) return { problem: given["problem"] };
+function validateOptions(options: Options): Options {
+	if (options["problem"] !== undefined) return { problem: options["problem"] };
 
 	// Replace line breaks with spaces. Go does the same when it sends a header, so this matches Traefik's behavior.
-	const pairs = Object.entries(given).map(([key, value]) => [key, value.replaceAll(/\s/g, " ")] as const);
+	const pairs = Object.entries(options).map(([key, value]) => [key, value.replaceAll(/\s/g, " ")] as const);
 	const { problem } = parseSet(pairs.map((pair) => pair.join("=")).join("\n"));
 
 	// Leave the forward auth address out of the problem, because it may contain a secret.

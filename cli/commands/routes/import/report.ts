@@ -15,13 +15,13 @@ interface Outcome {
 /** Formats the report of an import. Options are listed without their values, which may be secrets. */
 export function formatImportReport(plan: Plan, outcome: Outcome): string {
 	const { changes, certificates, dry } = outcome;
-	const imported = [...importedLines(plan), ...certificates.flatMap((each) => each.imported)];
+	const imported = [...listImportedItems(plan), ...certificates.flatMap((each) => each.imported)];
 
 	const sections = {
 		[dry ? "Would import" : "Imported"]: imported.length > 0 ? imported : ["nothing"],
 		[dry ? "Would remove" : "Removed"]: changes.removed.map((name) => `service ${name}`),
 		"Kept, because you wrote them yourself": [...changes.kept],
-		"These disable the routes that use them": disabledRouteLines(plan, outcome),
+		"These disable the routes that use them": listDisablingSets(plan, outcome),
 		"Left out": [
 			...[...plan.sets].flatMap(([name, { options }]) =>
 				options["warning"] ? `set ${name}: ${options["warning"]}` : [],
@@ -39,7 +39,7 @@ export function formatImportReport(plan: Plan, outcome: Outcome): string {
 		.join("\n");
 }
 
-function importedLines({ sets, defaults, users, services, containerRouters }: Plan): readonly string[] {
+function listImportedItems({ sets, defaults, users, services, containerRouters }: Plan): readonly string[] {
 	return [
 		...[...sets].flatMap(([name, { options }]) => {
 			const names = Object.keys(options).filter((key) => key !== "warning");
@@ -66,20 +66,20 @@ function importedLines({ sets, defaults, users, services, containerRouters }: Pl
 }
 
 /** Returns a line for each option set that is unusable or undefined, and therefore disables the routes that use it. */
-function disabledRouteLines({ sets, missing, logins }: Plan, { changes, services }: Outcome): readonly string[] {
+function listDisablingSets({ sets, missing, logins }: Plan, { changes, services }: Outcome): readonly string[] {
 	const unusable = [...sets].flatMap(([name, { options }]) => {
 		if (changes.kept.has(routeKeys.options + name)) return [];
 		if ("problem" in options)
 			return `set ${name}: ${options["problem"]}; run "disco routes options set ${name} ..." to replace the set`;
 
-		const login = options["forward_auth"]?.replace(/\/.*/, "");
-		if (login === undefined || services.has(login) || logins.includes(login)) return [];
-		return `set ${name}: the forward auth service ${login} is not registered; set SERVICE_<port>_NAME=${login} on its container, or add the output of "docker inspect"`;
+		const authService = options["forward_auth"]?.replace(/\/.*/, "");
+		if (authService === undefined || services.has(authService) || logins.includes(authService)) return [];
+		return `set ${name}: the forward auth service ${authService} is not registered; set SERVICE_<port>_NAME=${authService} on its container, or add the output of "docker inspect"`;
 	});
 
-	const unknown = missing.filter((name) => !changes.stored.has(routeKeys.options + name));
+	const undefinedSets = missing.filter((name) => !changes.stored.has(routeKeys.options + name));
 	return [
 		...unusable,
-		...unknown.map((name) => `set ${name}: it is not defined; import the file or the container that defines it`),
+		...undefinedSets.map((name) => `set ${name}: it is not defined; import the file or the container that defines it`),
 	];
 }

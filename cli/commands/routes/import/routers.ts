@@ -50,7 +50,7 @@ export function translateFileRouters(
 	if (setup.routers.size > routersMax) throw invalidImport(`an import supports at most ${routersMax} routers`);
 
 	// `serviceNames` and `services` are parallel arrays.
-	const names: string[] = [];
+	const serviceNames: string[] = [];
 	const services: FileService[] = [];
 	const containerRouters: ContainerRouter[] = [];
 	const translated = [...setup.routers, ...traefikContainerRouters(setup)].flatMap(([name, settings]) => {
@@ -65,8 +65,8 @@ export function translateFileRouters(
 
 		// If no file defines the service, the router gets a service of its own.
 		const serviceKey = setup.services.has(reference) ? reference : `router-${name}`;
-		if (!names.includes(serviceKey)) {
-			names.push(serviceKey);
+		if (!serviceNames.includes(serviceKey)) {
+			serviceNames.push(serviceKey);
 			services.push(service);
 		}
 
@@ -75,7 +75,7 @@ export function translateFileRouters(
 		const router = translateFileRouter(
 			name,
 			settings,
-			{ ...service, port: names.indexOf(serviceKey) },
+			{ ...service, port: serviceNames.indexOf(serviceKey) },
 			setup,
 			middlewares,
 		);
@@ -94,14 +94,14 @@ export function translateFileRouters(
 	});
 
 	const routers = resolveRouterConflicts(translated);
-	const external = names.map((name, at) => {
-		const own = routers.filter(({ port }) => port === at);
-		const meta = buildServiceMeta(own, routers);
+	const external = serviceNames.map((name, at) => {
+		const serviceRouters = routers.filter(({ port }) => port === at);
+		const meta = buildServiceMeta(serviceRouters, routers);
 		leftOut.push(
-			...own.flatMap(({ problem, warnings }) => [problem ?? [], warnings].flat()),
+			...serviceRouters.flatMap(({ problem, warnings }) => [problem ?? [], warnings].flat()),
 			...listRouteProblems(meta),
 		);
-		return { name: serviceName(name), urls: "route" in meta ? (services[at]?.urls ?? []) : [], meta };
+		return { name: toCatalogName(name), urls: "route" in meta ? (services[at]?.urls ?? []) : [], meta };
 	});
 	return { services: external, containerRouters };
 }
@@ -110,44 +110,44 @@ export function translateFileRouters(
  * Returns a valid catalog name for a Traefik service. If the name had to be changed, a hash is appended to keep it
  * unique.
  */
-function serviceName(name: string): string {
-	const plain = name
+function toCatalogName(name: string): string {
+	const sanitized = name
 		.toLowerCase()
 		.replaceAll(/[^a-z0-9-]/g, "-")
 		.slice(0, 48);
-	return `traefik-${plain}${plain === name ? "" : `-${hash("sha256", name, "hex").slice(0, 6)}`}`;
+	return `traefik-${sanitized}${sanitized === name ? "" : `-${hash("sha256", name, "hex").slice(0, 6)}`}`;
 }
 
 function translateFileRouter(
 	name: string,
-	written: Settings,
+	routerSettings: Settings,
 	service: FileService & { readonly port: number },
 	setup: TraefikSetup,
-	defined: ReadonlyMap<string, Middleware>,
+	definedMiddlewares: ReadonlyMap<string, Middleware>,
 ): TranslatedRouter {
-	const roles = new Map(readEntryPoints(setup).map((each) => [each.name, each.role]));
+	const entryPointAliases = new Map(readEntryPoints(setup).map((each) => [each.name, each.role]));
 
 	// Middlewares that must be translated together with the router are inlined. All others are referenced as option sets.
 	const inline = new Map<string, Settings>();
-	const middlewares = splitList(written.get("middlewares")).map((reference) => {
+	const middlewares = splitList(routerSettings.get("middlewares")).map((reference) => {
 		const baseName = reference.replace(/@(?:file|docker)$/, "");
-		const { settings, conflict } = defined.get(baseName) ?? {};
+		const { settings, conflict } = definedMiddlewares.get(baseName) ?? {};
 		if (settings === undefined || conflict !== undefined || !needsRouter(baseName, settings)) return `${baseName}@set`;
 		inline.set(baseName.toLowerCase(), settings);
 		return baseName;
 	});
 
-	const settings = new Map([...written, ["middlewares", middlewares.join()]]);
-	const ruleBytes = Buffer.byteLength(written.get("rule") ?? "");
-	const labels = { name: displayName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: undefined };
-	const router = translateRouter(labels, service, inline, { roles, isV3: usesV3RuleSyntax(setup) });
+	const settings = new Map([...routerSettings, ["middlewares", middlewares.join()]]);
+	const ruleBytes = Buffer.byteLength(routerSettings.get("rule") ?? "");
+	const labels = { name: displayName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, strayLabelProblem: undefined };
+	const router = translateRouter(labels, service, inline, { entryPointAliases, isV3: usesV3RuleSyntax(setup) });
 
 	if (service.unusableReason === undefined || "redirect" in router.options) return router;
 
 	// The service is unusable, so report a problem. Leave the address unclaimed, so that a container can still serve it.
 	const matches = router.matches.map((match) => ({ ...match, isClaimed: false }));
 	const problem = `Traefik router ${router.name}: ${service.unusableReason}`;
-	return { ...router, matches, isExact: false, isSchemeUnknown: false, problem };
+	return { ...router, matches, isFullyTranslated: false, isSchemeUnknown: false, problem };
 }
 
 /**
@@ -161,16 +161,16 @@ function needsRouter(middleware: string, settings: Settings): boolean {
 }
 
 /** Returns the service metadata that encodes the routes of one service. `all` contains the routers of all services. */
-function buildServiceMeta(own: readonly TranslatedRouter[], all: readonly TranslatedRouter[]): Options {
+function buildServiceMeta(serviceRouters: readonly TranslatedRouter[], all: readonly TranslatedRouter[]): Options {
 	// A router with a missing or invalid rule (`isLocal`) was ignored by Traefik, so it must not claim every host.
-	const routers = own
+	const routers = serviceRouters
 		.map((each) => ({ ...each, matches: each.matches.filter(({ host }) => !each.isLocal || host !== anyHost) }))
 		.filter(({ matches }) => matches.length > 0);
 
-	const routes = own.flatMap((router) => buildRouterRoutes(router, all));
+	const routes = serviceRouters.flatMap((router) => buildRouterRoutes(router, all));
 	// A router that produces no route must still prevent containers from exposing what it protects.
-	const guard = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
-	if (routes.length === 0 && guard !== undefined) routes.push({ ...guard, addresses: [], options: {}, warnings: [] });
+	const protectingRouter = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
+	if (routes.length === 0 && protectingRouter !== undefined) routes.push({ ...protectingRouter, addresses: [], options: {}, warnings: [] });
 
 	// All routers of the service have the same stand-in port, so there is at most one result.
 	const [translated] = metaByPort({ routes, routers }).values();

@@ -22,7 +22,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	const settings = setup.services.get(name);
 	const withPrefix = (text: string) => `service ${name.split("@", 2).map(displayName).join("@")}: ${text}`;
 	const middlewares = splitList(settings?.get("middlewares"));
-	const unusable = (reason: string) => ({
+	const unusableService = (reason: string) => ({
 		urls: [],
 		options: {},
 		middlewares,
@@ -30,33 +30,33 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		unusableReason: withPrefix(reason),
 	});
 
-	if (name.endsWith("@internal")) return unusable("it is internal to Traefik");
+	if (name.endsWith("@internal")) return unusableService("it is internal to Traefik");
 	if (name.endsWith("@docker")) {
 		const advice =
 			setup.containers.length === 0 ? 'add the output of "docker inspect"' : "move the router into its labels";
 		return {
-			...unusable(`it is a container; ${advice}`),
+			...unusableService(`it is a container; ${advice}`),
 			target: resolveDockerService(name.replace(/@docker$/, ""), setup),
 		};
 	}
-	if (settings === undefined) return unusable("none of the given files defines it");
+	if (settings === undefined) return unusableService("none of the given files defines it");
 
 	const servers = [...groupSettings(settings, "loadbalancer.servers").values()];
 	// Validate the remaining settings like labels. Servers, health checks and transports are handled below.
-	const rest = [...settings].filter(
+	const otherSettings = [...settings].filter(
 		([key]) => !/^loadbalancer\.(?:servers\.|healthcheck\.|serverstransport$)/.test(key),
 	);
-	const { problems, warnings } = checkLabels(table.service, rest);
-	const reason = problems[0] ?? servers.flatMap((server) => serverProblem(server) ?? [])[0];
-	if (reason !== undefined || servers.length === 0) return unusable(reason ?? "it has no servers with a url");
+	const { problems, warnings } = checkLabels(table.service, otherSettings);
+	const reason = problems[0] ?? servers.flatMap((server) => findServerProblem(server) ?? [])[0];
+	if (reason !== undefined || servers.length === 0) return unusableService(reason ?? "it has no servers with a url");
 
 	// Servers with weight 0 receive no requests. Only the scheme and host of a URL are used; Traefik ignores its path
 	// too.
 	const urls = servers.filter((each) => each.get("weight") !== "0").map((each) => new URL(each.get("url") ?? ""));
 	if (new Set(urls.map(({ protocol }) => protocol)).size !== 1)
-		return unusable("its servers use different schemes, or all have weight 0");
+		return unusableService("its servers use different schemes, or all have weight 0");
 
-	const verifies = urls[0]?.protocol === "https:" && verifiesServers(settings, setup);
+	const verifiesCertificate = urls[0]?.protocol === "https:" && verifiesServers(settings, setup);
 	const isSticky = isEnabled(settings, "loadbalancer.sticky");
 	// A URL may name a container, which only Docker's DNS can resolve. Such a service is left to the registrator.
 	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setup));
@@ -65,9 +65,9 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 			? ["its health check is not translated"]
 			: [];
 		return {
-			...unusable(`it is the container ${container.name}; move the router into its labels`),
+			...unusableService(`it is the container ${container.name}; move the router into its labels`),
 			warnings: [...warnings, ...healthCheckWarnings].map(withPrefix),
-			target: verifies ? undefined : resolveUrlTarget(urls, isSticky, setup),
+			target: verifiesCertificate ? undefined : resolveUrlTarget(urls, isSticky, setup),
 		};
 	}
 
@@ -77,12 +77,12 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		urls: [...new Set(urls.map(({ protocol, host }) => `${protocol}//${host}`))],
 		options: isSticky ? { sticky: "true" } : {},
 		middlewares,
-		problem: verifies
+		problem: verifiesCertificate
 			? withPrefix("Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to accept that")
 			: undefined,
 		warnings: [
 			...warnings,
-			verifies === undefined && "its certificate is not verified",
+			verifiesCertificate === undefined && "its certificate is not verified",
 			dockerOnlyUrl && `the balancer cannot resolve ${dockerOnlyUrl.hostname} if only Docker knows that name`,
 			isEnabled(settings, "loadbalancer.healthcheck") && "its health check only tests the TCP connection",
 			new Set(servers.map((each) => each.get("weight") ?? "1")).size > 1 &&
@@ -91,7 +91,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	};
 }
 
-function serverProblem(server: Settings): string | undefined {
+function findServerProblem(server: Settings): string | undefined {
 	const text = server.get("url") ?? "";
 	if (!/^(?:https?|h2c):\/\/[^@]+$/i.test(text) || !URL.canParse(text))
 		return "a server's url is not of the form http://HOST:PORT";

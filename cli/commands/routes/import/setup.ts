@@ -26,8 +26,8 @@ const unsupportedSections: readonly (readonly [section: RegExp, reason: string])
  * These match the top-level keys of Traefik's dynamic configuration (routers, services and so on) and of its static
  * configuration (startup settings).
  */
-const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
-const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
+const dynamicKeyPattern = /^(?:http|tcp|udp|tls)$/i;
+const staticKeyPattern = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
 
 /** The merged contents of all the files in one import. */
 export interface TraefikSetup
@@ -82,8 +82,8 @@ export function parseTraefikSetup(files: readonly InputFile[], env: CommandIo["e
 	}
 
 	// Like Traefik, use the command line only if there is no static configuration file.
-	const options = traefik && readCommandLineSettings(traefik);
-	if (options?.size) setup.settings ??= options;
+	const commandLineSettings = traefik && readCommandLineSettings(traefik);
+	if (commandLineSettings?.size) setup.settings ??= commandLineSettings;
 	return setup;
 }
 
@@ -95,25 +95,25 @@ function parseContainers(file: InputFile): readonly Container[] {
 
 /** Determines what kind of file a parsed document is, and merges it into `setup`. */
 function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void {
-	const top = mapEntries(tree);
-	const has = (pattern: RegExp) => top.some(([key]) => pattern.test(key));
+	const topLevelEntries = mapEntries(tree);
+	const hasKey = (pattern: RegExp) => topLevelEntries.some(([key]) => pattern.test(key));
 
 	// `acme.json` maps the name of each certificate resolver to its account and certificates. A dynamic file also has
 	// `tls.certificates`, so that key alone is not enough.
-	const isAcmeStore = top.some(
+	const isAcmeStore = topLevelEntries.some(
 		([, value]) =>
-			valueAtPath(value, "account") !== undefined || (!has(dynamicKey) && valueAtPath(value, "certificates")),
+			valueAtPath(value, "account") !== undefined || (!hasKey(dynamicKeyPattern) && valueAtPath(value, "certificates")),
 	);
 	if (isAcmeStore) {
 		setup.acme.push(tree);
 		return;
 	}
 
-	if (has(/^(?:frontends|backends|defaultentrypoints|account)$/i))
+	if (hasKey(/^(?:frontends|backends|defaultentrypoints|account)$/i))
 		throw invalidImport("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
 
-	if (!has(staticKey) && !has(dynamicKey)) {
-		const isComposeFile = has(/^services$/) && !has(/^routers$/);
+	if (!hasKey(staticKeyPattern) && !hasKey(dynamicKeyPattern)) {
+		const isComposeFile = hasKey(/^services$/) && !hasKey(/^routers$/);
 		let reason = "it has none of Traefik's sections, such as http or entryPoints";
 		if (isComposeFile) reason = 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead';
 		else if (tree === null) reason = "it is empty";
@@ -124,20 +124,20 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 		return;
 	}
 
-	if (has(staticKey)) {
-		const settings = flattenSettings(Object.fromEntries(top.filter(([key]) => !dynamicKey.test(key))));
+	if (hasKey(staticKeyPattern)) {
+		const settings = flattenSettings(Object.fromEntries(topLevelEntries.filter(([key]) => !dynamicKeyPattern.test(key))));
 		if (serializeSettings(setup.settings ?? settings) !== serializeSettings(settings))
 			throw invalidImport("it is a second static configuration file; pass only the one that Traefik reads");
 		setup.settings = settings;
 	}
 
-	for (const [key, value] of top) {
-		if (dynamicKey.test(key))
+	for (const [key, value] of topLevelEntries) {
+		if (dynamicKeyPattern.test(key))
 			for (const [name, section] of requireMapEntries(key, value)) addSection(setup, `${key}.${name}`, section);
 		// Keys that begin with `x-` conventionally hold YAML anchors.
-		else if (!has(staticKey) && !key.startsWith("x-")) throw unknownSectionError(key);
+		else if (!hasKey(staticKeyPattern) && !key.startsWith("x-")) throw unknownSectionError(key);
 	}
-	setup.hasDynamic ||= has(dynamicKey);
+	setup.hasDynamic ||= hasKey(dynamicKeyPattern);
 }
 
 function addSection(setup: TraefikSetup, path: string, tree: unknown): void {
@@ -150,14 +150,14 @@ function addSection(setup: TraefikSetup, path: string, tree: unknown): void {
 		return;
 	}
 
-	const known = setup[sections[key as keyof typeof sections]];
+	const definitions = setup[sections[key as keyof typeof sections]];
 	for (const [name, value] of requireMapEntries(path, tree)) {
 		const settings = flattenSettings(Object.fromEntries(requireMapEntries(`${path}.${name}`, value)));
-		if (serializeSettings(known.get(name) ?? settings) !== serializeSettings(settings))
+		if (serializeSettings(definitions.get(name) ?? settings) !== serializeSettings(settings))
 			throw invalidImport(
 				`${path}.${displayName(name)} has different settings in an earlier file; remove one of the definitions`,
 			);
-		known.set(name, settings);
+		definitions.set(name, settings);
 	}
 }
 

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { externalNode, routeKeys } from "../../../../lib/routes/index.ts";
 import { isTranslated } from "../../../../lib/routes/translated-routers.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { externalInstances, externalRouteOperations, withStaleInstancesRemoved } from "../external.ts";
+import { readExternalInstances, externalRouteOperations, withStaleInstancesRemoved } from "../external.ts";
 import { planKeyChanges, type StoredKey } from "./keys.ts";
 import type { Plan } from "./plan.ts";
 import type { ExternalService } from "./routers.ts";
@@ -12,7 +12,7 @@ import type { ExternalService } from "./routers.ts";
 const operationsMax = 128;
 
 /** The command's flags `-replace`, `-prune` and `-split`. */
-type Choices = Readonly<Partial<Record<"replace" | "prune" | "split", boolean>>>;
+type ImportFlags = Readonly<Partial<Record<"replace" | "prune" | "split", boolean>>>;
 
 export interface Changes {
 	readonly operations: readonly TxnOperation[];
@@ -39,7 +39,7 @@ function registrationOperations(service: ExternalService): readonly TxnOperation
 export async function computeChanges(
 	plan: Plan,
 	client: Client,
-	{ replace = false, prune, split }: Choices,
+	{ replace = false, prune, split }: ImportFlags,
 ): Promise<Changes> {
 	const stored = new Map<string, StoredKey>();
 	for (const prefix of [routeKeys.options, routeKeys.users]) {
@@ -53,19 +53,19 @@ export async function computeChanges(
 	}
 
 	const keys = planKeyChanges(plan, stored, replace);
-	const imported = (await externalInstances(client)).flatMap(({ Service, Meta }) =>
+	const previouslyImported = (await readExternalInstances(client)).flatMap(({ Service, Meta }) =>
 		isTranslated(Meta ?? {}) ? Service : [],
 	);
-	const written = plan.services.flatMap(({ name, meta }) => (Object.keys(meta).length > 0 ? name : []));
+	const servicesWithRoutes = plan.services.flatMap(({ name, meta }) => (Object.keys(meta).length > 0 ? name : []));
 	// Remove a previously imported service if it has lost all its routes or, with -prune, if these files do not mention
 	// it.
-	const isGone = (name: string) =>
-		!written.includes(name) && (prune || plan.services.some((each) => each.name === name));
-	const removed = [...new Set(imported)].filter(isGone);
+	const shouldRemove = (name: string) =>
+		!servicesWithRoutes.includes(name) && (prune || plan.services.some((each) => each.name === name));
+	const removed = [...new Set(previouslyImported)].filter(shouldRemove);
 
 	const services = await withStaleInstancesRemoved(
 		client,
-		[...written, ...removed],
+		[...servicesWithRoutes, ...removed],
 		plan.services.flatMap(registrationOperations),
 	);
 	const operations = [...keys.operations.map((kv) => ({ kv })), ...services];
@@ -81,7 +81,7 @@ export async function commitChanges({ operations }: Changes, client: Client): Pr
 	for (let at = 0; at < operations.length; at += operationsMax) {
 		const result = await client.txn.apply(operations.slice(at, at + operationsMax));
 		if (result.committed) continue;
-		const state = at === 0 ? "nothing was imported" : `only ${at} of ${operations.length} changes were made`;
-		throw new DiscoError("IMPORT_REFUSED", `${state}: ${result.errors[0]?.What}`);
+		const progressNote = at === 0 ? "nothing was imported" : `only ${at} of ${operations.length} changes were made`;
+		throw new DiscoError("IMPORT_REFUSED", `${progressNote}: ${result.errors[0]?.What}`);
 	}
 }

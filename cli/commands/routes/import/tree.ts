@@ -4,7 +4,7 @@ import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 
 /** Matches the keys whose mere presence enables a feature, even with an empty map as their value, as in `tls: {}`. */
-const switches =
+const featureKeyPattern =
 	/(?:^|\.)(?:tls|compress|contenttype|sticky|cookie|http3|docker|swarm|\w+challenge|plugin\..*|encodedcharacters)$/;
 
 export const invalidImport = (text: string) => new DiscoError("IMPORT_INVALID", text);
@@ -38,15 +38,15 @@ export function flattenSettings(tree: unknown): Settings {
 	};
 
 	const add = (key: string, value: unknown): void => {
-		const isParent = value === null || isMap(value) || (Array.isArray(value) && value.some(isMap));
-		const children = isParent ? Object.entries(value ?? {}) : [];
+		const isNested = value === null || isMap(value) || (Array.isArray(value) && value.some(isMap));
+		const children = isNested ? Object.entries(value ?? {}) : [];
 		for (const [name, child] of children) add(`${key}.${name.toLowerCase()}`, child);
 		if (children.length > 0) return;
 
 		// An empty map is dropped, unless it is a custom header (an empty value removes the header) or enables a feature.
-		if (!isParent) set(key, String(value));
+		if (!isNested) set(key, String(value));
 		else if (/custom\w+headers\./.test(key)) set(key, "");
-		else if (switches.test(key)) set(key, "true");
+		else if (featureKeyPattern.test(key)) set(key, "true");
 	};
 
 	for (const [key, value] of mapEntries(tree)) add(key.toLowerCase(), value);

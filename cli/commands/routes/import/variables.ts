@@ -9,7 +9,7 @@ import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
 /** Maps each supported DNS provider to the environment variables that hold its credentials. */
-const credentials = new Map([
+const credentialVariables = new Map([
 	["cloudflare", "CF_DNS_API_TOKEN, or CF_API_EMAIL and CF_API_KEY"],
 	["rfc2136", "RFC2136_*"],
 	["route53", "AWS_*"],
@@ -19,32 +19,32 @@ const credentials = new Map([
  * Translates a static configuration into the balancer's environment variables, leaving out secrets. Settings that
  * cannot be translated are added to `leftOut`.
  */
-export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: string[]) {
-	const served = readEntryPoints(setup).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
-	const acme = pickResolver(all, leftOut);
+export function balancerVariables(staticSettings: Settings, setup: TraefikSetup, leftOut: string[]) {
+	const entryPointSettings = readEntryPoints(setup).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
+	const acme = pickResolver(staticSettings, leftOut);
 
 	const provider = acme.get("acme.dnschallenge.provider")?.toLowerCase() ?? "";
-	const secrets = credentials.get(provider);
-	if (secrets !== undefined)
-		leftOut.push(`the credentials for ${provider}: copy ${secrets} from Traefik to the balancer`);
+	const secretVariables = credentialVariables.get(provider);
+	if (secretVariables !== undefined)
+		leftOut.push(`the credentials for ${provider}: copy ${secretVariables} from Traefik to the balancer`);
 	else if (provider !== "")
 		leftOut.push(
-			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
+			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentialVariables.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
 		);
 
 	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: copy its value to DISCO_ACME_EAB_HMAC");
 	if (isEnabled(acme, "acme.tlschallenge"))
 		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
 
-	const proxies = joinUnique(served.flatMap((each) => splitList(each.get("forwardedheaders.trustedips"))));
+	const proxies = joinUnique(entryPointSettings.flatMap((each) => splitList(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
 		leftOut.push(
 			"forwardedHeaders.trustedIPs: behind these proxies, allow lists and rate limits use the address in X-Forwarded-For, while Traefik used the proxy's; omit DISCO_TRUSTED_PROXIES to keep Traefik's behavior",
 		);
 
 	return {
-		DISCO_LABELS: isEnabled(all, "providers.docker") ? "traefik" : "",
-		DISCO_TRAEFIK_DEFAULT_RULE: readDefaultRule(all, leftOut),
+		DISCO_LABELS: isEnabled(staticSettings, "providers.docker") ? "traefik" : "",
+		DISCO_TRAEFIK_DEFAULT_RULE: readDefaultRule(staticSettings, leftOut),
 		DISCO_TRAEFIK_RULE_SYNTAX: usesV3RuleSyntax(setup) ? "v3" : "",
 		// Only entry points with unconventional names need to be mapped to a role.
 		DISCO_TRAEFIK_ENTRY_POINTS: joinUnique(
@@ -52,25 +52,25 @@ export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: s
 				role === undefined || plainEntryPoint.test(name) || secureEntryPoint.test(name) ? [] : `${name}=${role}`,
 			),
 		),
-		DISCO_BALANCER_BIND: joinUnique(boundAddresses(served, setup)),
+		DISCO_BALANCER_BIND: joinUnique(boundAddresses(entryPointSettings, setup)),
 		DISCO_ACME_EMAIL: acme.get("acme.email"),
 		// Strip a user name and password from the URL.
 		DISCO_ACME_DIRECTORY: acme.get("acme.caserver")?.replace(/\/\/[^/]*@/, "//"),
 		DISCO_ACME_PROFILE: acme.get("acme.profile"),
 		DISCO_ACME_EAB_KID: acme.get("acme.eab.kid"),
-		DISCO_DNS_PROVIDER: secrets === undefined ? undefined : provider,
+		DISCO_DNS_PROVIDER: secretVariables === undefined ? undefined : provider,
 		// Wildcard certificates need the DNS-01 challenge, and therefore a DNS provider.
-		DISCO_ACME_WILDCARDS: provider && joinUnique(wildcardDomains(all, setup)),
+		DISCO_ACME_WILDCARDS: provider && joinUnique(wildcardDomains(staticSettings, setup)),
 		DISCO_TRUSTED_PROXIES: proxies,
-		DISCO_HTTP3: served.some((each) => isEnabled(each, "http3")) ? "true" : "",
+		DISCO_HTTP3: entryPointSettings.some((each) => isEnabled(each, "http3")) ? "true" : "",
 	};
 }
 
 /**
  * Returns the Docker provider's default rule if the registrator can parse it. Otherwise adds the error to `leftOut`.
  */
-function readDefaultRule(all: Settings, leftOut: string[]): string | undefined {
-	const text = all.get("providers.docker.defaultrule") ?? "";
+function readDefaultRule(staticSettings: Settings, leftOut: string[]): string | undefined {
+	const text = staticSettings.get("providers.docker.defaultrule") ?? "";
 	try {
 		return parseDefaultRule(text) && text;
 	} catch (error) {
@@ -88,22 +88,22 @@ function joinUnique(items: readonly string[]): string {
  * Picks one certificate resolver, because the balancer uses a single CA. Prefers production over staging, and then the
  * DNS-01 challenge.
  */
-function pickResolver(all: Settings, leftOut: string[]): Settings {
+function pickResolver(staticSettings: Settings, leftOut: string[]): Settings {
 	// A lower rank is better. Each criterion outweighs all that follow it.
 	const rank = (each: Settings) =>
 		(!isEnabled(each, "acme") ? 4 : 0) +
 		(each.get("acme.caserver")?.includes("staging") ? 2 : 0) +
 		(isEnabled(each, "acme.dnschallenge") ? 0 : 1);
 
-	const [first, ...others] = [...groupSettings(all, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
+	const [first, ...others] = [...groupSettings(staticSettings, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
 	for (const [name] of others)
 		leftOut.push(`certificate resolver ${displayName(name)}: the balancer supports only one resolver`);
 	return first?.[1] ?? new Map();
 }
 
 /** Returns the domains for which any `tls.domains` setting requests a wildcard certificate, without the `*.`. */
-function wildcardDomains(all: Settings, { routers, containers }: TraefikSetup): readonly string[] {
-	return [all, ...routers.values(), ...containers.map(({ labels }) => Object.entries(labels))]
+function wildcardDomains(staticSettings: Settings, { routers, containers }: TraefikSetup): readonly string[] {
+	return [staticSettings, ...routers.values(), ...containers.map(({ labels }) => Object.entries(labels))]
 		.flatMap((pairs) => [...pairs].flatMap(([key, value]) => (/tls\.domains/i.test(key) ? splitList(value) : [])))
 		.flatMap((name) => (name.startsWith("*.") ? name.slice(2) : []));
 }

@@ -47,13 +47,13 @@ export function readServedCertificate(
 			if (isServerPort) socket.write(Uint8Array.of(anonymousTlsMarker));
 
 			// Accept untrusted certificates, because only their dates are read.
-			const secure = connectTls({ socket, rejectUnauthorized: false }, () => {
-				const certificate = secure.getPeerX509Certificate();
+			const tlsSocket = connectTls({ socket, rejectUnauthorized: false }, () => {
+				const certificate = tlsSocket.getPeerX509Certificate();
 				resolve(certificate && { ...toFact(source, certificate), isServerCertificate: isServerPort });
 				// Close gracefully, because the server logs a failure unless it receives the end of the handshake.
-				secure.resume().end();
+				tlsSocket.resume().end();
 			});
-			secure.on("error", giveUp);
+			tlsSocket.on("error", giveUp);
 		});
 	});
 }

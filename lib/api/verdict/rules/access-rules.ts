@@ -10,7 +10,7 @@ export const accessRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 ];
 
 function findOpenScriptChecks(facts: Facts): readonly Finding[] {
-	if (!facts.remoteScripts || !isOpen(facts)) return [];
+	if (!facts.remoteScripts || !allowsAnonymousWrites(facts)) return [];
 
 	return [
 		failure(
@@ -22,7 +22,7 @@ function findOpenScriptChecks(facts: Facts): readonly Finding[] {
 }
 
 function findOpenRemoteExec(facts: Facts): readonly Finding[] {
-	if (!facts.remoteExec || !isOpen(facts)) return [];
+	if (!facts.remoteExec || !allowsAnonymousWrites(facts)) return [];
 
 	return [
 		failure(
@@ -35,7 +35,7 @@ function findOpenRemoteExec(facts: Facts): readonly Finding[] {
 
 function findPublicApi(facts: Facts): readonly Finding[] {
 	const exposed = publicAddresses(facts);
-	if (exposed.length === 0 || !isOpen(facts)) return [];
+	if (exposed.length === 0 || !allowsAnonymousWrites(facts)) return [];
 
 	return [
 		warning(
@@ -47,7 +47,7 @@ function findPublicApi(facts: Facts): readonly Finding[] {
 }
 
 /** Returns whether other machines may write without a token. */
-function isOpen({ httpAddresses, deniesByDefault, writersAllowed }: Facts): boolean {
+function allowsAnonymousWrites({ httpAddresses, deniesByDefault, writersAllowed }: Facts): boolean {
 	return !deniesByDefault && writersAllowed.length === 0 && httpAddresses.some((address) => !isLoopback(address));
 }
 
@@ -55,6 +55,6 @@ function isOpen({ httpAddresses, deniesByDefault, writersAllowed }: Facts): bool
  * Returns the public addresses on which the HTTP API listens. A wildcard address covers all of the machine's addresses.
  */
 function publicAddresses({ httpAddresses, machineAddresses }: Facts): readonly string[] {
-	const own = httpAddresses.some(isWildcard) ? machineAddresses : [];
-	return [...httpAddresses.filter(isPublic), ...own.filter(isPublic)];
+	const coveredByWildcard = httpAddresses.some(isWildcard) ? machineAddresses : [];
+	return [...httpAddresses.filter(isPublic), ...coveredByWildcard.filter(isPublic)];
 }

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { incarnationTags } from "../../incarnation.ts";
 import { type AgentMember, type BackupState, backupTag, backupTagOf } from "../../index.ts";
-import { backupOverview, backupRules } from "./backup-rules.ts";
+import { buildBackupOverview, backupRules } from "./backup-rules.ts";
 
 const hourMs = 3_600_000;
 const nowMs = 1_000 * hourMs;
@@ -32,7 +32,7 @@ it.each([
 });
 
 it("shows the age and the place of the newest backup", () => {
-	expect(backupOverview(pool(member("s1", saved(9)), member("s2", saved(0.5))), nowMs)).toMatchObject({
+	expect(buildBackupOverview(pool(member("s1", saved(9)), member("s2", saved(0.5))), nowMs)).toMatchObject({
 		Backup: { Node: "s2", AgeSeconds: 1_800 },
 	});
 });

@@ -28,7 +28,7 @@ function aliveMembers({ members }: PoolFacts) {
  * Returns the cluster incarnation that the queried agent uses. (Restoring a cluster with `-restore-identity` creates a
  * new incarnation of it.) If the token cannot see that agent, the first member's incarnation is returned instead.
  */
-export function ownIncarnation({ members, node }: Omit<PoolFacts, "leader">): number {
+export function findAgentIncarnation({ members, node }: Omit<PoolFacts, "leader">): number {
 	const member = members.find(({ Name }) => Name === node) ?? members[0];
 	return readIncarnation(member?.Tags ?? {});
 }
@@ -38,9 +38,9 @@ export function ownIncarnation({ members, node }: Omit<PoolFacts, "leader">): nu
  * ignored, because their backup files may have been lost with them.
  */
 function listBackupServers(facts: PoolFacts, nowMs: number) {
-	const own = ownIncarnation(facts);
+	const agentIncarnation = findAgentIncarnation(facts);
 	return aliveMembers(facts)
-		.filter(({ Tags }) => readIncarnation(Tags) === own)
+		.filter(({ Tags }) => readIncarnation(Tags) === agentIncarnation)
 		.flatMap(({ Name: name, Addr: host, Tags: tags }) => {
 			const state = backupStateOf(tags);
 			if (state === undefined) return [];
@@ -54,7 +54,7 @@ function listBackupServers(facts: PoolFacts, nowMs: number) {
 }
 
 /** Returns whether any server makes backups, and the newest backup, for the verdict's overview. */
-export function backupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
+export function buildBackupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
 	const [newest] = listBackupServers(facts, nowMs);
 	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
 
@@ -66,7 +66,7 @@ export function backupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOve
 }
 
 /** Reports failed backups, and warns if the newest backup is too old. */
-function backupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
+function findBackupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
 	const servers = listBackupServers(facts, nowMs);
 	const [newest] = servers;
 	if (newest === undefined) return [];
@@ -104,17 +104,17 @@ function backupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
 }
 
 /** Reports live servers that belong to a different incarnation than the queried agent, and so have different data. */
-function twoIncarnations(facts: PoolFacts): readonly Finding[] {
+function findConflictingIncarnations(facts: PoolFacts): readonly Finding[] {
 	const members = aliveMembers(facts).map(
 		({ Name: name, Tags: tags }): TaggedMember => ({ name, status: "alive", tags }),
 	);
-	const alive = aliveServersByIncarnation(members);
-	const own = ownIncarnation(facts);
-	if ([...alive.keys()].every((each) => each === own)) return [];
+	const serversByIncarnation = aliveServersByIncarnation(members);
+	const agentIncarnation = findAgentIncarnation(facts);
+	if ([...serversByIncarnation.keys()].every((each) => each === agentIncarnation)) return [];
 
 	const countClients = (incarnation: number) =>
 		members.filter(({ tags }) => tags["role"] !== "consul" && readIncarnation(tags) === incarnation).length;
-	const groups = [...alive]
+	const groups = [...serversByIncarnation]
 		.toSorted(([a], [b]) => a - b)
 		.map(
 			([each, names]) =>
@@ -124,10 +124,10 @@ function twoIncarnations(facts: PoolFacts): readonly Finding[] {
 	return [
 		failure(
 			"two-incarnations",
-			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${describeIncarnation(own)}`,
+			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${describeIncarnation(agentIncarnation)}`,
 			"save a snapshot of each incarnation, and stop the servers of the one that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both ran side by side for two minutes; they never move back. Those that do not move have to join again (docs/operate/lost-machine.md#two-incarnations)",
 		),
 	];
 }
 
-export const backupRules = [twoIncarnations, backupProblems] as const;
+export const backupRules = [findConflictingIncarnations, findBackupProblems] as const;

@@ -58,14 +58,14 @@ export function announcesFullDisk(facts: Pick<Facts, "members">, name: string): 
 /** Converts the failure that a server announces in its gossip tag (a `ServerFault`) into a finding. */
 function describeServerFailure(
 	name: string,
-	fault: string | undefined,
+	announcedFailure: string | undefined,
 	{ node, etcd, isLogStopped, leader }: Facts,
 ): Finding | undefined {
-	if (fault === undefined) return undefined;
+	if (announcedFailure === undefined) return undefined;
 
-	if (fault === "disk-full")
+	if (announcedFailure === "disk-full")
 		return failure("disk-full", `server ${name} cannot write: no space is left on its disk`, diskAdvice);
-	if (fault === "disk-low")
+	if (announcedFailure === "disk-low")
 		return failure(
 			"disk-full",
 			`server ${name} has less than ${freeBytesMin / 1024 ** 2} MiB left on its disk`,
@@ -74,13 +74,13 @@ function describeServerFailure(
 
 	// If this is the queried server, more is known about it, so skip the failures that other rules report in detail: a
 	// stopped log (when there is no leader) and etcd failures.
-	const isReportedElsewhere = fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined;
+	const isReportedElsewhere = announcedFailure === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined;
 	if (name === node && isReportedElsewhere) return undefined;
 
 	const advice = `run disco doctor on ${name} and check its log`;
-	if (fault === "etcd-full")
+	if (announcedFailure === "etcd-full")
 		return failure("etcd-no-space", `server ${name} cannot write: etcd is out of space`, advice);
-	if (fault === "etcd-unreachable")
+	if (announcedFailure === "etcd-unreachable")
 		return failure(
 			"etcd-unreachable",
 			`server ${name} cannot write: etcd is not responding or is rejecting its requests`,

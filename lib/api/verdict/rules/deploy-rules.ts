@@ -7,7 +7,7 @@ import { shellWord } from "../shell-word.ts";
 const namesMax = 5;
 
 /** Reports deployments that still have pending services, although `disco deploy` is no longer running. */
-export function unfinishedDeployments({ deployments }: Facts): readonly Finding[] {
+export function findUnfinishedDeployments({ deployments }: Facts): readonly Finding[] {
 	return [...(deployments ?? [])].flatMap(([project, { Author, Since, Pending }]) => {
 		const pending = Object.keys(Pending);
 		if (pending.length === 0) return [];

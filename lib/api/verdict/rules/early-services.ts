@@ -8,8 +8,8 @@ import type { Facts } from "../facts.ts";
  * allows that once it has seen their health commands pass.
  */
 export function findEarlyServices({ unhealthy, routes }: Facts): ReadonlySet<string> {
-	const checks = [...groupBy(unhealthy, ({ ServiceName }) => ServiceName)];
-	const starting = checks.filter(([, own]) => own.every(isStartingCheck)).map(([name]) => name);
+	const checksByService = [...groupBy(unhealthy, ({ ServiceName }) => ServiceName)];
+	const starting = checksByService.filter(([, serviceChecks]) => serviceChecks.every(isStartingCheck)).map(([name]) => name);
 	if (starting.length === 0) return new Set();
 
 	const routesByService = groupBy(routes, ({ Service }) => Service.toLowerCase());

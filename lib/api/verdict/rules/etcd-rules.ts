@@ -13,7 +13,7 @@ function findEtcdFailure({ etcd, leader }: Facts): readonly Finding[] {
 	// Without a leader, `describeNoLeaderOnEtcd` reports the same failure.
 	if (leader === "") return [];
 
-	return [etcdFailure(etcd, etcd.isReachable ? "nothing can be written" : "writes will fail soon")];
+	return [describeEtcdFailure(etcd, etcd.isReachable ? "nothing can be written" : "writes will fail soon")];
 }
 
 /** Warns before etcd runs out of space. Once it has, `findEtcdFailure` reports that instead. */
@@ -30,9 +30,9 @@ function findLargeDatabase({ etcd }: Facts): readonly Finding[] {
 }
 
 /** Returns the problem to report when a cluster on etcd has no leader. */
-export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
+export function describeNoLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
 	if (etcd !== undefined && (!etcd.isReachable || etcd.hasNoSpace))
-		return etcdFailure(etcd, "no leader can be elected");
+		return describeEtcdFailure(etcd, "no leader can be elected");
 
 	return failure(
 		"no-leader",
@@ -42,7 +42,7 @@ export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
 }
 
 /** Describes why etcd is unusable. `consequence` completes the sentence after "so". */
-function etcdFailure(etcd: EtcdFact, consequence: string): Finding {
+function describeEtcdFailure(etcd: EtcdFact, consequence: string): Finding {
 	if (etcd.isRefused)
 		return failure(
 			"etcd-refused",

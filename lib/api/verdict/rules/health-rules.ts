@@ -4,7 +4,7 @@ import { about, type Finding, failure, problemsPerCodeMax, warning } from "../fi
 import {
 	buildServiceRows,
 	classifyService,
-	hasCounts,
+	hasInstanceCounts,
 	isUserService,
 	type ServiceCounts,
 	type ServiceRow,
@@ -25,12 +25,12 @@ interface HealthFindings {
 	 */
 	readonly leftOut: Verdict["Counts"];
 	/** The number of healthy services and of all services; null if that is unknown. */
-	readonly share: VerdictOverview["Healthy"]["Services"];
+	readonly serviceCounts: VerdictOverview["Healthy"]["Services"];
 }
 
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */
-export function healthProblems({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): HealthFindings {
-	if (summaries === undefined || !hasCounts(summaries)) return { found: [], leftOut: {}, share: null };
+export function findUnhealthyServices({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): HealthFindings {
+	if (summaries === undefined || !hasInstanceCounts(summaries)) return { found: [], leftOut: {}, serviceCounts: null };
 
 	const lost = "error" in lostServers ? [] : lostServers;
 	const servicesOnLostServers = new Set(lost.flatMap(({ Services }) => Services));
@@ -58,13 +58,13 @@ export function healthProblems({ summaries, lostServers }: Pick<Facts, "summarie
 
 	const rows = buildServiceRows(listed, lost);
 	return {
-		found: rows.flatMap(serviceProblem),
+		found: rows.flatMap(describeServiceProblem),
 		leftOut,
-		share: { Ready: counts.healthy, Total: rows.length + unlistedCount },
+		serviceCounts: { Ready: counts.healthy, Total: rows.length + unlistedCount },
 	};
 }
 
-function serviceProblem(row: ServiceRow): readonly Finding[] {
+function describeServiceProblem(row: ServiceRow): readonly Finding[] {
 	const { name, state, servingCount, instanceCount, changedMs, cause, isOnlyReduced } = row;
 	if (state === "healthy") return [];
 

@@ -11,7 +11,7 @@ const unknownAdvice = "try again; if ACLs are enabled, use a token with operator
  * Reports that the list of servers or their health could not be read. Otherwise that would go unnoticed, because the
  * other rules find no problems in missing data. Without a leader, the `no-leader` problem reports the cause instead.
  */
-export function unknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Finding[] {
+export function findUnknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Finding[] {
 	if (leader === "") return [];
 
 	if (serversError === undefined) {
@@ -31,7 +31,7 @@ export function unknownServers({ serversError, servers, lostServers: lost, leade
  * Reports the "lost" servers: those that failed and were then removed by autopilot. No other rule can notice them,
  * because the servers and their services have disappeared from all other facts.
  */
-export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
+export function findLostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
 	if ("error" in all) {
 		// If the list of servers could not be read either, `findUnknownServers` already gives the same advice. Without a
 		// leader, the `no-leader` problem reports the cause.

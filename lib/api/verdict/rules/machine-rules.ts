@@ -24,7 +24,7 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 	findNotifyFailures,
 	findDnsProblems,
 	findResolverProblems,
-	diskProblems,
+	findDiskProblems,
 	findOpenFileProblems,
 	findAgentCertificateProblems,
 ];
@@ -104,15 +104,15 @@ function findAgentCertificateProblems({ certificates }: Facts, nowMs: number): r
 	return certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs));
 }
 
-function diskProblems({ disk, members, node }: Facts): readonly Finding[] {
+function findDiskProblems({ disk, members, node }: Facts): readonly Finding[] {
 	if (disk === undefined) return [];
 	const { dir, isWritable, mode } = disk;
 	const problems: Finding[] = [];
 
 	// A server that announces a full disk through gossip is already reported by another rule.
-	const room = describeLowSpace(disk);
-	if (room !== undefined && !announcesFullDisk({ members }, node))
-		problems.push(failure("disk-full", `${dir} has ${room} left; the agent stops if it cannot write`, diskAdvice));
+	const spaceLeft = describeLowSpace(disk);
+	if (spaceLeft !== undefined && !announcesFullDisk({ members }, node))
+		problems.push(failure("disk-full", `${dir} has ${spaceLeft} left; the agent stops if it cannot write`, diskAdvice));
 
 	if (!isWritable) {
 		const advice =

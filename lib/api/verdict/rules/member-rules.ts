@@ -14,12 +14,12 @@ const clockDifferenceMsMax = 2_000;
 
 /** Rules about the agents in the gossip pool. */
 export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
-	failedMembers,
+	findFailedMembers,
 	findForgottenMembers,
 	findJoinFailure,
 	findClockSkew,
 	findMixedVersions,
-	duplicateNames,
+	findDuplicateNames,
 	findDuplicateIds,
 	findAdvertisedLoopback,
 	findLostAddress,
@@ -34,7 +34,7 @@ function findForgottenMembers({ unhealthy, members, servers }: Facts): readonly 
 	const known = new Set(members.map(({ Name }) => Name));
 	return unhealthy
 		.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
-		.map(({ Node }) => (servers.some(({ name }) => name === Node) ? forgottenServer(Node) : failedAgent(Node)));
+		.map(({ Node }) => (servers.some(({ name }) => name === Node) ? describeForgottenServer(Node) : describeFailedAgent(Node)));
 }
 
 function findJoinFailure(facts: Facts): readonly Finding[] {
@@ -143,7 +143,7 @@ function lastReason(text: string): string {
 	return lastLine?.replace(/^\s*\* /, "") ?? text;
 }
 
-function failedAgent(name: string): Finding {
+function describeFailedAgent(name: string): Finding {
 	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
 	return failure("member-failed", `agent ${name} does not respond to the other agents`, advice, about("node", name));
 }
@@ -152,12 +152,12 @@ function failedAgent(name: string): Finding {
  * Describes a failed server that gossip has forgotten. It keeps its vote in Raft, but `force-leave` can no longer find
  * it, so the advice names other commands.
  */
-function forgottenServer(name: string): Finding {
+function describeForgottenServer(name: string): Finding {
 	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
 	return failure("server-failed", `server ${name} does not respond to the other agents`, advice, about("node", name));
 }
 
-function failedMembers(facts: Facts): readonly Finding[] {
+function findFailedMembers(facts: Facts): readonly Finding[] {
 	const { members, leader, servers, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	const hasQuorum =
@@ -166,7 +166,7 @@ function failedMembers(facts: Facts): readonly Finding[] {
 	return members
 		.filter(({ Status }) => Status === failedStatus)
 		.flatMap(({ Name, Tags }) => {
-			if (Tags["role"] !== "consul") return [failedAgent(Name)];
+			if (Tags["role"] !== "consul") return [describeFailedAgent(Name)];
 
 			// Without a quorum, the `no-leader` problem lists the failed servers and the next step. The advice below to
 			// remove the server would make things worse.
@@ -187,7 +187,7 @@ function failedMembers(facts: Facts): readonly Finding[] {
 }
 
 /** Finds agents with the same name. Names are compared case-insensitively, as in the catalog and DNS. */
-function duplicateNames({ members, nameConflicts }: Facts): readonly Finding[] {
+function findDuplicateNames({ members, nameConflicts }: Facts): readonly Finding[] {
 	const byName = new Map<string, string[]>();
 	for (const { Name, Addr, Port, Status } of members) {
 		if (Status !== aliveStatus) continue;
@@ -195,13 +195,13 @@ function duplicateNames({ members, nameConflicts }: Facts): readonly Finding[] {
 		byName.set(key, [...(byName.get(key) ?? []), `${Name} at ${Addr}:${Port}`]);
 	}
 
-	const shared = [...byName.values()].filter((all) => all.length > 1).map((all) => all.sort().join(" and "));
-	const claimed = nameConflicts.map((each) => {
+	const fromMembers = [...byName.values()].filter((all) => all.length > 1).map((all) => all.sort().join(" and "));
+	const fromConflicts = nameConflicts.map((each) => {
 		const [name = "", ...addresses] = each.split(" ");
 		return `${name} at ${addresses.join(" and ")}`;
 	});
 
-	return [...shared, ...claimed].map((agents) =>
+	return [...fromMembers, ...fromConflicts].map((agents) =>
 		failure(
 			"name-double",
 			`two agents have the same name: ${agents}; only one of them is in the catalog`,

@@ -4,14 +4,14 @@ import { about, type Finding, failure } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** Rules about Docker's networks. */
-export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [unconnectedNetworks];
+export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [findUnconnectedNetworks];
 
 /**
  * Reports the Docker networks that a balancer is not connected to, which the registrator records in each affected
  * service's metadata. There is one problem per network and balancer, because a single command fixes all of its
  * services.
  */
-function unconnectedNetworks({ services }: Pick<Facts, "services">): readonly Finding[] {
+function findUnconnectedNetworks({ services }: Pick<Facts, "services">): readonly Finding[] {
 	const byCommand = new Map<string, { readonly network: string; readonly names: Set<string> }>();
 	for (const { Service, Meta } of services) {
 		const network = Meta?.[unconnectedKeys.network];

@@ -11,13 +11,13 @@ const namesMax = 5;
 
 /** Rules about the routes that the balancers report, and about those that they should report. */
 export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
-	unreportedRoutes,
-	routeProblems,
-	({ routes }, nowMs) => routes.flatMap((route) => routeCertificateProblems(route, nowMs)),
+	findUnreportedRoutes,
+	findRouteProblems,
+	({ routes }, nowMs) => routes.flatMap((route) => findRouteCertificateProblems(route, nowMs)),
 ];
 
-function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Finding[] {
-	const served = new Set(
+function findRouteProblems({ routes, balancers }: Facts, nowMs: number): readonly Finding[] {
+	const servedAddresses = new Set(
 		routes.flatMap(({ Address, State }) => (State === "ok" || State === "degraded" ? Address : [])),
 	);
 
@@ -27,11 +27,11 @@ function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Fi
 		(balancer) => isToolStarting(balancer, nowMs) && balancer.Problems?.some(({ Code }) => Code === "balancer-down"),
 	);
 	const failing = routes.filter(({ State, Cause }) => State !== "ok" && !(isStarting && Cause === "not-loaded"));
-	return failing.map((route) => routeProblem(route, served.has(route.Address)));
+	return failing.map((route) => describeRouteProblem(route, servedAddresses.has(route.Address)));
 }
 
 /** Describes a route's problem. `isServed` is true if this service or another one responds at the route's address. */
-function routeProblem(
+function describeRouteProblem(
 	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause, Since }: MergedRoute,
 	isServed: boolean,
 ): Finding {
@@ -71,7 +71,7 @@ function routeProblem(
  * Reports expired certificates, and certificate files that expire soon. The balancer renews other certificates itself,
  * and reports any failure to do so.
  */
-function routeCertificateProblems({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Finding[] {
+function findRouteCertificateProblems({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Finding[] {
 	if (Certificate === undefined || State === "down" || State === "refused") return [];
 
 	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded, so expiry is checked here too.
@@ -89,7 +89,7 @@ function routeCertificateProblems({ Address, State, Certificate }: MergedRoute, 
 }
 
 /** Finds services whose labels declare routes that no balancer reports. */
-function unreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
+function findUnreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 	const { summaries = [], balancers, routes, knowsAllTools, startedAgoMs } = facts;
 
 	// A missing route proves nothing unless every balancer has reported all of its routes.
@@ -105,9 +105,9 @@ function unreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 
 	if (balancers.length > 0) {
 		const advice = "if this persists, check the balancer's log, and make sure that its token can read these services";
-		const isNew = balancers.some((balancer) => isToolStarting(balancer, nowMs));
+		const isBalancerStarting = balancers.some((balancer) => isToolStarting(balancer, nowMs));
 		return [
-			warning(isNew ? "starting" : "route-missing", `no balancer has read the routes of ${services} yet`, advice),
+			warning(isBalancerStarting ? "starting" : "route-missing", `no balancer has read the routes of ${services} yet`, advice),
 		];
 	}
 

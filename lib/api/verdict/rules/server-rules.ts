@@ -2,9 +2,9 @@ import { readIncarnation } from "../../incarnation.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
-import { ownIncarnation } from "./backup-rules.ts";
-import { noLeaderOnEtcd } from "./etcd-rules.ts";
-import { lostServers, unknownServers } from "./lost-servers.ts";
+import { findAgentIncarnation } from "./backup-rules.ts";
+import { describeNoLeaderOnEtcd } from "./etcd-rules.ts";
+import { findLostServers, findUnknownServers } from "./lost-servers.ts";
 import { upgradeAdvice } from "./versions.ts";
 
 /** The maximum number of leader changes in ten minutes that causes no warning. A rolling upgrade stays below it. */
@@ -36,12 +36,12 @@ export function actionableJoinFailure({ joinFailure, leader, isServer }: Facts):
  * that loses nothing.
  */
 export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
-	noLeader,
-	unknownServers,
-	lostServers,
-	noSpareServer,
-	unhealthyServers,
-	separateServers,
+	diagnoseMissingLeader,
+	findUnknownServers,
+	findLostServers,
+	findLowFailureTolerance,
+	findUnhealthyServers,
+	findSeparateServers,
 	findFrequentLeaderChanges,
 ];
 
@@ -56,7 +56,7 @@ function findFrequentLeaderChanges({ leaderChanges = 0, isOnEtcd }: Facts): read
 }
 
 /** Reports that there is no leader, with the most specific cause that the facts show. */
-function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
+function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] {
 	// A failed join is reported separately, with its cause. It must not get the recovery advice below, because on a
 	// copied data directory those steps would start a second cluster.
 	if (facts.leader !== "" || actionableJoinFailure(facts) !== undefined) return [];
@@ -78,7 +78,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 		];
 	}
 
-	if (facts.isOnEtcd) return [noLeaderOnEtcd(facts)];
+	if (facts.isOnEtcd) return [describeNoLeaderOnEtcd(facts)];
 
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
@@ -141,7 +141,7 @@ export function recoveryAdvice(
 	const survivors = facts.servers.filter(({ isAlive }) => isAlive);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
 	const replaced = lost.filter(({ isReplaced }) => isReplaced);
-	const holders = survivors.length === 0 ? "all servers" : formatNames(survivors);
+	const serversWithData = survivors.length === 0 ? "all servers" : formatNames(survivors);
 
 	// Step 1 brings the lost servers back.
 	const theirData = lost.length === 1 ? "its data directory" : "their data directories";
@@ -154,19 +154,19 @@ export function recoveryAdvice(
 	// Step 2 continues with the survivors alone.
 	const theyAre = lost.length === 1 ? "it is" : "they are";
 	const force = replaced.length > 0 ? " -force" : "";
-	const isHere = facts.servers.some(({ id }) => id === facts.nodeId);
-	const path = isHere ? shellWord(`${facts.dataDir}/raft/peers.json`) : "raft/peers.json in its data directory";
+	const isQueriedAgentAServer = facts.servers.some(({ id }) => id === facts.nodeId);
+	const path = isQueriedAgentAServer ? shellWord(`${facts.dataDir}/raft/peers.json`) : "raft/peers.json in its data directory";
 	const onEach = survivors.length > 1 ? " on each of them" : "";
-	const recover =
+	const recoverySteps =
 		survivors.length === 1
 			? `stop ${formatNames(survivors)}, and run disco cluster recover${force} on its machine with the same options. Or write this to ${path}, and start it again`
 			: `stop the remaining servers, write this to ${path}${onEach}, and start them again`;
 	const peers = survivors.map(({ id, address, isVoter }) => ({ id, address, non_voter: !isVoter }));
 
 	return [
-		`keep the data directories of ${holders}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
+		`keep the data directories of ${serversWithData}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
 		`1. Start ${formatNames(lost)} again with ${theirData}. If that works, you are done.${withoutData}`,
-		`2. Only if ${theyAre} permanently lost: ${recover}:`,
+		`2. Only if ${theyAre} permanently lost: ${recoverySteps}:`,
 		`   ${JSON.stringify(peers)}`,
 		`3. Then add new servers (${joinHint}).`,
 	].join("\n");
@@ -201,7 +201,7 @@ function missingServersAdvice({ isServer, members }: Facts): string {
  * assumed to be intentional, but two or four are usually a mistake, and a failed server must be replaced before another
  * one fails.
  */
-function noSpareServer(facts: Facts): readonly Finding[] {
+function findLowFailureTolerance(facts: Facts): readonly Finding[] {
 	const { leader, servers, members, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	if (leader === "" || voters.length === 0) return [];
@@ -251,7 +251,7 @@ function noSpareServer(facts: Facts): readonly Finding[] {
 	];
 }
 
-function unhealthyServers({ servers, members, leader }: Facts): readonly Finding[] {
+function findUnhealthyServers({ servers, members, leader }: Facts): readonly Finding[] {
 	if (leader === "") return [];
 
 	return servers
@@ -270,16 +270,16 @@ function unhealthyServers({ servers, members, leader }: Facts): readonly Finding
  * Finds servers that are in the gossip pool but not in the Raft configuration. Usually, two servers were both started
  * with `-bootstrap`.
  */
-function separateServers({ servers, members, leader, node }: Facts): readonly Finding[] {
+function findSeparateServers({ servers, members, leader, node }: Facts): readonly Finding[] {
 	if (leader === "" || servers.length === 0) return [];
 
 	const known = new Set(servers.map(({ id }) => id));
 	// Servers of another incarnation (a restored copy of the cluster) are skipped, because the `two-incarnations` problem
 	// covers them.
-	const own = ownIncarnation({ members, node });
+	const agentIncarnation = findAgentIncarnation({ members, node });
 
 	return members
-		.filter(({ Tags }) => readIncarnation(Tags) === own)
+		.filter(({ Tags }) => readIncarnation(Tags) === agentIncarnation)
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !known.has(Tags["id"] ?? ""))
 		.map(({ Name, Tags }) =>
 			failure(

@@ -3,7 +3,7 @@ import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 import { hideSecrets } from "../hide-secrets.ts";
-import { hasCounts } from "../service-rows.ts";
+import { hasInstanceCounts } from "../service-rows.ts";
 import { shellWord } from "../shell-word.ts";
 import { isLoopback } from "./addresses.ts";
 
@@ -24,11 +24,11 @@ export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 function findFailingChecks({ unhealthy, summaries }: Facts): readonly Finding[] {
 	// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
 	// details.
-	const areServicesReported = summaries !== undefined && hasCounts(summaries);
+	const areServicesReported = summaries !== undefined && hasInstanceCounts(summaries);
 	const detailMark = areServicesReported ? { IsDetail: true as const } : {};
 
 	return unhealthy.flatMap((check) =>
-		checkProblems(check).map((found) =>
+		describeCheckProblem(check).map((found) =>
 			check.ServiceID === ""
 				? { ...found, ...about("node", check.Node) }
 				: { ...found, ...about("service", check.ServiceName), ...detailMark },
@@ -162,7 +162,7 @@ const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = 
 ];
 
 /** Describes a check that is not passing. The result has at most one element. */
-function checkProblems(check: Check): readonly Finding[] {
+function describeCheckProblem(check: Check): readonly Finding[] {
 	const { CheckID, Name, Status, ServiceID, Node } = check;
 	// This check only mirrors the node's gossip status, and the rules in `member-rules.ts` already report failed members.
 	if (CheckID === "serfHealth") return [];

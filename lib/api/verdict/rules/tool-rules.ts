@@ -34,7 +34,7 @@ export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Find
 	({ tools, balancers }, nowMs) => {
 		// Only balancers report routes.
 		const otherTools = tools.filter(({ Routes }) => Routes === undefined);
-		return [...balancers, ...otherTools].flatMap((tool) => toolProblems(tool, nowMs));
+		return [...balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, nowMs));
 	},
 ];
 
@@ -46,7 +46,7 @@ export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
 /**
  * Returns the problems that a tool announces. If there are none, reports whether it is not ready or has outdated files.
  */
-function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
+function findToolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 	const { Name, Host, Ready, Summary, Files, Problems = [] } = tool;
 	const isBalancer = tool.Routes !== undefined;
 	const toolName = `${isBalancer ? "the balancer" : Name} on ${Host}`;

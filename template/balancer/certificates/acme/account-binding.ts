@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { ProviderVariables, secretBytes } from "../../dns/variables.ts";
+import { ProviderVariables, decodeBase64Secret } from "../../dns/variables.ts";
 
 /**
  * Returns the External Account Binding (RFC 8555 §7.3.4), a signature with which some CAs link a new ACME account to an
@@ -19,7 +19,7 @@ export function accountBinding(
 	const [header, payload] = [{ alg: "HS256", kid, url }, jwk].map((each) =>
 		Buffer.from(JSON.stringify(each)).toString("base64url"),
 	);
-	const signature = createHmac("sha256", secretBytes(secret, "DISCO_ACME_EAB_HMAC"))
+	const signature = createHmac("sha256", decodeBase64Secret(secret, "DISCO_ACME_EAB_HMAC"))
 		.update(`${header}.${payload}`)
 		.digest("base64url");
 	return { protected: header, payload, signature };

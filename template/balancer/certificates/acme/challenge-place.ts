@@ -2,7 +2,7 @@
  * The DNS name at which the TXT records of a DNS-01 challenge are published, with methods to add and remove them. The
  * methods fail with a `DnsError`.
  */
-export interface ChallengePlace {
+export interface ChallengeTarget {
 	readonly name: string;
 	/**
 	 * The DNS provider's zone that contains the name. Undefined if the records are set by the user's `-acme-dns-command`.

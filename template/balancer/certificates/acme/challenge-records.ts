@@ -6,17 +6,17 @@ import { DnsError, isWithin } from "../../dns/provider.ts";
 import { shortHash } from "../copies.ts";
 import { dayMs, hourMs } from "../order-limits.ts";
 import type { Secret } from "../secret.ts";
-import type { Records } from "../store.ts";
+import type { SharedRecords } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import type { ChallengePlace } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-place.ts";
 
 interface Dependencies {
-	readonly records: Records;
+	readonly records: SharedRecords;
 	readonly secret: Secret;
 	readonly clock: Clock;
 	readonly log: Logger;
 	/** Returns the target at which a tracked record was published. Error: `DnsError`. */
-	placeOf(name: string, zone: string | undefined): Promise<ChallengePlace>;
+	targetFor(name: string, zone: string | undefined): Promise<ChallengeTarget>;
 	/** Removes the wildcard copies that were added for the challenge at `name`. Error: `DnsError`. */
 	removeCopies(name: string, copies: readonly DnsRecord[]): Promise<void>;
 }
@@ -47,15 +47,15 @@ export class ChallengeRecords {
 	 * Publishes these values as TXT records while `work` runs. A failed removal is retried later and does not fail the
 	 * work.
 	 */
-	async during(place: ChallengePlace, values: readonly string[], work: () => Promise<void>): Promise<void> {
+	async withTxtRecords(target: ChallengeTarget, values: readonly string[], work: () => Promise<void>): Promise<void> {
 		const { records, clock } = this.#deps;
-		const { name, zone } = place;
-		const used = new Map<string, string>();
+		const { name, zone } = target;
+		const valuesByKey = new Map<string, string>();
 
 		try {
 			for (const value of values) {
 				const key = storeKeys.challenges + shortHash(`${name} ${value}`);
-				used.set(key, value);
+				valuesByKey.set(key, value);
 				this.#inUse.add(key);
 
 				// Let any running sweep of this key finish first, or it could remove the value again. That can happen because a
@@ -64,12 +64,12 @@ export class ChallengeRecords {
 				await records.update([key], () => ({
 					[key]: { addedMs: clock.nowMs(), ...records.get(key), name, zone, value },
 				}));
-				await place.add(value);
+				await target.add(value);
 			}
 			await work();
 		} finally {
-			await this.#release(place, used).finally(() => {
-				for (const key of used.keys()) this.#inUse.delete(key);
+			await this.#release(target, valuesByKey).finally(() => {
+				for (const key of valuesByKey.keys()) this.#inUse.delete(key);
 			});
 		}
 	}
@@ -99,21 +99,21 @@ export class ChallengeRecords {
 	 */
 	async #releaseCopies(key: string, name: string, copies: readonly DnsRecord[]): Promise<void> {
 		const { records } = this.#deps;
-		const notes = [...records.keys()]
+		const entries = [...records.keys()]
 			.filter((each) => each.startsWith(storeKeys.challenges))
 			.map((each) => records.get(each));
-		const areNeeded = notes.some(
-			(note) => note?.["value"] !== undefined && copies.some((copy) => isWithin(String(note["name"]), copy.name)),
+		const areStillNeeded = entries.some(
+			(entry) => entry?.["value"] !== undefined && copies.some((copy) => isWithin(String(entry["name"]), copy.name)),
 		);
 
-		const failure = areNeeded
+		const failure = areStillNeeded
 			? new DnsError("the challenge's TXT record still exists")
 			: await catchDnsError(this.#deps.removeCopies(name, copies));
 		await this.#recordRemoval(key, failure);
 	}
 
 	/** Returns when the records in a tracking entry should be swept. That is never while a challenge is using them. */
-	removalMs(key: string): number {
+	sweepAtMs(key: string): number {
 		return this.#inUse.has(key)
 			? Number.POSITIVE_INFINITY
 			: (asNumber(this.#deps.records.get(key)?.["removeAtMs"]) ?? 0);
@@ -130,7 +130,7 @@ export class ChallengeRecords {
 		const { records, clock } = this.#deps;
 		// An update without changes rereads the entry, which another balancer may have changed.
 		await records.update([key], () => undefined);
-		if (this.removalMs(key) > clock.nowMs()) return;
+		if (this.sweepAtMs(key) > clock.nowMs()) return;
 
 		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => asString(records.get(key)?.[field]));
 
@@ -143,7 +143,7 @@ export class ChallengeRecords {
 		// Operators can edit these KV keys by hand, so remove the record only if it looks like a challenge. Otherwise, just
 		// delete the entry.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
-		const remove = async () => (await this.#deps.placeOf(name, zone)).remove(value);
+		const remove = async () => (await this.#deps.targetFor(name, zone)).remove(value);
 		await this.#recordRemoval(key, isChallenge ? await catchDnsError(remove()) : undefined);
 	}
 
@@ -151,9 +151,9 @@ export class ChallengeRecords {
 	 * Removes all TXT records before updating any tracking entry. During a shutdown, writes to the KV store fail, and
 	 * that must not leave records behind.
 	 */
-	async #release(place: ChallengePlace, used: ReadonlyMap<string, string>): Promise<void> {
+	async #release(target: ChallengeTarget, valuesByKey: ReadonlyMap<string, string>): Promise<void> {
 		const failures = new Map<string, DnsError | undefined>();
-		for (const [key, value] of used) failures.set(key, await catchDnsError(place.remove(value)));
+		for (const [key, value] of valuesByKey) failures.set(key, await catchDnsError(target.remove(value)));
 		for (const [key, failure] of failures) await this.#recordRemoval(key, failure);
 	}
 
@@ -163,25 +163,25 @@ export class ChallengeRecords {
 	 */
 	async #recordRemoval(key: string, failure: DnsError | undefined): Promise<void> {
 		const { records, clock, log } = this.#deps;
-		const note = records.get(key);
-		if (note === undefined) return;
+		const entry = records.get(key);
+		if (entry === undefined) return;
 
 		const nowMs = clock.nowMs();
-		const ageMs = nowMs - (asNumber(note["addedMs"]) ?? 0);
+		const ageMs = nowMs - (asNumber(entry["addedMs"]) ?? 0);
 		const willRetry = failure !== undefined && ageMs < removalRetryMsMax;
 
 		if (failure !== undefined) {
-			const isTxtRecord = note["copies"] === undefined;
+			const isTxtRecord = entry["copies"] === undefined;
 			const description = isTxtRecord ? "a TXT record of" : "the wildcard copies for";
-			const leftover = isTxtRecord ? `the value ${asString(note["value"])}` : "them";
+			const leftover = isTxtRecord ? `the value ${asString(entry["value"])}` : "them";
 			const advice = willRetry ? "will retry later" : `remove ${leftover} manually`;
-			log.warn(`failed to remove ${description} ${asString(note["name"])}: ${failure.message}; ${advice}`);
+			log.warn(`failed to remove ${description} ${asString(entry["name"])}: ${failure.message}; ${advice}`);
 		}
 
 		// Waiting for as long as the entry's age doubles the delay with each attempt.
 		const backoffMs = Math.min(Math.max(ageMs, retryMsMin), hourMs);
 		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + backoffMs);
-		const updated = willRetry ? { ...note, removeAtMs } : undefined;
+		const updated = willRetry ? { ...entry, removeAtMs } : undefined;
 		await records.update([key], () => records.get(key) && { [key]: updated });
 	}
 }

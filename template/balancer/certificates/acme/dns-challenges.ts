@@ -5,21 +5,21 @@ import type { HostProvider } from "../../dns/host-records.ts";
 import { DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
 import { minuteMs } from "../order-limits.ts";
 import type { Secret } from "../secret.ts";
-import type { Records } from "../store.ts";
+import type { SharedRecords } from "../store.ts";
 import { challengeName, hasWildcard } from "../subjects.ts";
 import { AcmeError, type Challenge } from "./ca.ts";
-import type { ChallengePlace } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-place.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
 import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";
-import { findPlace, type ZoneDependencies, zonePlace } from "./zone-place.ts";
+import { findChallengeTarget, type ZoneDependencies, zoneTarget } from "./zone-place.ts";
 
 interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 	readonly provider: (DnsProvider & HostProvider) | undefined;
 	/** The user's DNS command. It handles either all hosts, or only the wildcards outside the provider's zones. */
-	readonly command: { readonly isForAll: boolean; placeOf(name: string): ChallengePlace } | undefined;
+	readonly command: { readonly isForAll: boolean; targetFor(name: string): ChallengeTarget } | undefined;
 	/** A fixed time to wait for new records, instead of polling the name servers. */
 	readonly waitMs: number | undefined;
-	readonly records: Records;
+	readonly records: SharedRecords;
 	readonly secret: Secret;
 }
 
@@ -30,7 +30,7 @@ type HttpCheck = (host: string) => Promise<string | undefined>;
  * Publishes a challenge's TXT records. `copyError` is set if a wildcard record could not be copied, in which case the
  * TXT records may hide that wildcard.
  */
-type Publish = (rejection?: DnsError) => Promise<void>;
+type Publish = (copyError?: DnsError) => Promise<void>;
 
 /** The most DNS zone lookups that `check` runs at the same time. */
 const lookupsMax = 8;
@@ -48,21 +48,21 @@ export class DnsChallenges {
 	readonly records: ChallengeRecords;
 	readonly #deps: Dependencies;
 	/** The queues among which `check` distributes its lookups, to limit their concurrency. */
-	readonly #lanes = new Map<number, InOrder>();
+	readonly #lookupQueues = new Map<number, InOrder>();
 	/**
 	 * One queue for each name directly below a zone, such as `shop.example.com`. Challenges under such a name run one at
 	 * a time if they need wildcard copies, because they would share the copies.
 	 */
-	readonly #branches = new Map<string, InOrder>();
-	#lookups = 0;
+	readonly #branchQueues = new Map<string, InOrder>();
+	#lookupCount = 0;
 	/** For each zone, the time until which we trust that new records propagate to its name servers. */
-	readonly #provenUntilMs = new Map<string | undefined, number>();
+	readonly #propagationTrustedUntilMs = new Map<string | undefined, number>();
 
 	constructor(deps: Dependencies) {
 		this.#deps = deps;
 		this.records = new ChallengeRecords({
 			...deps,
-			placeOf: (name, zone) => this.#trackedPlace(name, zone),
+			targetFor: (name, zone) => this.#targetForTrackedRecord(name, zone),
 			removeCopies: async (name, copies) => {
 				const { zone, provider } = await this.#requireZone(name);
 				await removeCopies(copies, zone, provider);
@@ -76,11 +76,11 @@ export class DnsChallenges {
 	 * failure, and a failed check would only delay the order.
 	 */
 	async check(host: string, checkHttp: HttpCheck, signal: AbortSignal): Promise<string | undefined> {
-		const index = this.#lookups++ % lookupsMax;
-		const lane = this.#lanes.get(index) ?? new InOrder();
-		this.#lanes.set(index, lane);
+		const index = this.#lookupCount++ % lookupsMax;
+		const queue = this.#lookupQueues.get(index) ?? new InOrder();
+		this.#lookupQueues.set(index, queue);
 
-		const found = await lane.run(() => this.#find(host, signal));
+		const found = await queue.run(() => this.#findTarget(host, signal));
 		const needsHttp = typeof found === "string";
 		if (!needsHttp) return undefined;
 
@@ -97,7 +97,7 @@ export class DnsChallenges {
 	 */
 	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal, hasFailed: boolean): Promise<Challenge> {
 		const { clock, log, command, waitMs } = this.#deps;
-		const found = await this.#find(subject, signal);
+		const found = await this.#findTarget(subject, signal);
 
 		// Wildcards require DNS-01. Other hosts can use HTTP-01 instead.
 		if (!hasWildcard(subject)) {
@@ -112,22 +112,22 @@ export class DnsChallenges {
 			}
 		}
 
-		const place = requirePlace(found);
+		const target = requireTarget(found);
 		// A command that is used only for wildcards gets no trial.
-		if (place.zone === undefined && !command?.isForAll) return "dns-01";
+		if (target.zone === undefined && !command?.isForAll) return "dns-01";
 
 		const values = [hash("sha256", `disco's trial for ${subject}`, "base64url")];
-		const trial = async () => {
-			const isRecentlyTested = clock.nowMs() < (this.#provenUntilMs.get(place.zone) ?? 0);
+		const testPropagation = async () => {
+			const isRecentlyTested = clock.nowMs() < (this.#propagationTrustedUntilMs.get(target.zone) ?? 0);
 			if (waitMs !== undefined || isRecentlyTested) return;
 
-			await place.wait(values, { isTrial: true, signal });
-			this.#provenUntilMs.set(place.zone, clock.nowMs() + trialValidMs);
+			await target.wait(values, { isTrial: true, signal });
+			this.#propagationTrustedUntilMs.set(target.zone, clock.nowMs() + trialValidMs);
 		};
 
 		let challenge: Challenge = "dns-01";
-		await this.#preservingWildcard(place, async (rejection) => {
-			if (rejection !== undefined) {
+		await this.#publishPreservingWildcard(target, async (copyError) => {
+			if (copyError !== undefined) {
 				// Prefer HTTP-01, which cannot hide the wildcard. It gets only one attempt, because the CA may be unable to
 				// reach the host even though this machine can.
 				const mayUseHttp = !hasFailed && !hasWildcard(subject) && (await checkHttp(subject)) === undefined;
@@ -137,11 +137,11 @@ export class DnsChallenges {
 					? "the HTTP-01 challenge will be used instead of DNS-01"
 					: `${subject} may stop resolving while its certificate is being ordered`;
 				log.warn(
-					`cannot copy the wildcard DNS record that covers ${subject} (${rejection.message}), so ${consequence}; give the host its own DNS record`,
+					`cannot copy the wildcard DNS record that covers ${subject} (${copyError.message}), so ${consequence}; give the host its own DNS record`,
 				);
 			}
 
-			if (challenge === "dns-01") await this.records.during(place, values, trial);
+			if (challenge === "dns-01") await this.records.withTxtRecords(target, values, testPropagation);
 		});
 
 		return challenge;
@@ -151,39 +151,39 @@ export class DnsChallenges {
 	 * Publishes the TXT records of a subject's challenges, waits for them to propagate, runs `validate`, and removes them
 	 * again. Error: `AcmeError`.
 	 */
-	async during(
+	async withTxtRecords(
 		subject: string,
 		values: readonly string[],
 		validate: () => Promise<void>,
 		signal: AbortSignal,
 	): Promise<void> {
 		const { clock, waitMs } = this.#deps;
-		const found = await this.#find(subject, signal);
+		const found = await this.#findTarget(subject, signal);
 		// DNS-01 was possible when the order began, so the options or the provider's zones have changed since then.
 		if (typeof found === "string") throw new AcmeError("host", found);
-		const place = requirePlace(found);
+		const target = requireTarget(found);
 
 		const work = async () => {
-			await (waitMs === undefined ? place.wait(values, { isTrial: false, signal }) : pause(waitMs, clock, signal));
+			await (waitMs === undefined ? target.wait(values, { isTrial: false, signal }) : pause(waitMs, clock, signal));
 			signal.throwIfAborted();
 			await validate();
 		};
-		await this.#preservingWildcard(place, () => this.records.during(place, values, work));
+		await this.#publishPreservingWildcard(target, () => this.records.withTxtRecords(target, values, work));
 	}
 
 	/**
 	 * Runs `publish`. If its TXT records would hide a wildcard record from some hosts, those hosts get copies of the
 	 * wildcard while it runs. Error: `AcmeError`.
 	 */
-	async #preservingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
+	async #publishPreservingWildcard({ name, zone }: ChallengeTarget, publish: Publish): Promise<void> {
 		try {
 			// Without a known zone, or without a name between the record and the zone, there is nothing to copy.
 			const branch = zone && namesBetween(name, zone).at(-1);
 			if (branch === undefined) return await publish();
 
-			const queue = this.#branches.get(branch) ?? new InOrder();
-			this.#branches.set(branch, queue);
-			const isPublished = await queue.run(() => this.#publishIfHiding(name, publish));
+			const queue = this.#branchQueues.get(branch) ?? new InOrder();
+			this.#branchQueues.set(branch, queue);
+			const isPublished = await queue.run(() => this.#publishIfCopiesNeeded(name, publish));
 
 			// No copies are needed, so publish outside the queue, concurrently with other challenges.
 			if (!isPublished) await publish();
@@ -196,7 +196,7 @@ export class DnsChallenges {
 	 * If a TXT record at this name would hide a wildcard, adds the wildcard copies, runs `publish`, and returns true.
 	 * Otherwise returns false without calling `publish`.
 	 */
-	async #publishIfHiding(name: string, publish: Publish): Promise<boolean> {
+	async #publishIfCopiesNeeded(name: string, publish: Publish): Promise<boolean> {
 		const { zone, provider } = await this.#requireZone(name);
 		const changes = await planCopies(name, zone, provider).catch(asRejection);
 		if (changes instanceof DnsError) {
@@ -207,8 +207,8 @@ export class DnsChallenges {
 
 		const copies = changes.flatMap(({ add }) => add);
 		await this.records.withCopies(name, copies, async () => {
-			const rejection = await provider.changeHosts(zone, changes).then(() => undefined, asRejection);
-			await publish(rejection);
+			const copyError = await provider.changeHosts(zone, changes).then(() => undefined, asRejection);
+			await publish(copyError);
 		});
 		return true;
 	}
@@ -217,16 +217,16 @@ export class DnsChallenges {
 	 * Finds where to publish a subject's TXT records. Returns the target, a string that explains why DNS-01 is not
 	 * available for the subject, or the error that prevented the lookup.
 	 */
-	async #find(subject: string, signal: AbortSignal): Promise<ChallengePlace | string | DnsError> {
+	async #findTarget(subject: string, signal: AbortSignal): Promise<ChallengeTarget | string | DnsError> {
 		const { provider, command } = this.#deps;
 		const name = challengeName(subject);
 		signal.throwIfAborted();
 
 		try {
 			const found =
-				provider === undefined ? "-dns-provider is not set" : await findPlace(name, { ...this.#deps, provider });
+				provider === undefined ? "-dns-provider is not set" : await findChallengeTarget(name, { ...this.#deps, provider });
 			const isForCommand = command !== undefined && (command.isForAll || hasWildcard(subject));
-			return typeof found === "string" && isForCommand ? command.placeOf(name) : found;
+			return typeof found === "string" && isForCommand ? command.targetFor(name) : found;
 		} catch (error) {
 			if (error instanceof DnsError) return error;
 			throw error;
@@ -236,11 +236,11 @@ export class DnsChallenges {
 	/**
 	 * Returns the target of a record that was published earlier. A record without a zone was set by the user's command.
 	 */
-	async #trackedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
+	async #targetForTrackedRecord(name: string, zoneName: string | undefined): Promise<ChallengeTarget> {
 		const { command } = this.#deps;
-		if (zoneName === undefined && command !== undefined) return command.placeOf(name);
+		if (zoneName === undefined && command !== undefined) return command.targetFor(name);
 		const { zone, provider } = await this.#requireZone(name);
-		return zonePlace(zone, name, { ...this.#deps, provider });
+		return zoneTarget(zone, name, { ...this.#deps, provider });
 	}
 
 	async #requireZone(name: string): Promise<{ readonly zone: Zone; readonly provider: DnsProvider & HostProvider }> {
@@ -252,7 +252,7 @@ export class DnsChallenges {
 	}
 }
 
-function requirePlace(found: ChallengePlace | string | DnsError): ChallengePlace {
+function requireTarget(found: ChallengeTarget | string | DnsError): ChallengeTarget {
 	if (typeof found === "string")
 		throw new AcmeError("host", `${found}; check the domain name and which zones the credentials can access`);
 	if (found instanceof DnsError) throw toPendingError(found);

@@ -6,7 +6,7 @@ import type { Logger } from "../../../../lib/log/index.ts";
 import { runCommand } from "../../../../lib/process/run-command.ts";
 import { DnsError } from "../../dns/provider.ts";
 import { minuteMs } from "../order-limits.ts";
-import type { ChallengePlace } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-place.ts";
 
 export interface DnsCommandOptions {
 	readonly command: string;
@@ -16,15 +16,15 @@ export interface DnsCommandOptions {
 	readonly environment: Readonly<Record<string, string>>;
 }
 
-const timeoutMs = 5 * minuteMs;
-const visibleMsMax = minuteMs;
+const commandTimeoutMs = 5 * minuteMs;
+const propagationWaitMsMax = minuteMs;
 const lookupPauseMs = 2_000;
 
 /**
  * Returns a target that publishes TXT records with the user's `-acme-dns-command`. If the name is a CNAME, the command
  * must follow it itself.
  */
-export function commandPlace(name: string, options: DnsCommandOptions): ChallengePlace {
+export function commandTarget(name: string, options: DnsCommandOptions): ChallengeTarget {
 	return {
 		name,
 		zone: undefined,
@@ -42,7 +42,7 @@ async function runDnsCommand({ command, environment, log }: DnsCommandOptions, a
 	const argv = isProgram ? [command, ...args] : ["sh", "-c", `${command.trim()} "$@"`, "sh", ...args];
 
 	try {
-		await runCommand({ argv }, { environment, timeoutMs, capture: true });
+		await runCommand({ argv }, { environment, timeoutMs: commandTimeoutMs, capture: true });
 	} catch (error) {
 		// Replace the command line in the message, because it may contain a token for the DNS provider.
 		log.error(
@@ -64,7 +64,7 @@ async function waitUntilVisible(
 	values: readonly string[],
 	signal: AbortSignal,
 ): Promise<void> {
-	const endMs = clock.monotonicMs() + visibleMsMax;
+	const endMs = clock.monotonicMs() + propagationWaitMsMax;
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
 		try {
 			const found = (await resolver.resolveTxt(name)).map((parts) => parts.join(""));

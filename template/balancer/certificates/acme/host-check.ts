@@ -13,7 +13,7 @@ export interface HostCheckOptions extends AddressSources {
 
 const timeoutMs = 5_000;
 /** The longest wait for the balancers to respond to a new token. */
-const servedMsMax = 20_000;
+const tokenWaitMsMax = 20_000;
 const pollMs = 500;
 /** How long to wait for a token if some addresses do not respond, so that the balancers there have time to load it. */
 const unconfirmedWaitMs = 3_000;
@@ -21,7 +21,7 @@ const unconfirmedWaitMs = 3_000;
  * Link-local addresses are never contacted. Anyone who can set a container's label can choose the host, and must not be
  * able to make a balancer call a cloud metadata service.
  */
-const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
+const linkLocalPattern = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
 
 /**
  * Checks that HTTP requests for a host reach a balancer, by requesting a test token the same way the CA will. Returns
@@ -51,7 +51,7 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 	const found = await resolveHostAddresses(host, options);
 	const addresses = typeof found === "string" ? [] : found;
 
-	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
+	while (!options.signal.aborted && clock.monotonicMs() < startMs + tokenWaitMsMax) {
 		// Pause before the first request, too. Several balancers can be behind one address, and a response from one does
 		// not show that the others have loaded the token.
 		await pause(pollMs, clock, options.signal);
@@ -73,7 +73,7 @@ async function requestChallenge(
 	token: string,
 	{ port, thumbprint, signal }: HostCheckOptions,
 ) {
-	if (linkLocal.test(address)) return "silent";
+	if (linkLocalPattern.test(address)) return "silent";
 
 	const url = new URL(
 		`http://${isIPv6(address) ? `[${address}]` : address}:${port}/.well-known/acme-challenge/${token}`,

@@ -5,7 +5,7 @@ import type { OrderState } from "../order-limits.ts";
 import { type HostRecord, parseHostRecord, parseOrderLimits, type StoredCertificate } from "../order-records.ts";
 import { formatUtcTime } from "../pair.ts";
 import type { Secret } from "../secret.ts";
-import type { Changes, Records } from "../store.ts";
+import type { RecordChanges, SharedRecords } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
 import { AcmeError, type Ca, type Challenge, type IssuedCertificate, type StartedOrder } from "./ca.ts";
 import {
@@ -14,14 +14,14 @@ import {
 	afterFailedWindowRequest,
 	afterFailure,
 	afterOutage,
-	afterWindow,
+	afterRenewalWindow,
 	beforeOrder,
 	providerRetryMs,
-	withoutOutage,
+	clearOutage,
 } from "./schedule.ts";
 
 export interface WorkDependencies {
-	readonly records: Records;
+	readonly records: SharedRecords;
 	readonly secret: Secret;
 	/** Identifies the CA in KV keys. It is the hash of the CA's ACME directory URL. */
 	readonly caHash: string;
@@ -57,7 +57,7 @@ export interface LockTerm {
 export class HostWork {
 	readonly #host: string;
 	readonly #deps: WorkDependencies;
-	readonly #key: string;
+	readonly #hostKey: string;
 	readonly #limitsKey: string;
 	/**
 	 * DNS provider failures are kept only in memory, so that a restart with corrected credentials retries immediately.
@@ -67,7 +67,7 @@ export class HostWork {
 	constructor(host: string, deps: WorkDependencies) {
 		this.#host = host;
 		this.#deps = deps;
-		this.#key = storeKeys.host(host, deps.caHash);
+		this.#hostKey = storeKeys.host(host, deps.caHash);
 		this.#limitsKey = storeKeys.limits(deps.caHash);
 	}
 
@@ -80,7 +80,7 @@ export class HostWork {
 		const { records } = this.#deps;
 		return {
 			host: this.#host,
-			record: parseHostRecord(records.get(this.#key)),
+			record: parseHostRecord(records.get(this.#hostKey)),
 			limits: parseOrderLimits(records.get(this.#limitsKey)),
 		};
 	}
@@ -115,7 +115,7 @@ export class HostWork {
 
 		await this.#finish(term, before, async () => {
 			const started = await term.ca.order(this.#host, before.certificate?.renewalId);
-			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#key);
+			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#hostKey);
 			await this.#updateState((state, nowMs) => ({
 				...state,
 				record: {
@@ -135,14 +135,14 @@ export class HostWork {
 		if (order === undefined || !isDue()) return;
 
 		await this.#finish(term, record, async () => {
-			const privateKey = this.#deps.secret.open(order.sealedKey, this.#key);
+			const privateKey = this.#deps.secret.open(order.sealedKey, this.#hostKey);
 			if (privateKey === undefined) throw new AcmeError("host", "the private key of the order is damaged");
 			return { url: order.url, privateKey, challenge: order.challenge };
 		});
 	}
 
 	/** Fetches the CA's suggested renewal window for the current certificate, and stores the resulting renewal time. */
-	async ask(term: LockTerm, isDue: () => boolean): Promise<void> {
+	async fetchRenewalInfo(term: LockTerm, isDue: () => boolean): Promise<void> {
 		await this.#reread();
 		const { certificate } = this.state().record;
 		if (certificate === undefined || !isDue()) return;
@@ -157,8 +157,8 @@ export class HostWork {
 			const window = await term.ca.renewalWindow(certificate.renewalId ?? "");
 			await this.#updateState((state, nowMs) => ({
 				...state,
-				record: withCertificateIfUnchanged(state, afterWindow(certificate, window, this.#deps.random, nowMs)),
-				limits: withoutOutage(state.limits, nowMs),
+				record: withCertificateIfUnchanged(state, afterRenewalWindow(certificate, window, this.#deps.random, nowMs)),
+				limits: clearOutage(state.limits, nowMs),
 			}));
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
@@ -180,7 +180,7 @@ export class HostWork {
 		const change = (state: OrderState, nowMs: number) => ({
 			...state,
 			record: afterCertificate(state.record, shortHash(issued.pem), issued, nowMs),
-			limits: withoutOutage(state.limits, nowMs),
+			limits: clearOutage(state.limits, nowMs),
 		});
 
 		return this.#updateState((state, nowMs) => (isDue() ? change(state, nowMs) : undefined), {
@@ -213,7 +213,7 @@ export class HostWork {
 	}
 
 	/** Stores an HTTP-01 token with the open order, so that every balancer sees it and responds to it. */
-	async #serve(token: string): Promise<void> {
+	async #publishToken(token: string): Promise<void> {
 		await this.#updateState((state) => {
 			const { order } = state.record;
 			return order && { ...state, record: { ...state.record, order: { ...order, tokens: [token] } } };
@@ -227,7 +227,7 @@ export class HostWork {
 	async #finish(term: LockTerm, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
 		const { log } = this.#deps;
 		try {
-			const issued = await term.ca.finish(this.#host, await start(), (token) => this.#serve(token));
+			const issued = await term.ca.finish(this.#host, await start(), (token) => this.#publishToken(token));
 			await this.store(issued);
 			log.info(`got a certificate for ${this.#host}, which is valid until ${formatUtcTime(issued.notAfterMs)}`);
 		} catch (error) {
@@ -252,17 +252,17 @@ export class HostWork {
 	 */
 	#updateState(
 		change: (state: OrderState, nowMs: number) => OrderState | undefined,
-		extraChanges: Changes = {},
+		extraChanges: RecordChanges = {},
 	): Promise<boolean> {
 		const { records, clock } = this.#deps;
-		return records.update([this.#key, this.#limitsKey], () => {
+		return records.update([this.#hostKey, this.#limitsKey], () => {
 			const state = this.state();
 			const next = change(state, clock.nowMs());
 			if (next === undefined) return undefined;
 
 			const areLimitsUnchanged = JSON.stringify(next.limits) === JSON.stringify(state.limits);
-			const limitChanges: Changes = areLimitsUnchanged ? {} : { [this.#limitsKey]: next.limits };
-			return { ...extraChanges, [this.#key]: next.record, ...limitChanges };
+			const limitChanges: RecordChanges = areLimitsUnchanged ? {} : { [this.#limitsKey]: next.limits };
+			return { ...extraChanges, [this.#hostKey]: next.record, ...limitChanges };
 		});
 	}
 }

@@ -6,7 +6,7 @@ import { dayMs, hourMs, minuteMs, registeredDomain } from "../order-limits.ts";
 import { orderProblem } from "../order-problem.ts";
 import { parseHostRecord, parseOrderLimits } from "../order-records.ts";
 import { Secret } from "../secret.ts";
-import type { Records } from "../store.ts";
+import type { SharedRecords } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
 import { AcmeError, type Ca, type Challenge, type RenewalWindow } from "./ca.ts";
 import { Orderer } from "./orderer.ts";
@@ -93,7 +93,7 @@ class SimulatedWorld {
 	#start(): Orderer {
 		const { values, clock, hosts } = this;
 		const random = fakeRandom(1);
-		const records: Records = {
+		const records: SharedRecords = {
 			get: (key) => values.get(key),
 			keys: () => values.keys(),
 			async update(_keys, change) {
@@ -120,15 +120,15 @@ class SimulatedWorld {
 				secret: new Secret(new Uint8Array(32), random),
 				log: silentLogger,
 			},
-			challenges: { removalMs: () => 0, sweep: async (key) => void values.delete(key) },
-			copyOf: () => undefined,
-			hasAccount: () => true,
+			challenges: { sweepAtMs: () => 0, sweep: async (key) => void values.delete(key) },
+			localCopy: () => undefined,
+			isAccountCurrent: () => true,
 			onChange() {},
 			lock: async () => {
 				this.isLocked = true;
 				return { lost: new AbortController().signal, release };
 			},
-			begin: async (signal) => ({
+			beginTerm: async (signal) => ({
 				signal,
 				ca: this.#ca(signal),
 				prepare: async () => this.prepare(),

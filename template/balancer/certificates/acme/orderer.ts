@@ -8,7 +8,7 @@ import { storeKeys } from "../store-keys.ts";
 import type { ChallengeRecords } from "./challenge-records.ts";
 import { HostWork, type LockTerm, type WorkDependencies } from "./host-work.ts";
 import { parseIssuedCertificate } from "./issued.ts";
-import { type LastCheck, nextStep, removalMs, type Step, unreportedChecks } from "./schedule.ts";
+import { type LastCheck, nextStep, recordRemovalAtMs, type Step, unreportedChecks } from "./schedule.ts";
 
 export interface OrdererDependencies extends WorkDependencies {
 	/**
@@ -17,18 +17,18 @@ export interface OrdererDependencies extends WorkDependencies {
 	 */
 	readonly hosts: ReadonlySet<string>;
 	/** Removes DNS records that DNS-01 challenges have left behind. */
-	readonly challenges: Pick<ChallengeRecords, "removalMs" | "sweep">;
+	readonly challenges: Pick<ChallengeRecords, "sweepAtMs" | "sweep">;
 	/** Returns the certificate that this balancer has on disk for a host. */
-	copyOf(host: string): OrderedCertificate | undefined;
+	localCopy(host: string): OrderedCertificate | undefined;
 	/** Waits for the cluster-wide lock for ordering certificates. Returns undefined if the signal is aborted first. */
 	lock(signal: AbortSignal): Promise<{ readonly lost: AbortSignal; release(): Promise<void> } | undefined>;
 	/**
 	 * Begins a term, which is the period for which this balancer holds the lock. It makes sure that the ACME account's
 	 * key is in the KV store, and returns the operations that use it.
 	 */
-	begin(signal: AbortSignal): Promise<LockTerm>;
+	beginTerm(signal: AbortSignal): Promise<LockTerm>;
 	/** Returns whether the account key of the current term is still the one in the KV store. A rotation replaces it. */
-	hasAccount(): boolean;
+	isAccountCurrent(): boolean;
 	/** Called after `problem` has changed. */
 	onChange(): void;
 }
@@ -55,7 +55,7 @@ interface Task {
 /**
  * Task priorities. Lower numbers start first, so that renewals and open orders do not wait behind a thousand new hosts.
  */
-const ranks = {
+const priorities = {
 	restore: 0,
 	resume: 1,
 	order: 3,
@@ -66,7 +66,7 @@ const ranks = {
 	remove: 6,
 } as const;
 /** The priority of an `order` task for a host that already has a certificate. */
-const renewalRank = 2;
+const renewalPriority = 2;
 
 /** The most tasks, other than checks, that run at the same time. */
 const requestsMax = 4;
@@ -91,7 +91,7 @@ export class Orderer {
 	/** For each host, the object that carries out its steps, and the result of its last reachability check. */
 	readonly #hosts = new Map<string, { readonly work: HostWork; check?: LastCheck | undefined }>();
 	readonly #running: Promise<void>;
-	#wake: (() => void) | undefined;
+	#interruptSleep: (() => void) | undefined;
 	#problem: string | undefined;
 
 	constructor(deps: OrdererDependencies) {
@@ -106,7 +106,7 @@ export class Orderer {
 
 	/** Makes the orderer re-examine the hosts and their records. */
 	wake(): void {
-		this.#wake?.();
+		this.#interruptSleep?.();
 	}
 
 	/**
@@ -125,37 +125,37 @@ export class Orderer {
 		const { signal } = this.#closing;
 
 		while (!signal.aborted) {
-			const dueMs = earliest(this.#tasks());
+			const dueMs = earliestDueMs(this.#planTasks());
 			if (dueMs > clock.nowMs()) {
-				this.#report(undefined);
+				this.#setProblem(undefined);
 				await this.#sleep(dueMs, signal);
 				continue;
 			}
 
 			try {
-				await this.#withLock();
+				await this.#runTerm();
 			} catch (error) {
 				if (signal.aborted) return;
 				const problem = `cannot order certificates: ${errorMessage(error)}`;
 				if (problem !== this.#problem) log.error(problem);
-				this.#report(problem);
+				this.#setProblem(problem);
 				await pause(retryMs, clock, signal);
 			}
 		}
 	}
 
-	#report(problem: string | undefined): void {
+	#setProblem(problem: string | undefined): void {
 		if (problem === this.#problem) return;
 		this.#problem = problem;
 		this.#deps.onChange();
 	}
 
 	/** Acquires the lock, runs tasks until the term ends, and releases the lock. */
-	async #withLock(): Promise<void> {
+	async #runTerm(): Promise<void> {
 		const { signal } = this.#closing;
 		// If this attempt does not fail soon, clear the problem from the previous attempt. Otherwise an outdated problem
 		// would be shown for as long as we wait for the lock or hold it.
-		const clearProblemTimer = this.#deps.clock.after(retryMs, () => this.#report(undefined));
+		const clearProblemTimer = this.#deps.clock.after(retryMs, () => this.#setProblem(undefined));
 
 		try {
 			const lock = await this.#deps.lock(signal);
@@ -163,16 +163,16 @@ export class Orderer {
 
 			// The term ends when the orderer is closed, the lock is lost, or a task throws. Every running task listens to
 			// this signal, so lift Node's limit on listeners.
-			const ended = new AbortController();
-			const end = () => ended.abort(new Error("the lock was lost"));
-			setMaxListeners(0, ended.signal);
-			for (const each of [signal, lock.lost]) each.addEventListener("abort", end);
+			const termEnd = new AbortController();
+			const endTerm = () => termEnd.abort(new Error("the lock was lost"));
+			setMaxListeners(0, termEnd.signal);
+			for (const each of [signal, lock.lost]) each.addEventListener("abort", endTerm);
 
 			try {
-				if (!signal.aborted) await this.#runTasks(await this.#deps.begin(ended.signal), ended);
+				if (!signal.aborted) await this.#runTasks(await this.#deps.beginTerm(termEnd.signal), termEnd);
 			} finally {
-				end();
-				signal.removeEventListener("abort", end);
+				endTerm();
+				signal.removeEventListener("abort", endTerm);
 				await lock.release();
 			}
 		} finally {
@@ -184,39 +184,39 @@ export class Orderer {
 	 * Runs due tasks while this balancer holds the lock. Returns once it is idle, or once the account key has been
 	 * replaced, which requires a new term. Throws if the term is aborted.
 	 */
-	async #runTasks(term: LockTerm, ended: AbortController): Promise<void> {
+	async #runTasks(term: LockTerm, termEnd: AbortController): Promise<void> {
 		const { clock } = this.#deps;
-		const jobs = new Map<string, Promise<void>>();
-		const counts = { checks: 0, requests: 0 };
+		const runningJobs = new Map<string, Promise<void>>();
+		const runningCounts = { checks: 0, requests: 0 };
 
-		while (!ended.signal.aborted) {
+		while (!termEnd.signal.aborted) {
 			const nowMs = clock.nowMs();
-			const tasks = this.#tasks().filter(({ name }) => !jobs.has(name));
-			const isIdle = earliest(tasks) > nowMs + idleMsMax;
-			if (jobs.size === 0 && (isIdle || !this.#deps.hasAccount())) return;
+			const tasks = this.#planTasks().filter(({ name }) => !runningJobs.has(name));
+			const isIdle = earliestDueMs(tasks) > nowMs + idleMsMax;
+			if (runningJobs.size === 0 && (isIdle || !this.#deps.isAccountCurrent())) return;
 
 			const dueTasks = this.#sortByPriority(tasks.filter(({ atMs }) => atMs <= nowMs));
 			for (const task of dueTasks) {
 				const pool = task.kind === "check" ? "checks" : "requests";
 				const poolSize = pool === "checks" ? checksMax : requestsMax;
-				if (counts[pool] >= poolSize || !this.#deps.hasAccount()) continue;
+				if (runningCounts[pool] >= poolSize || !this.#deps.isAccountCurrent()) continue;
 
-				counts[pool]++;
+				runningCounts[pool]++;
 				const job = this.#runTask(task, term)
-					.catch((error: unknown) => ended.abort(error))
+					.catch((error: unknown) => termEnd.abort(error))
 					.finally(() => {
-						counts[pool]--;
-						jobs.delete(task.name);
+						runningCounts[pool]--;
+						runningJobs.delete(task.name);
 						this.wake();
 					});
-				jobs.set(task.name, job);
+				runningJobs.set(task.name, job);
 			}
 
-			await this.#sleep(earliest(tasks.filter(({ atMs }) => atMs > nowMs)), ended.signal);
+			await this.#sleep(earliestDueMs(tasks.filter(({ atMs }) => atMs > nowMs)), termEnd.signal);
 		}
 
-		await Promise.all(jobs.values());
-		throw ended.signal.reason;
+		await Promise.all(runningJobs.values());
+		throw termEnd.signal.reason;
 	}
 
 	/**
@@ -226,14 +226,14 @@ export class Orderer {
 		const { clock } = this.#deps;
 		const woken = new AbortController();
 		const wake = () => woken.abort(null);
-		this.#wake = wake;
+		this.#interruptSleep = wake;
 		signal.addEventListener("abort", wake);
 
 		if (!signal.aborted) await pause(Math.min(untilMs - clock.nowMs(), hourMs), clock, woken.signal);
 		signal.removeEventListener("abort", wake);
 	}
 
-	#entry(host: string) {
+	#ensureHostEntry(host: string) {
 		const entry = this.#hosts.get(host) ?? { work: new HostWork(host, this.#deps) };
 		this.#hosts.set(host, entry);
 		return entry;
@@ -241,9 +241,9 @@ export class Orderer {
 
 	#nextTask(host: string): Task {
 		const { clock, caHash } = this.#deps;
-		const { work, check } = this.#entry(host);
+		const { work, check } = this.#ensureHostEntry(host);
 		const state = work.state();
-		const copy = this.#deps.copyOf(host);
+		const copy = this.#deps.localCopy(host);
 		const nowMs = clock.nowMs();
 
 		// A local copy that is newer than the stored certificate means that the agent has lost data.
@@ -256,18 +256,18 @@ export class Orderer {
 	}
 
 	/** Returns the next task of each host, and the cleanup tasks. The list includes tasks that are not due yet. */
-	#tasks(): Task[] {
+	#planTasks(): Task[] {
 		const { hosts, records, caHash, challenges } = this.#deps;
 		for (const host of this.#hosts.keys()) if (!hosts.has(host)) this.#hosts.delete(host);
 		const tasks = [...hosts].map((host) => this.#nextTask(host));
 
 		for (const key of records.keys()) {
 			if (key.startsWith(storeKeys.challenges)) {
-				tasks.push({ kind: "sweep", atMs: challenges.removalMs(key), name: key });
+				tasks.push({ kind: "sweep", atMs: challenges.sweepAtMs(key), name: key });
 			} else if (key.startsWith(storeKeys.hosts)) {
 				const [host = "", recordCaHash] = key.slice(storeKeys.hosts.length).split("/");
 				const isInUse = recordCaHash === caHash && hosts.has(host);
-				if (!isInUse) tasks.push({ kind: "remove", atMs: removalMs(parseHostRecord(records.get(key))), name: key });
+				if (!isInUse) tasks.push({ kind: "remove", atMs: recordRemovalAtMs(parseHostRecord(records.get(key))), name: key });
 			}
 		}
 
@@ -275,23 +275,23 @@ export class Orderer {
 	}
 
 	#sortByPriority(tasks: readonly Task[]): readonly Task[] {
-		const computeRank = ({ kind, name }: Task) => {
-			const isRenewal = kind === "order" && this.#entry(name).work.state().record.certificate !== undefined;
-			return isRenewal ? renewalRank : ranks[kind];
+		const computePriority = ({ kind, name }: Task) => {
+			const isRenewal = kind === "order" && this.#ensureHostEntry(name).work.state().record.certificate !== undefined;
+			return isRenewal ? renewalPriority : priorities[kind];
 		};
 
-		const ranked = tasks.map((task) => ({ task, rank: computeRank(task) }));
-		return ranked
-			.sort((one, other) => one.rank - other.rank || one.task.atMs - other.task.atMs)
+		const prioritized = tasks.map((task) => ({ task, priority: computePriority(task) }));
+		return prioritized
+			.sort((one, other) => one.priority - other.priority || one.task.atMs - other.task.atMs)
 			.map(({ task }) => task);
 	}
 
 	async #runTask({ kind, name }: Task, term: LockTerm): Promise<void> {
 		const { clock } = this.#deps;
-		if (kind === "remove") return this.#remove(name);
+		if (kind === "remove") return this.#removeHostRecord(name);
 		if (kind === "sweep") return this.#deps.challenges.sweep(name);
 
-		const entry = this.#entry(name);
+		const entry = this.#ensureHostEntry(name);
 		// Each step calls this after rereading the records, because another balancer may have done the task already.
 		const isDue = () => {
 			const task = this.#nextTask(name);
@@ -326,22 +326,22 @@ export class Orderer {
 			case "resume":
 				return entry.work.resume(term, isDue);
 			case "fetch-renewal-info":
-				return entry.work.ask(term, isDue);
+				return entry.work.fetchRenewalInfo(term, isDue);
 			case "restore":
-				await entry.work.store(parseIssuedCertificate(name, this.#deps.copyOf(name)?.pem ?? ""), isDue);
+				await entry.work.store(parseIssuedCertificate(name, this.#deps.localCopy(name)?.pem ?? ""), isDue);
 		}
 	}
 
 	/** Deletes a host's record and its certificate, unless the record has changed and is no longer due for removal. */
-	async #remove(key: string): Promise<void> {
+	async #removeHostRecord(key: string): Promise<void> {
 		const { records, clock } = this.#deps;
 		const [host = "", caHash = ""] = key.slice(storeKeys.hosts.length).split("/");
 		const changes = { [key]: undefined, [storeKeys.certificate(host, caHash)]: undefined };
-		const isDue = () => records.get(key) !== undefined && removalMs(parseHostRecord(records.get(key))) <= clock.nowMs();
+		const isDue = () => records.get(key) !== undefined && recordRemovalAtMs(parseHostRecord(records.get(key))) <= clock.nowMs();
 		await records.update([key], () => (isDue() ? changes : undefined));
 	}
 }
 
-function earliest(tasks: readonly Task[]): number {
+function earliestDueMs(tasks: readonly Task[]): number {
 	return tasks.reduce((soonestMs, { atMs }) => Math.min(soonestMs, atMs), Number.POSITIVE_INFINITY);
 }

@@ -27,7 +27,7 @@ export interface ProtocolOptions extends SessionOptions {
 	/** Waits until the balancers respond to an HTTP-01 token. */
 	readonly awaitToken?: (host: string, token: string) => Promise<void>;
 	/** Publishes the TXT records for a DNS-01 challenge while `validate` runs. */
-	readonly withRecords: (subject: string, values: readonly string[], validate: () => Promise<void>) => Promise<void>;
+	readonly withRecords: (subject: string, txtValues: readonly string[], validate: () => Promise<void>) => Promise<void>;
 }
 
 /** An order that takes longer than this is resumed later, so that it does not delay other orders. */
@@ -36,9 +36,9 @@ const waitMsMax = 2 * minuteMs;
  * The longest `Retry-After` that is obeyed while polling a pending order or authorization. Longer values are ignored,
  * because ZeroSSL asks for a day's wait on objects that it finishes in seconds.
  */
-const pendingHintMsMax = 30_000;
+const pendingRetryAfterMsMax = 30_000;
 /** The longest `Retry-After` that is obeyed while the CA is issuing the certificate. */
-const processingHintMsMax = 10 * minuteMs;
+const processingRetryAfterMsMax = 10 * minuteMs;
 const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
 /** Orders certificates with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
@@ -58,7 +58,7 @@ export class AcmeCa implements Ca {
 
 		try {
 			const identifiers = namesIn(host).map((value) => ({ type: "dns", value }));
-			const payload = { identifiers, profile: await this.#profile(), ...replacement };
+			const payload = { identifiers, profile: await this.#checkedProfile(), ...replacement };
 			const { headers } = await session.post(await session.resource("newOrder"), payload);
 			if (headers.location === undefined) throw new AcmeError("host", "the CA's response has no URL for the order");
 			return { url: headers.location, privateKey: privateKeyText(generateEcKey()) };
@@ -84,7 +84,7 @@ export class AcmeCa implements Ca {
 		if (order.json["status"] === "pending" || order.json["status"] === "invalid") {
 			const urls = asList(order.json["authorizations"]).slice(0, namesIn(host).length);
 			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"), serve);
-			order = await this.#waitWhile(["pending"], url, await this.#post(url));
+			order = await this.#pollWhile(["pending"], url, await this.#post(url));
 		}
 
 		// Finalize the order by sending the certificate signing request (CSR).
@@ -98,7 +98,7 @@ export class AcmeCa implements Ca {
 
 		// Wait for the certificate. This also waits on `pending` and `ready`, because a lagging replica of the CA can still
 		// report a status from before finalization.
-		const { json } = await this.#waitWhile(["pending", "ready", "processing"], url, order);
+		const { json } = await this.#pollWhile(["pending", "ready", "processing"], url, order);
 		if (json["status"] !== "valid") throw new AcmeError("host", `the order has failed: ${problemText(json["error"])}`);
 		return parseIssuedCertificate(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
 	}
@@ -119,7 +119,7 @@ export class AcmeCa implements Ca {
 	 * Returns the configured certificate profile. Throws if the CA does not offer it, because a CA without profiles would
 	 * otherwise ignore it silently.
 	 */
-	async #profile(): Promise<string | undefined> {
+	async #checkedProfile(): Promise<string | undefined> {
 		const { profile } = this.#options;
 		if (profile === undefined) return undefined;
 
@@ -175,14 +175,14 @@ export class AcmeCa implements Ca {
 
 				// Posting an empty object tells the CA to validate the challenge.
 				if (challenge["status"] === "pending") await this.#post(challenge["url"], {});
-				requireValid(await this.#waitWhile(["pending"], url, reply));
+				requireValid(await this.#pollWhile(["pending"], url, reply));
 			}
 		};
 
-		const values = pending.map(({ challenge }) =>
+		const txtValues = pending.map(({ challenge }) =>
 			createHash("sha256").update(`${challenge["token"]}.${thumbprint}`).digest("base64url"),
 		);
-		await (type === "dns-01" && values.length > 0 ? withRecords(host, values, validate) : validate());
+		await (type === "dns-01" && txtValues.length > 0 ? withRecords(host, txtValues, validate) : validate());
 	}
 
 	/**
@@ -206,7 +206,7 @@ export class AcmeCa implements Ca {
 	}
 
 	/** Polls an order or authorization for as long as it has one of these statuses. `first` is its last known state. */
-	async #waitWhile(statuses: readonly unknown[], url: unknown, first: AcmeReply): Promise<AcmeReply> {
+	async #pollWhile(statuses: readonly unknown[], url: unknown, first: AcmeReply): Promise<AcmeReply> {
 		const { clock, signal } = this.#options;
 		const endMs = clock.monotonicMs() + waitMsMax;
 		let reply = first;
@@ -214,9 +214,9 @@ export class AcmeCa implements Ca {
 
 		while (statuses.includes(reply.json["status"])) {
 			const pauseMs = backoff.nextMs();
-			const hintMs = (reply.retryAtMs ?? 0) - clock.nowMs();
-			const hintMsMax = reply.json["status"] === "processing" ? processingHintMsMax : pendingHintMsMax;
-			const waitMs = hintMs > hintMsMax ? pauseMs : Math.max(pauseMs, hintMs);
+			const retryAfterMs = (reply.retryAtMs ?? 0) - clock.nowMs();
+			const retryAfterMsMax = reply.json["status"] === "processing" ? processingRetryAfterMsMax : pendingRetryAfterMsMax;
+			const waitMs = retryAfterMs > retryAfterMsMax ? pauseMs : Math.max(pauseMs, retryAfterMs);
 
 			if (clock.monotonicMs() + waitMs > endMs)
 				throw new AcmeError("pending", "the CA has not finished the order yet", {

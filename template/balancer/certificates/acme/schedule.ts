@@ -5,18 +5,18 @@
 
 import type { Random } from "../../../../lib/env/index.ts";
 import {
-	afterIssue,
+	chargeSameNameLimit,
 	allowedAtMs,
 	dayMs,
 	hourlyFailuresMax,
 	hourMs,
 	minuteMs,
 	type OrderState,
-	withDomainRefused,
-	withOrder,
-	withoutCertificate,
+	blockDomainUntil,
+	chargeOrder,
+	refundCertificate,
 } from "../order-limits.ts";
-import type { HostRecord, Limits, StoredCertificate } from "../order-records.ts";
+import type { HostRecord, AccountLimits, StoredCertificate } from "../order-records.ts";
 import { hasWildcard } from "../subjects.ts";
 import type { AcmeError, IssuedCertificate, RenewalWindow } from "./ca.ts";
 
@@ -52,10 +52,10 @@ export const unreportedChecks = 2;
 const checkValidMs = 10 * minuteMs;
 /** If the check keeps failing, orders are placed anyway after 1, 10 and 100 minutes, and then daily. */
 const uncheckedPausesMs = [minuteMs, 9 * minuteMs, 90 * minuteMs, dayMs];
-const failurePausesMs = [1, 4, 16, 60, 240, 720, 1_440].map((minutes) => minutes * minuteMs);
-const outagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
-const providerPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
-const askPauseMs = 6 * hourMs;
+const failedOrderPausesMs = [1, 4, 16, 60, 240, 720, 1_440].map((minutes) => minutes * minuteMs);
+const caOutagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
+const dnsProviderPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
+const renewalInfoIntervalMs = 6 * hourMs;
 /** An order that is still unfinished after this long counts as failed. */
 const openOrderMsMax = dayMs;
 /** If the CA still cannot find an order after this long, it has lost the order. */
@@ -99,9 +99,9 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
  * expired and a day after the last order activity, so that removing and re-adding a route does not reset its rate
  * limits.
  */
-export function removalMs({ certificate, order, retryAtMs = 0, uncheckedAtMs = 0, failedMs }: HostRecord): number {
-	const usedMs = Math.max(retryAtMs, uncheckedAtMs, failedMs?.at(-1) ?? 0, order?.resumeAtMs ?? 0);
-	return Math.max(certificate?.notAfterMs ?? 0, usedMs + dayMs);
+export function recordRemovalAtMs({ certificate, order, retryAtMs = 0, uncheckedAtMs = 0, failedMs }: HostRecord): number {
+	const lastActivityMs = Math.max(retryAtMs, uncheckedAtMs, failedMs?.at(-1) ?? 0, order?.resumeAtMs ?? 0);
+	return Math.max(certificate?.notAfterMs ?? 0, lastActivityMs + dayMs);
 }
 
 /** Returns the host's record after a reachability check; `problem` is undefined if the check passed. */
@@ -123,7 +123,7 @@ export function afterCheck(record: HostRecord, problem: string | undefined, nowM
 
 /** Returns when to retry the DNS provider. `failures` is the number of earlier consecutive failures. */
 export function providerRetryMs(failures: number, { retryAtMs = 0 }: AcmeError, nowMs: number): number {
-	return Math.max(retryAtMs, nowMs + pauseAt(providerPausesMs, failures));
+	return Math.max(retryAtMs, nowMs + pauseAt(dnsProviderPausesMs, failures));
 }
 
 /**
@@ -133,17 +133,17 @@ export function providerRetryMs(failures: number, { retryAtMs = 0 }: AcmeError, 
  */
 export function beforeOrder(state: OrderState, isChecked: boolean, nowMs: number): OrderState {
 	const { failures = 0, uncheckedOrders = 0, failedMs = [] } = state.record;
-	const pause = isChecked
-		? { failures: failures + 1, retryAtMs: nowMs + pauseAt(failurePausesMs, failures) }
+	const backoff = isChecked
+		? { failures: failures + 1, retryAtMs: nowMs + pauseAt(failedOrderPausesMs, failures) }
 		: { uncheckedOrders: uncheckedOrders + 1, uncheckedAtMs: nowMs + pauseAt(uncheckedPausesMs, uncheckedOrders + 1) };
 
 	const record = {
 		...state.record,
-		...pause,
+		...backoff,
 		dnsProblem: undefined,
 		failedMs: [...failedMs, nowMs].slice(-hourlyFailuresMax),
 	};
-	return { ...state, record, limits: withOrder(state, nowMs) };
+	return { ...state, record, limits: chargeOrder(state, nowMs) };
 }
 
 /**
@@ -157,10 +157,10 @@ export function afterFailure(state: OrderState, error: AcmeError, before: HostRe
 	if (scope === "ca" && record.order === undefined) {
 		// The CA failed before it created the order. That is not the host's doing, so restore its record, and its backoff
 		// does not grow.
-		return { ...state, record: before, limits: afterOutage(withoutCertificate(state, nowMs), error, nowMs) };
+		return { ...state, record: before, limits: afterOutage(refundCertificate(state, nowMs), error, nowMs) };
 	}
 
-	const limits = scope === "ca" ? afterOutage(state.limits, error, nowMs) : withoutOutage(state.limits, nowMs);
+	const limits = scope === "ca" ? afterOutage(state.limits, error, nowMs) : clearOutage(state.limits, nowMs);
 
 	// After a temporary error, keep the order open and resume it later, unless it is too old.
 	const isTemporary = scope === "ca" || scope === "pending";
@@ -183,17 +183,17 @@ export function afterFailure(state: OrderState, error: AcmeError, before: HostRe
 		record: { ...record, order: undefined, orderProblem: message, retryAtMs: untilMs, failedMs },
 		limits:
 			scope === "domain"
-				? withDomainRefused({ ...state, limits }, untilMs, nowMs)
-				: withoutCertificate({ ...state, limits }, nowMs),
+				? blockDomainUntil({ ...state, limits }, untilMs, nowMs)
+				: refundCertificate({ ...state, limits }, nowMs),
 	};
 }
 
 /** Pauses all requests to the CA after an error that affects every host. */
-export function afterOutage(limits: Limits, { message, retryAtMs = 0 }: AcmeError, nowMs: number): Limits {
+export function afterOutage(limits: AccountLimits, { message, retryAtMs = 0 }: AcmeError, nowMs: number): AccountLimits {
 	const { pauses = 0, pausedUntilMs = 0 } = limits;
 	// Errors during a pause come from requests that were already running, so they do not lengthen the backoff.
 	const isPaused = pausedUntilMs > nowMs;
-	const untilMs = isPaused ? pausedUntilMs : nowMs + pauseAt(outagePausesMs, pauses);
+	const untilMs = isPaused ? pausedUntilMs : nowMs + pauseAt(caOutagePausesMs, pauses);
 
 	return {
 		...limits,
@@ -204,7 +204,7 @@ export function afterOutage(limits: Limits, { message, retryAtMs = 0 }: AcmeErro
 }
 
 /** Records that the CA is responding again. A pause that another request has just started is kept. */
-export function withoutOutage(limits: Limits, nowMs: number): Limits {
+export function clearOutage(limits: AccountLimits, nowMs: number): AccountLimits {
 	return (limits.pausedUntilMs ?? 0) > nowMs
 		? limits
 		: { ...limits, problem: undefined, pauses: undefined, pausedUntilMs: undefined };
@@ -227,14 +227,14 @@ export function afterCertificate(record: HostRecord, id: string, issued: IssuedC
 		askAtMs: renewalId === undefined ? undefined : nowMs,
 	};
 
-	return { certificate, issuedFullAtMs: afterIssue({ ...record, certificate }, nowMs) };
+	return { certificate, issuedFullAtMs: chargeSameNameLimit({ ...record, certificate }, nowMs) };
 }
 
 /**
  * Chooses a random renewal time within the window that the CA suggests (RFC 9773 §4.2). The current renewal time is
  * kept if the window includes it. `window` is undefined if the CA offers no renewal information.
  */
-export function afterWindow(
+export function afterRenewalWindow(
 	certificate: StoredCertificate,
 	window: RenewalWindow | undefined,
 	random: Random,
@@ -242,7 +242,7 @@ export function afterWindow(
 ): StoredCertificate {
 	if (window === undefined) return { ...certificate, askAtMs: undefined };
 
-	const { startMs, endMs, retryAtMs = nowMs + askPauseMs } = window;
+	const { startMs, endMs, retryAtMs = nowMs + renewalInfoIntervalMs } = window;
 	const { notBeforeMs, notAfterMs, renewAtMs } = certificate;
 	const isInWindow = startMs <= renewAtMs && renewAtMs <= endMs;
 	const chosenMs = isInWindow ? renewAtMs : startMs + random.next() * (endMs - startMs);
@@ -261,5 +261,5 @@ export function afterFailedWindowRequest(
 	{ retryAtMs = 0 }: AcmeError,
 	nowMs: number,
 ): StoredCertificate {
-	return { ...certificate, askAtMs: Math.max(retryAtMs, nowMs + askPauseMs) };
+	return { ...certificate, askAtMs: Math.max(retryAtMs, nowMs + renewalInfoIntervalMs) };
 }

@@ -1,10 +1,10 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { exchange, parseRetryAfter, type Reply } from "../../../../lib/fetch/exchange.ts";
+import { exchange, parseRetryAfter, type ExchangeResponse } from "../../../../lib/fetch/exchange.ts";
 import { asObject, asString, type JsonObject, parseObject } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
-import { certificatesIn } from "../../../../lib/tls/pem.ts";
+import { readCertificatesInFile } from "../../../../lib/tls/pem.ts";
 import { dayMs } from "../order-limits.ts";
 import { accountBinding } from "./account-binding.ts";
 import { publicJwk } from "./account-key.ts";
@@ -25,7 +25,7 @@ export interface SessionOptions {
 	readonly signal: AbortSignal;
 }
 
-export interface AcmeReply extends Reply {
+export interface AcmeReply extends ExchangeResponse {
 	readonly json: JsonObject;
 	readonly retryAtMs: number | undefined;
 }
@@ -62,7 +62,7 @@ export class AcmeSession {
 	readonly #nonces: string[] = [];
 	#directory: Promise<JsonObject> | undefined;
 	/** The account's URL, which signed requests carry as their key ID (`kid`). */
-	#account: Promise<string> | undefined;
+	#accountUrl: Promise<string> | undefined;
 
 	constructor(options: SessionOptions) {
 		this.#options = options;
@@ -95,15 +95,15 @@ export class AcmeSession {
 
 	/** Sends a signed request. Without a payload, it just reads the resource (POST-as-GET). */
 	async post(url: unknown, payload?: object): Promise<AcmeReply> {
-		this.#account ??= this.#forAllHosts(() => this.#register());
-		return this.#sendSigned(url, { kid: await this.#account }, payload);
+		this.#accountUrl ??= this.#forAllHosts(() => this.#register());
+		return this.#sendSigned(url, { kid: await this.#accountUrl }, payload);
 	}
 
 	/** Creates the account, or looks it up if the CA already knows the key. Returns the account's URL. */
 	async #register(): Promise<string> {
 		const { email, variables, log } = this.#options;
 		const url = await this.resource("newAccount");
-		for (const retired of this.#options.retiredKeys ?? []) await this.#retire(createPrivateKey(retired));
+		for (const retired of this.#options.retiredKeys ?? []) await this.#retireKey(createPrivateKey(retired));
 
 		const jwk = publicJwk(this.#key);
 		const externalAccountBinding = accountBinding(variables, url, jwk);
@@ -127,7 +127,7 @@ export class AcmeSession {
 	 * external binding valid, and any CAA records that name it. If the CA rejects the change, the account is deactivated
 	 * instead, because its cached authorizations would let the previous key order certificates.
 	 */
-	async #retire(previous: KeyObject): Promise<void> {
+	async #retireKey(previous: KeyObject): Promise<void> {
 		const { log } = this.#options;
 		const kid = await this.#findAccount(previous);
 		if (kid === undefined) return;
@@ -181,7 +181,7 @@ export class AcmeSession {
 	 */
 	#clearCache(): void {
 		this.#directory = undefined;
-		this.#account = undefined;
+		this.#accountUrl = undefined;
 	}
 
 	/**
@@ -251,7 +251,7 @@ export class AcmeSession {
 		const { caFile } = this.#options;
 		if (caFile === undefined) return [];
 		try {
-			const certificates = certificatesIn(caFile);
+			const certificates = readCertificatesInFile(caFile);
 			if (certificates === undefined) throw new Error("the file contains no certificate");
 			return [certificates];
 		} catch (error) {
@@ -279,6 +279,6 @@ function parseProblemType(problem: JsonObject): string | undefined {
 	return /^urn:.*:(\w+)$/.exec(asString(problem["type"]) ?? "")?.[1];
 }
 
-function replayNonce({ headers }: Reply): string | undefined {
+function replayNonce({ headers }: ExchangeResponse): string | undefined {
 	return asString(headers["replay-nonce"]);
 }

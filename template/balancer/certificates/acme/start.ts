@@ -3,13 +3,13 @@ import { acquireLock } from "../../../../client/index.ts";
 import { withoutProviderSecrets } from "../../../../lib/routes/secret-variables.ts";
 import { openProvider } from "../../dns/providers.ts";
 import { ProviderVariables } from "../../dns/variables.ts";
-import type { Copies, OrderedCertificate } from "../copies.ts";
+import type { LocalCopies, OrderedCertificate } from "../copies.ts";
 import { ensureSharedKey, type KeySharing } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { CertificateDependencies, CertificateSettings } from "../types.ts";
 import { accountKind, retiredAccountKeys } from "./account-key.ts";
 import { DnsChallenges } from "./dns-challenges.ts";
-import { commandPlace } from "./dns-command.ts";
+import { commandTarget } from "./dns-command.ts";
 import { awaitToken, checkHost } from "./host-check.ts";
 import { Orderer } from "./orderer.ts";
 import { AcmeCa } from "./protocol.ts";
@@ -18,7 +18,7 @@ export interface OrderingDependencies {
 	readonly settings: NonNullable<CertificateSettings["acme"]>;
 	readonly sharing: KeySharing;
 	readonly runtime: CertificateDependencies;
-	readonly copies: Copies<OrderedCertificate>;
+	readonly copies: LocalCopies<OrderedCertificate>;
 	/** The hash of the CA's ACME directory URL, which identifies the CA in KV keys. */
 	readonly authority: string;
 	readonly hosts: ReadonlySet<string>;
@@ -30,7 +30,7 @@ const hostsFile = "/etc/hosts";
 export function startOrderer({ settings, sharing, runtime, copies, authority, hosts }: OrderingDependencies): Orderer {
 	const { client, clock, random, log, onChange } = runtime;
 	const { records, secret } = sharing;
-	const lock = {
+	const lockOptions = {
 		client,
 		prefix: storeKeys.lock,
 		holders: 1,
@@ -55,11 +55,11 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 		log,
 		onChange,
 		challenges: challenges.records,
-		copyOf: (host) => copies.get(host),
+		localCopy: (host) => copies.get(host),
 		lock: (signal) =>
-			acquireLock({ ...lock, signal, tell: () => log.debug("another balancer is ordering certificates") }),
-		hasAccount: () => records.get(storeKeys.account)?.["publicPart"] === thumbprint,
-		async begin(signal) {
+			acquireLock({ ...lockOptions, signal, tell: () => log.debug("another balancer is ordering certificates") }),
+		isAccountCurrent: () => records.get(storeKeys.account)?.["publicPart"] === thumbprint,
+		async beginTerm(signal) {
 			const { publicPart, privateKey } = await ensureSharedKey(accountKind, sharing);
 			thumbprint = publicPart;
 			signal.addEventListener("abort", () => resolver.cancel(), { once: true });
@@ -81,7 +81,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 					signal,
 					retiredKeys: retiredAccountKeys(records.get(storeKeys.account), secret),
 					awaitToken: (host, token) => awaitToken(host, token, clock, checkOptions),
-					withRecords: (...args) => challenges.during(...args, signal),
+					withRecords: (...args) => challenges.withTxtRecords(...args, signal),
 				}),
 			};
 		},
@@ -108,6 +108,6 @@ function createDnsChallenges(
 		command:
 			command === undefined
 				? undefined
-				: { isForAll, placeOf: (record) => commandPlace(record, { ...common, command, environment }) },
+				: { isForAll, targetFor: (record) => commandTarget(record, { ...common, command, environment }) },
 	});
 }

@@ -6,7 +6,7 @@
  */
 import { type HostChange, type HostProvider, isAddress, markPrefix, withParents } from "../../dns/host-records.ts";
 import type { DnsRecord } from "../../dns/message.ts";
-import { askServers } from "../../dns/name-servers.ts";
+import { queryNameServers } from "../../dns/name-servers.ts";
 import { DnsError, type Zone } from "../../dns/provider.ts";
 
 /** Returns the parent domains of a name that are below `zone`, longest first. */
@@ -26,7 +26,7 @@ export async function planCopies(name: string, zone: Zone, provider: HostProvide
 
 	// For most providers, `readHosts` lists the whole zone, so try a cheap DNS query first. NXDOMAIN means that no
 	// wildcard covers the name, so there is nothing to copy.
-	const [first] = (await askServers(zone, name, "A")).replies;
+	const [first] = (await queryNameServers(zone, name, "A")).replies;
 	if (first?.reply.code === "NXDOMAIN" && first.reply.answers.length === 0) return [];
 
 	const wildcards = [...parents, zone.name].map((parent) => `*.${parent}`);

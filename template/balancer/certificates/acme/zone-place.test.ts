@@ -3,7 +3,7 @@ import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import type { DnsProvider } from "../../dns/provider.ts";
-import { zonePlace } from "./zone-place.ts";
+import { zoneTarget } from "./zone-place.ts";
 
 /** Returns the values that a name server serves after `seconds`, or undefined if it gives no authoritative answer. */
 type Server = (seconds: number) => readonly string[] | undefined;
@@ -28,7 +28,7 @@ test.each<[string, readonly Server[], number, number | RegExp]>([
 	const seconds = () => Math.floor(clock.monotonicMs() / 1_000);
 	const servers = behaviours.map((values, at) => ({
 		name: `ns${at}`,
-		ask: async () => ({
+		query: async () => ({
 			code: "NOERROR",
 			isAuthoritative: values(seconds()) !== undefined,
 			answers: (values(seconds()) ?? []).map((data) => ({ name, type: "TXT" as const, data })),
@@ -42,7 +42,7 @@ test.each<[string, readonly Server[], number, number | RegExp]>([
 		add: async () => ({ hasPropagated: async () => seconds() >= spreadSeconds }),
 		remove: async () => {},
 	};
-	const place = zonePlace(zone, name, {
+	const place = zoneTarget(zone, name, {
 		provider,
 		clock,
 		log: silentLogger,

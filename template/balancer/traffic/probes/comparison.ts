@@ -12,7 +12,7 @@ const recoveryMs = 1_000;
 
 export type ProbeState = Pick<
 	InstanceProbes,
-	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedMs" | "failedMs"
+	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedAtMs" | "failedAtMs"
 >;
 
 /**
@@ -26,26 +26,26 @@ const works = ({ last }: ProbeState) => last?.State === "works";
  * done better since the failures began, and undefined otherwise.
  */
 export function compareProbes(
-	own: ProbeState,
+	instance: ProbeState,
 	siblings: readonly ProbeState[],
 ): { readonly text: string; readonly siblingWorks: boolean } | undefined {
-	const hasNoRecentFailure = ({ failedMs }: ProbeState) => failedMs < own.sinceMs - flakyMs;
+	const hasNoRecentFailure = ({ failedAtMs }: ProbeState) => failedAtMs < instance.sinceMs - flakyMs;
 
 	// Instances that failed together also recover together. So if a sibling has failed recently too, this instance's last
 	// probe only counts if it started after the sibling had recovered.
-	const lastProbeStartMs = own.endedMs - (own.last?.DurationMs ?? 0);
+	const lastProbeStartMs = instance.endedAtMs - (instance.last?.DurationMs ?? 0);
 	const hasRecoveredFirst = ({ sinceMs }: ProbeState) => lastProbeStartMs > sinceMs + recoveryMs;
 
 	const better = siblings.filter((sibling) => {
-		const hasRespondedSince = responds(sibling) && sibling.endedMs >= own.sinceMs;
+		const hasRespondedSince = responds(sibling) && sibling.endedAtMs >= instance.sinceMs;
 		if (!hasRespondedSince) return false;
-		return hasNoRecentFailure(sibling) || (own.failures >= flakyFailuresMin && hasRecoveredFirst(sibling));
+		return hasNoRecentFailure(sibling) || (instance.failures >= flakyFailuresMin && hasRecoveredFirst(sibling));
 	});
 
 	const best = better.find(works) ?? better[0];
 	if (best === undefined) return undefined;
 
-	const text = `${failedProbesText}: ${own.last?.Text} (other instances: ${best.last?.Text})`;
+	const text = `${failedProbesText}: ${instance.last?.Text} (other instances: ${best.last?.Text})`;
 	return { text, siblingWorks: works(best) };
 }
 
@@ -54,16 +54,16 @@ export function compareProbes(
  * `later` leaves the decision to the counts and the ejection time.
  */
 export function decideReadmission(
-	own: ProbeState | undefined,
+	instance: ProbeState | undefined,
 	siblings: readonly ProbeState[],
 ): "no" | "now" | "later" {
-	if (own === undefined) return "later";
+	if (instance === undefined) return "later";
 
 	// If all siblings are failing, there is no reason to keep the instance out, and it is needed if its own probe passes.
 	const allSiblingsFail = siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice);
-	if (allSiblingsFail) return own.failures === 0 ? "now" : "later";
+	if (allSiblingsFail) return instance.failures === 0 ? "now" : "later";
 
 	// A 4xx response is not good enough if a sibling serves the same page successfully.
-	const hasOnlyResponded = own.last?.State === "responds" && siblings.some(works);
-	return own.failures > 0 || hasOnlyResponded ? "no" : "later";
+	const hasOnlyResponded = instance.last?.State === "responds" && siblings.some(works);
+	return instance.failures > 0 || hasOnlyResponded ? "no" : "later";
 }

@@ -5,7 +5,7 @@ import type { InstanceProbes } from "./instance-probes.ts";
 const namesMax = 3;
 const textsMax = 2;
 
-interface Probed {
+interface InstanceWithProbes {
 	readonly name: string;
 	readonly probes: Pick<InstanceProbes, "last" | "failures" | "hasFailedTwice" | "sinceMs">;
 }
@@ -32,14 +32,14 @@ export type ProbeFindings =
 	| { readonly state: "works" | "responds"; readonly sinceMs: number; readonly failing: FailingProbes | undefined };
 
 /** Combines the probe results of a route's instances into one result for the route. */
-export function probeFindings<Instance extends Probed>(
+export function probeFindings<Instance extends InstanceWithProbes>(
 	instances: readonly Instance[],
 	isEjected: (instance: Instance) => boolean,
 ): ProbeFindings {
 	const failing = instances.filter(({ probes }) => probes.hasFailedTwice);
 	if (failing.length > 0 && failing.length === instances.length) {
 		const sinceMs = Math.max(...failing.map(({ probes }) => probes.sinceMs));
-		return { state: "fails", text: describe(failing).text, sinceMs };
+		return { state: "fails", text: describeFailures(failing).text, sinceMs };
 	}
 
 	const responding = instances.filter(({ probes }) => probes.last !== undefined && probes.failures === 0);
@@ -49,18 +49,18 @@ export function probeFindings<Instance extends Probed>(
 	return {
 		state: responding.some(({ probes }) => probes.last?.State === "works") ? "works" : "responds",
 		sinceMs: earliestMs(responding),
-		failing: inUse.length === 0 ? undefined : describe(inUse),
+		failing: inUse.length === 0 ? undefined : describeFailures(inUse),
 	};
 }
 
-function describe(failing: readonly Probed[]): FailingProbes {
+function describeFailures(failing: readonly InstanceWithProbes[]): FailingProbes {
 	const byText = [...groupBy(failing, ({ probes }) => probes.last?.Text ?? "")];
 	const texts = byText.slice(0, textsMax).map(([text, instances]) => `${text} on ${listNames(instances)}`);
 
 	return { text: texts.join("; "), sinceMs: earliestMs(failing) };
 }
 
-function listNames(instances: readonly Probed[]): string {
+function listNames(instances: readonly InstanceWithProbes[]): string {
 	const names = instances.map(({ name }) => name).sort();
 	if (names.length > namesMax)
 		return `${names.slice(0, namesMax - 1).join(", ")} and ${names.length - namesMax + 1} others`;
@@ -68,4 +68,4 @@ function listNames(instances: readonly Probed[]): string {
 	return [names.slice(0, -1).join(", "), names.at(-1)].filter(Boolean).join(" and ");
 }
 
-const earliestMs = (instances: readonly Probed[]) => Math.min(...instances.map(({ probes }) => probes.sinceMs));
+const earliestMs = (instances: readonly InstanceWithProbes[]) => Math.min(...instances.map(({ probes }) => probes.sinceMs));

@@ -39,14 +39,14 @@ export class InstanceProbes {
 	/** When the first probe of the current run of failed or successful probes started. */
 	sinceMs = Infinity;
 	/** When the last probe ended. */
-	endedMs = -Infinity;
+	endedAtMs = -Infinity;
 	/** When the last failed probe ended. */
-	failedMs = -Infinity;
+	failedAtMs = -Infinity;
 	/** When `suspect` was last called. */
-	suspectedMs = -Infinity;
+	suspectedAtMs = -Infinity;
 	readonly #dependencies: Dependencies;
 	/** The number of probes since the backoff was last reset. */
-	#probes = 0;
+	#backoffCount = 0;
 	#next: { readonly dueMs: number; readonly timer: Timer } | undefined;
 	/** The probe in progress, and the suspicion that has come up since it started. */
 	#running: { suspicion: Suspicion | undefined; readonly slowTimer: Timer } | undefined;
@@ -63,7 +63,7 @@ export class InstanceProbes {
 	/** Schedules a probe. Repeated suspicions back off, up to the limit for their kind. */
 	suspect(suspicion: Suspicion): void {
 		const nowMs = this.#dependencies.clock.monotonicMs();
-		this.suspectedMs = nowMs;
+		this.suspectedAtMs = nowMs;
 
 		if (this.#running !== undefined) {
 			// The running probe is recent enough for a comparison. But it may have succeeded before this symptom began, so
@@ -72,9 +72,9 @@ export class InstanceProbes {
 			return;
 		}
 
-		if (nowMs - this.endedMs > backoffResetMs) this.#probes = 0;
-		const pauseMs = backoffMs({ firstMs: firstPauseMs, maxMs: pauseMsMax[suspicion] }, this.#probes);
-		this.#schedule(this.endedMs + pauseMs);
+		if (nowMs - this.endedAtMs > backoffResetMs) this.#backoffCount = 0;
+		const pauseMs = backoffMs({ firstMs: firstPauseMs, maxMs: pauseMsMax[suspicion] }, this.#backoffCount);
+		this.#schedule(this.endedAtMs + pauseMs);
 	}
 
 	stop(): void {
@@ -117,7 +117,7 @@ export class InstanceProbes {
 		const hasChanged = this.last === undefined ? result.State === "fails" : result.State !== this.last.State;
 		this.#record(result, startMs);
 
-		if (this.failures > 0) this.#schedule(this.endedMs + this.#retryMs());
+		if (this.failures > 0) this.#schedule(this.endedAtMs + this.#retryMs());
 		else if (suspicion !== undefined) this.suspect(suspicion);
 		if (hasChanged) onAnomaly("comparison");
 		onResult();
@@ -129,12 +129,12 @@ export class InstanceProbes {
 		if (this.last === undefined || hasFailed !== wasFailing) this.sinceMs = startMs;
 
 		// Reset the backoff after a real outage, so that the next failure of the recovered instance is probed immediately.
-		this.#probes = this.hasFailedTwice ? 0 : this.#probes + 1;
+		this.#backoffCount = this.hasFailedTwice ? 0 : this.#backoffCount + 1;
 
 		this.last = result;
 		this.failures = hasFailed ? this.failures + 1 : 0;
-		this.endedMs = this.#dependencies.clock.monotonicMs();
-		if (hasFailed) this.failedMs = this.endedMs;
+		this.endedAtMs = this.#dependencies.clock.monotonicMs();
+		if (hasFailed) this.failedAtMs = this.endedAtMs;
 	}
 
 	/**

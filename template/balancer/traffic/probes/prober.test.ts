@@ -17,8 +17,8 @@ function start(route: Route = routeWith(1, {})) {
 	});
 
 	const requested = new RequestedProbes(prober, () => route);
-	const stateOf = (token: string) => requested.stateOf(token, route, route.claims[0] ?? expect.unreachable());
-	return { clock, sent, prober, stateOf };
+	const startOrGet = (token: string) => requested.startOrGet(token, route, route.claims[0] ?? expect.unreachable());
+	return { clock, sent, prober, startOrGet };
 }
 
 function targetOf(host: string) {
@@ -27,19 +27,19 @@ function targetOf(host: string) {
 }
 
 it("sends one probe for each token, and at most two a second to an instance", async () => {
-	const { clock, sent, stateOf } = start();
+	const { clock, sent, startOrGet } = start();
 
-	expect(stateOf("a")?.State).toBe("pending");
+	expect(startOrGet("a")?.State).toBe("pending");
 	await clock.advanceAsync(1_000);
-	expect(stateOf("a")).toEqual({ State: "works", Status: 200, Text: "GET / returns 200", DurationMs: 0 });
+	expect(startOrGet("a")).toEqual({ State: "works", Status: 200, Text: "GET / returns 200", DurationMs: 0 });
 	expect(sent).toHaveLength(1);
 
 	for (let token = 0; token < 100; token++) {
-		stateOf(String(token));
+		startOrGet(String(token));
 		await clock.advanceAsync(10);
 	}
 	expect(sent.length).toBeLessThanOrEqual(4);
-	expect(stateOf("99")?.State).toBe("works");
+	expect(startOrGet("99")?.State).toBe("works");
 });
 
 it("probes neither a critical instance nor one that has ROUTE_PROBE=false", () => {
@@ -50,19 +50,19 @@ it("probes neither a critical instance nor one that has ROUTE_PROBE=false", () =
 	}));
 	const [critical, unprobed] = [start({ ...route, claims }), start(routeWith(1, { probe: false }))];
 
-	expect([critical.stateOf("a")?.State, unprobed.stateOf("a")]).toEqual(["pending", undefined]);
+	expect([critical.startOrGet("a")?.State, unprobed.startOrGet("a")]).toEqual(["pending", undefined]);
 	expect([...critical.sent, ...unprobed.sent]).toEqual([]);
 });
 
 it("a thousand hanging routes delay neither a deployment nor a new suspicion", async () => {
-	const { clock, sent, prober, stateOf } = start();
+	const { clock, sent, prober, startOrGet } = start();
 	const results = Array.from({ length: 1_000 }, (_, at) => prober.probe(targetOf(`hang${at}.test`), "problem"));
 	expect(sent).toHaveLength(16);
 
-	stateOf("a");
+	startOrGet("a");
 	expect(await prober.probe(targetOf("new.test"), "suspicion")).toMatchObject({ State: "works" });
 	await clock.advanceAsync(10_000);
-	expect(stateOf("a")?.State).toBe("works");
+	expect(startOrGet("a")?.State).toBe("works");
 	expect(await results[0]).toMatchObject({ State: "fails", Text: "GET / gets no response within 10 s" });
 
 	prober.cancelAll();

@@ -89,7 +89,7 @@ export class Prober {
 	async #run(key: string, request: ProbeRequest, queue: Queue): Promise<ProbeResult | undefined> {
 		queue.freeSlots--;
 		this.#busyTargets.add(key);
-		const result = await this.#exchange(request);
+		const result = await this.#sendWithTimeout(request);
 
 		// Anyone with read access to the API can request deployment probes. So that they cannot flood an instance, the
 		// target stays blocked until the slot is free.
@@ -105,7 +105,7 @@ export class Prober {
 		return result;
 	}
 
-	async #exchange(request: ProbeRequest): Promise<ProbeResult | undefined> {
+	async #sendWithTimeout(request: ProbeRequest): Promise<ProbeResult | undefined> {
 		const startMs = this.#clock.monotonicMs();
 		const running = new AbortController();
 		const timer = this.#clock.after(request.timeoutMs, () => running.abort(timedOut));

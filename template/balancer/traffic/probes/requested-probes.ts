@@ -30,7 +30,7 @@ export class RequestedProbes {
 	 * The probe uses the instance's own options, because a new version may have different labels than the route currently
 	 * does.
 	 */
-	stateOf(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
+	startOrGet(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
 		// Remote instances are skipped, because the balancer on their machine receives the same query and probes them.
 		const isRemote = claim.instance.Link?.way === "linked" || claim.instance.Link?.way === "down";
 		if (isRemote || !isProbed(route, claim, claim.options)) return undefined;

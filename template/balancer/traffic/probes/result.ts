@@ -15,7 +15,7 @@ export interface ProbeResult extends InstanceProbe {
 
 type Outcome = Omit<ProbeResult, "DurationMs">;
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonsByErrorCode: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connection refused",
 	ECONNRESET: "the connection was closed without a response",
 	EPIPE: "the connection was closed without a response",
@@ -63,5 +63,5 @@ function describeError(error: unknown): string {
 	if (/^(?:HPE_|ERR_HTTP2_)/.test(code)) return "the response is not valid HTTP; check ROUTE_PROTOCOL";
 	if (/^(?:ERR_SSL_|EPROTO$)/.test(code)) return "the TLS handshake failed; check ROUTE_PROTOCOL";
 
-	return reasons[code] ?? errorMessage(error);
+	return reasonsByErrorCode[code] ?? errorMessage(error);
 }

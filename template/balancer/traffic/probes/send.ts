@@ -33,7 +33,7 @@ export async function sendProbe(request: ProbeRequest, signal: AbortSignal, link
 	const tls = request.linkName === undefined ? openTls(request) : await openLink(request, link, signal);
 	const socket = tls ?? connect({ host, port });
 
-	const ended = new Promise<never>((_, reject) => {
+	const failure = new Promise<never>((_, reject) => {
 		socket.on("error", reject);
 		signal.addEventListener("abort", () => reject(signal.reason));
 	});
@@ -43,7 +43,7 @@ export async function sendProbe(request: ProbeRequest, signal: AbortSignal, link
 	};
 
 	try {
-		return await Promise.race([ended, exchange()]);
+		return await Promise.race([failure, exchange()]);
 	} finally {
 		socket.destroy();
 	}
@@ -96,14 +96,14 @@ function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<Prob
 
 async function getHttp2(socket: Socket, { protocol, path, headers }: ProbeRequest): Promise<ProbeResponse> {
 	const http2 = await import("node:http2");
-	const { host = "localhost", ...others } = headers;
+	const { host = "localhost", ...otherHeaders } = headers;
 	const scheme = protocol === "https" ? "https" : "http";
 	const session = http2.connect(`${scheme}://localhost`, { createConnection: () => socket });
 
 	const response = new Promise<ProbeResponse>((resolve, reject) => {
 		session.on("error", reject);
 		session
-			.request({ ":path": path, ":authority": host, ...others })
+			.request({ ":path": path, ":authority": host, ...otherHeaders })
 			.on("response", (received) => {
 				const isGrpc = "grpc-status" in received || /^application\/grpc/.test(received["content-type"] ?? "");
 				resolve({ status: received[":status"], isGrpc });

@@ -52,9 +52,9 @@ export class SimulatedSite {
 	readonly #rows = new Map<string | undefined, Row>();
 	readonly #cookies = new Map<string, string>();
 	#route: Route;
-	#turn = 0;
+	#roundRobinIndex = 0;
 	/** The time of the early reading that is scheduled, if any. */
-	#earlyMs = Infinity;
+	#earlyReadingAtMs = Infinity;
 
 	constructor(application: Application, replicas: number, options: RouteOptions = {}) {
 		this.application = application;
@@ -114,7 +114,7 @@ export class SimulatedSite {
 		if (loginStatus >= 500) this.#log({ client, path, server: "", durationMs: 0 }, "login-failed");
 		if (loginStatus !== 200) return;
 
-		const { name, port } = this.#choose(client);
+		const { name, port } = this.#chooseServer(client);
 		const rows = [backend, this.#row(name)];
 		this.#row(name).requests++;
 		for (const row of rows) row.open++;
@@ -132,10 +132,10 @@ export class SimulatedSite {
 		});
 	}
 
-	#choose(client: string) {
+	#chooseServer(client: string) {
 		const servers = this.#watch.served.backend.servers.filter(takesRequests);
 		const pinned = servers.find(({ name }) => name === this.#cookies.get(client));
-		const server = pinned ?? servers[this.#turn++ % servers.length];
+		const server = pinned ?? servers[this.#roundRobinIndex++ % servers.length];
 		if (server === undefined) throw new Error("all instances are ejected");
 
 		if (pinned === undefined) this.#row(server.name).balanced++;
@@ -153,18 +153,18 @@ export class SimulatedSite {
 		const { servers } = this.#watch.served.backend;
 		const rows = servers.map((server) => ({ ...this.#row(server.name), inRotation: takesRequests(server) }));
 
-		this.#watch.take(this.#meter.take([...rows, { ...this.#row(undefined) }]), this.clock.monotonicMs());
+		this.#watch.addReading(this.#meter.addReading([...rows, { ...this.#row(undefined) }]), this.clock.monotonicMs());
 		this.#readWhenDue();
 	}
 
 	#readWhenDue(): void {
 		const { dueMs } = this.#watch;
-		if (dueMs >= this.#earlyMs) return;
+		if (dueMs >= this.#earlyReadingAtMs) return;
 
-		this.#earlyMs = dueMs;
+		this.#earlyReadingAtMs = dueMs;
 		this.clock.after(dueMs - this.clock.monotonicMs(), () => {
-			if (this.#earlyMs !== dueMs) return;
-			this.#earlyMs = Infinity;
+			if (this.#earlyReadingAtMs !== dueMs) return;
+			this.#earlyReadingAtMs = Infinity;
 			this.#read();
 		});
 	}
@@ -239,9 +239,9 @@ const emptyRow: Row = {
 export function routeWith(replicas: number, options: RouteOptions, CreateIndex = 1, text = "shop.test"): Route {
 	const address = parseRouteAddress(text);
 	const claims = Array.from({ length: replicas }, (_, at): Claim => {
-		const place = { Node: "m1", ID: `shop-${at + 1}`, Name: "shop", Address: "192.0.2.9", Port: at + 1 };
+		const identity = { Node: "m1", ID: `shop-${at + 1}`, Name: "shop", Address: "192.0.2.9", Port: at + 1 };
 		const health = { Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 } } as const;
-		return { address, options, instance: { ...place, ...health, Tags: [], Meta: {}, CreateIndex, ModifyIndex: 1 } };
+		return { address, options, instance: { ...identity, ...health, Tags: [], Meta: {}, CreateIndex, ModifyIndex: 1 } };
 	});
 
 	const unchanged = { previousOptions: [], redirectTo: undefined, vacantSinceMs: undefined, isAvailable: true };

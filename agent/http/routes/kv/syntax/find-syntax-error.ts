@@ -29,7 +29,7 @@ export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProb
 			return tryParse(text, () => readYamlDocuments(text));
 		case "hcl":
 			try {
-				yield* readHcl(text, file);
+				yield* readHcl(text, hclFileName);
 				return undefined;
 			} catch (error) {
 				return toSyntaxProblem(text, error);
@@ -43,8 +43,8 @@ export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProb
  * The file name that is passed to the HCL parser. The parser starts its messages with this name, the line and the
  * column.
  */
-const file = "text";
-const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
+const hclFileName = "text";
+const hclPositionPattern = new RegExp(`^${hclFileName}:(\\d+):(\\d+): `);
 
 function tryParse(text: string, parse: () => unknown): SyntaxProblem | undefined {
 	try {
@@ -60,8 +60,8 @@ function toSyntaxProblem(text: string, error: unknown): SyntaxProblem {
 	if (error instanceof TomlError) return tomlProblem(text, error);
 	if (!(error instanceof DiscoError)) throw error;
 
-	const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
-	return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
+	const [prefix = "", line = 1, column = 1] = hclPositionPattern.exec(error.message) ?? [];
+	return { line: Number(line), column: Number(column), reason: error.message.slice(prefix.length) };
 }
 
 /**

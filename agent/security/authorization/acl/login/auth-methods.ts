@@ -4,11 +4,11 @@ import { errorMessage } from "../../../../../lib/errors.ts";
 import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodContent, AclAuthMethodRecord } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclFamily } from "../family.ts";
+import type { AclContext } from "../family.ts";
 import { requireWritten } from "../policies.ts";
-import { expiryMsMax, expiryMsMin } from "../tokens.ts";
-import { type JwtConfig, jwtConfig } from "./jwt-config.ts";
-import { type KeySource, keySource } from "./key-source.ts";
+import { tokenLifetimeMsMax, tokenLifetimeMsMin } from "../tokens.ts";
+import { type JwtConfig, parseJwtConfig } from "./jwt-config.ts";
+import { type KeySource, createKeySource } from "./key-source.ts";
 
 /** An auth method whose settings have been parsed. */
 export interface Validator {
@@ -17,7 +17,7 @@ export interface Validator {
 }
 
 /** Returns a function that parses an auth method's settings and caches the result until the method changes. */
-export function createValidators(clock: Clock): (method: AclAuthMethodRecord) => Validator {
+export function createValidatorCache(clock: Clock): (method: AclAuthMethodRecord) => Validator {
 	const cache = new WeakMap<AclAuthMethodRecord, Validator>();
 	return (method) => {
 		const found = cache.get(method) ?? createValidator(method, clock);
@@ -27,8 +27,8 @@ export function createValidators(clock: Clock): (method: AclAuthMethodRecord) =>
 }
 
 function createValidator(method: AclAuthMethodContent, clock: Clock): Validator {
-	const config = jwtConfig(method.config);
-	return { config, keys: keySource(config.source, clock) };
+	const config = parseJwtConfig(method.config);
+	return { config, keys: createKeySource(config.source, clock) };
 }
 
 /** Returns the endpoints for auth methods. */
@@ -37,16 +37,16 @@ export function authMethodEndpoints({
 	tables,
 	change,
 	clock,
-}: AclFamily): Pick<AclEndpoints, "authMethod" | "authMethods" | "setAuthMethod" | "deleteAuthMethod"> {
+}: AclContext): Pick<AclEndpoints, "authMethod" | "authMethods" | "setAuthMethod" | "deleteAuthMethod"> {
 	return {
 		authMethod: (name, options) => server.read(options, (watchSet) => tables().authMethods.get(name, watchSet)),
 		authMethods: (options) => server.read(options, (watchSet) => tables().authMethods.list(watchSet)),
 
-		async setAuthMethod(given, options) {
-			requireName(given.name);
+		async setAuthMethod(input, options) {
+			requireName(input.name);
 
-			const previous = tables().authMethods.get(given.name).value;
-			const authMethod = { ...given, type: given.type || (previous?.type ?? "") };
+			const previous = tables().authMethods.get(input.name).value;
+			const authMethod = { ...input, type: input.type || (previous?.type ?? "") };
 			if (previous !== undefined && previous.type !== authMethod.type) {
 				throw aclInvalid("the Type field of an Auth Method is immutable");
 			}
@@ -94,6 +94,6 @@ function requireJwt(type: string): void {
 function requireTtl(ttlMs: number): void {
 	if (ttlMs === 0) return;
 	const text = `MaxTokenTTL ${formatDuration(ttlMs)} cannot be`;
-	if (ttlMs > expiryMsMax) throw aclInvalid(`${text} more than ${formatDuration(expiryMsMax)}`);
-	if (ttlMs < expiryMsMin) throw aclInvalid(`${text} less than ${formatDuration(expiryMsMin)}`);
+	if (ttlMs > tokenLifetimeMsMax) throw aclInvalid(`${text} more than ${formatDuration(tokenLifetimeMsMax)}`);
+	if (ttlMs < tokenLifetimeMsMin) throw aclInvalid(`${text} less than ${formatDuration(tokenLifetimeMsMin)}`);
 }

@@ -10,15 +10,15 @@ export type BindType = (typeof bindTypes)[number];
  * unknown variable or a missing `}`.
  */
 export function interpolateBindName(template: string, values: ReadonlyMap<string, string>): string {
-	let filled = "";
-	let at = 0;
+	let result = "";
+	let position = 0;
 
-	while (at < template.length) {
-		const start = template.indexOf("${", at);
+	while (position < template.length) {
+		const start = template.indexOf("${", position);
 		if (start === -1) break;
 		if (template[start - 1] === "$") {
-			filled += `${template.slice(at, start - 1)}\${`;
-			at = start + 2;
+			result += `${template.slice(position, start - 1)}\${`;
+			position = start + 2;
 			continue;
 		}
 
@@ -31,15 +31,15 @@ export function interpolateBindName(template: string, values: ReadonlyMap<string
 		const value = variable.startsWith("value.") ? values.get(variable.slice("value.".length)) : undefined;
 		if (value === undefined) throw aclInvalid(`1:${start + 3}: unknown variable accessed: ${variable}`);
 
-		filled += template.slice(at, start) + value.toLowerCase();
-		at = end + 1;
+		result += template.slice(position, start) + value.toLowerCase();
+		position = end + 1;
 	}
 
-	return filled + template.slice(at);
+	return result + template.slice(position);
 }
 
 /** Returns whether a binding rule of this type can bind to the name. */
-export function isBindName(type: BindType, name: string): boolean {
+export function isValidBindName(type: BindType, name: string): boolean {
 	switch (type) {
 		case "service":
 		case "node":

@@ -3,15 +3,15 @@ import { errorMessage } from "../../../../../lib/errors.ts";
 import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodRecord, AclBindingRuleContent } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclFamily } from "../family.ts";
+import type { AclContext } from "../family.ts";
 import { isUuid, requireValidAclId } from "../ids.ts";
 import { requireWritten } from "../policies.ts";
 import type { Validator } from "./auth-methods.ts";
-import { type BindType, bindTypes, interpolateBindName, isBindName } from "./bind-name.ts";
+import { type BindType, bindTypes, interpolateBindName, isValidBindName } from "./bind-name.ts";
 
 /** Returns the endpoints for binding rules. */
 export function bindingRuleEndpoints(
-	{ server, tables, change, random, settings }: AclFamily,
+	{ server, tables, change, random, settings }: AclContext,
 	getValidator: (method: AclAuthMethodRecord) => Validator,
 ): Pick<AclEndpoints, "bindingRule" | "bindingRules" | "setBindingRule" | "deleteBindingRule"> {
 	/** Fills in the ID of a new rule, or the auth method of an existing one. */
@@ -46,7 +46,7 @@ export function bindingRuleEndpoints(
 
 		// The actual claims are known only at login, so check the name templates with a placeholder for each one.
 		const names = [...getValidator(method).config.claimMappings.values()];
-		requireNames(type, rule, new Map(names.map((name) => [name, "fake"])));
+		requireValidBindNames(type, rule, new Map(names.map((name) => [name, "fake"])));
 	}
 
 	return {
@@ -59,11 +59,11 @@ export function bindingRuleEndpoints(
 			server.read(options, (watchSet) =>
 				authMethod === undefined
 					? tables().bindingRules.list(watchSet)
-					: tables().bindingRules.ofMethod(authMethod, watchSet),
+					: tables().bindingRules.forAuthMethod(authMethod, watchSet),
 			),
 
-		async setBindingRule(given, options) {
-			const bindingRule = completeRule(given);
+		async setBindingRule(input, options) {
+			const bindingRule = completeRule(input);
 			requireValid(bindingRule);
 			await change(options, { kind: "binding-rule-set", bindingRule });
 			return requireWritten(tables().bindingRules.get(bindingRule.id).value, "binding rule");
@@ -79,10 +79,10 @@ export function bindingRuleEndpoints(
 }
 
 /** Fails if the rule's names would be invalid regardless of a login's claims. */
-function requireNames(type: BindType, rule: AclBindingRuleContent, values: ReadonlyMap<string, string>): void {
+function requireValidBindNames(type: BindType, rule: AclBindingRuleContent, values: ReadonlyMap<string, string>): void {
 	let isValid: boolean;
 	try {
-		isValid = isBindName(type, interpolateBindName(rule.bindName, values));
+		isValid = isValidBindName(type, interpolateBindName(rule.bindName, values));
 		interpolateBindName(rule.bindVariable, values);
 	} catch (error) {
 		throw aclInvalid(`Invalid Binding Rule: invalid BindName: ${errorMessage(error)}`);

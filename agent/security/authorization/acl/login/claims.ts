@@ -17,7 +17,7 @@ export type SelectorFilter = (selector: string) => (claims: Claims) => boolean;
 /**
  * Extracts the claims listed in an auth method's mappings. Fails with `ACL_INVALID` if a claim has an unsupported type.
  */
-export function mappedClaims(
+export function extractMappedClaims(
 	claims: JwtClaims,
 	{ claimMappings, listClaimMappings }: Pick<JwtConfig, "claimMappings" | "listClaimMappings">,
 ): Claims {

@@ -47,15 +47,15 @@ const fields = [
 
 type RawConfig = Readonly<Partial<Record<(typeof fields)[number], unknown>>>;
 
-const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
+const configurableAlgorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
 /** Parses the settings of an auth method. Fails with `ACL_INVALID` and Consul's messages. */
-export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
+export function parseJwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
 	const raw = pickFields(config);
 	const supported = readStringList(raw, "JWTSupportedAlgs");
 	const source = parseKeySource(raw);
-	const unsupported = supported.find((each) => !algorithms.includes(each));
-	if (unsupported !== undefined) throw invalid(`Invalid supported algorithm: ${unsupported}`);
+	const unsupported = supported.find((each) => !configurableAlgorithms.includes(each));
+	if (unsupported !== undefined) throw invalidMethodError(`Invalid supported algorithm: ${unsupported}`);
 
 	return {
 		source,
@@ -83,16 +83,16 @@ function pickFields(config: Readonly<Record<string, unknown>>): RawConfig {
 		return [[field, config[name]] as const];
 	});
 
-	if (unused.size > 0) throw undecodable(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
+	if (unused.size > 0) throw decodeError(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
 	return Object.fromEntries(raw);
 }
 
-function invalid(text: string) {
+function invalidMethodError(text: string) {
 	return aclInvalid(`Invalid Auth Method: ${text}`);
 }
 
-function undecodable(text: string) {
-	return invalid(`error decoding config: 1 error(s) decoding:\n\n* ${text}`);
+function decodeError(text: string) {
+	return invalidMethodError(`error decoding config: 1 error(s) decoding:\n\n* ${text}`);
 }
 
 function parseKeySource(raw: RawConfig): JwtConfig["source"] {
@@ -100,16 +100,16 @@ function parseKeySource(raw: RawConfig): JwtConfig["source"] {
 	const jwksUrl = readString(raw, "JWKSURL");
 	const discoveryUrl = readString(raw, "OIDCDiscoveryURL");
 	if ([keys.length > 0, jwksUrl !== "", discoveryUrl !== ""].filter(Boolean).length !== 1) {
-		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
+		throw invalidMethodError(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
 	}
 
 	const jwksCertificate = readString(raw, "JWKSCACert");
 	const discoveryCertificate = readString(raw, "OIDCDiscoveryCACert");
 	if (jwksCertificate !== "" && jwksUrl === "") {
-		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
+		throw invalidMethodError("'JWKSCACert' should not be set unless 'JWKSURL' is set");
 	}
 	if (discoveryCertificate !== "" && discoveryUrl === "") {
-		throw invalid("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
+		throw invalidMethodError("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
 	}
 
 	if (jwksUrl !== "") return { kind: "jwks", url: jwksUrl, caCertificate: jwksCertificate };
@@ -118,9 +118,9 @@ function parseKeySource(raw: RawConfig): JwtConfig["source"] {
 }
 
 /** Parses a PEM-encoded public key or certificate. */
-function parsePublicKey(pem: string, at: number): KeyObject {
+function parsePublicKey(pem: string, index: number): KeyObject {
 	const text = "data does not contain any valid RSA, ECDSA, or ED25519 public keys";
-	const parseError = invalid(`error parsing public key JWTValidationPubKeys[${at}]: ${text}`);
+	const parseError = invalidMethodError(`error parsing public key JWTValidationPubKeys[${index}]: ${text}`);
 
 	// `createPublicKey` would also accept a private key, which must not be in a configuration that others may read.
 	if (!/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(pem)) throw parseError;
@@ -135,7 +135,7 @@ function parsePublicKey(pem: string, at: number): KeyObject {
 
 function readString(raw: RawConfig, name: keyof RawConfig): string {
 	const value = raw[name] ?? "";
-	if (typeof value !== "string") throw undecodable(`'${name}' expected type 'string', got another type`);
+	if (typeof value !== "string") throw decodeError(`'${name}' expected type 'string', got another type`);
 	return value;
 }
 
@@ -149,7 +149,7 @@ function readStringList(raw: RawConfig, name: keyof RawConfig): readonly string[
 	else list = isZero(value) ? [] : [value];
 
 	if (!list.every((each) => typeof each === "string")) {
-		throw undecodable(`'${name}' expected a list of strings, got another type`);
+		throw decodeError(`'${name}' expected a list of strings, got another type`);
 	}
 	return list;
 }
@@ -161,12 +161,12 @@ function readMappings(raw: RawConfig, name: keyof RawConfig): ReadonlyMap<string
 			? Object.entries(value).map(([claim, key]): [string, unknown] => [claim, key ?? ""])
 			: undefined;
 	if (mappings === undefined || !mappings.every((each): each is [string, string] => typeof each[1] === "string")) {
-		throw undecodable(`'${name}' expected a map of strings, got another type`);
+		throw decodeError(`'${name}' expected a map of strings, got another type`);
 	}
 
 	const seen = new Set<string>();
 	for (const [, key] of mappings) {
-		if (seen.has(key)) throw invalid(`${name} contains multiple mappings for key ${JSON.stringify(key)}`);
+		if (seen.has(key)) throw invalidMethodError(`${name} contains multiple mappings for key ${JSON.stringify(key)}`);
 		seen.add(key);
 	}
 	return new Map(mappings);
@@ -178,6 +178,6 @@ function readMappings(raw: RawConfig, name: keyof RawConfig): ReadonlyMap<string
 function readLeewayMs(raw: RawConfig, name: keyof RawConfig, defaultMs: number): number {
 	const value = raw[name] ?? 0;
 	const leewayMs = typeof value === "number" ? value / 1e6 : tryParseDurationMs(String(value));
-	if (leewayMs === undefined) throw undecodable(`'${name}' is not a duration; use a value such as 10s or 1m30s`);
+	if (leewayMs === undefined) throw decodeError(`'${name}' is not a duration; use a value such as 10s or 1m30s`);
 	return leewayMs === 0 ? defaultMs : Math.max(0, leewayMs);
 }

@@ -137,13 +137,13 @@ function readTimestamps(claims: JwtClaims, config: Pick<JwtConfig, "expirationLe
 	return { issuedMs, expiresMs, notBeforeMs };
 }
 
-function requireAudience(claim: unknown, bound: readonly string[]): void {
+function requireAudience(claim: unknown, boundAudiences: readonly string[]): void {
 	const audiences: readonly unknown[] = claim === undefined ? [] : [claim].flat();
-	if (bound.length === 0) {
+	if (boundAudiences.length === 0) {
 		if (audiences.length === 0) return;
 		throw aclInvalid("error validating claims: audience claim found in JWT but no audiences are bound");
 	}
-	if (!bound.some((each) => audiences.includes(each))) {
+	if (!boundAudiences.some((each) => audiences.includes(each))) {
 		throw aclInvalid("error validating claims: aud claim does not match any bound audience");
 	}
 }

@@ -33,7 +33,7 @@ const outageMsMax = 24 * 3_600_000;
 const refreshWaitMs = 2_000;
 const keysMax = 100;
 
-export function keySource(source: JwtConfig["source"], clock: Clock): KeySource {
+export function createKeySource(source: JwtConfig["source"], clock: Clock): KeySource {
 	if (source.kind === "configured") {
 		const { keys } = source;
 		return {
@@ -47,10 +47,10 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 	return {
 		async verifies(token) {
 			const isSignedBy = ({ keys }: FetchedKeys) => {
-				const named = keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
+				const candidates = keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
 				return isSignedByAny(
 					token,
-					named.map(({ key }) => key),
+					candidates.map(({ key }) => key),
 				);
 			};
 

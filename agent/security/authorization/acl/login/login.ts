@@ -3,11 +3,11 @@ import { compareUtf8, encodeJson } from "../../../../../lib/json/index.ts";
 import type { AclEndpoints, AclReference } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodRecord, AclBindingRuleRecord, AclGrants } from "../../../../state/index.ts";
 import { aclInvalid, aclNotFound } from "../errors.ts";
-import type { AclFamily } from "../family.ts";
+import type { AclContext } from "../family.ts";
 import type { TokenWriter } from "../tokens.ts";
 import type { Validator } from "./auth-methods.ts";
-import { type BindType, interpolateBindName, isBindName } from "./bind-name.ts";
-import { type Claims, mappedClaims } from "./claims.ts";
+import { type BindType, interpolateBindName, isValidBindName } from "./bind-name.ts";
+import { type Claims, extractMappedClaims } from "./claims.ts";
 import { parseJwt, requireValidClaims } from "./jwt.ts";
 
 /** Everything that the matching binding rules grant. */
@@ -18,11 +18,11 @@ interface Bindings extends Omit<AclGrants, "policies"> {
 
 /** Returns the endpoints that exchange a credential for a token, and that delete such a token again. */
 export function loginEndpoints(
-	family: AclFamily,
+	context: AclContext,
 	getValidator: (method: AclAuthMethodRecord) => Validator,
 	writer: TokenWriter,
 ): Pick<AclEndpoints, "login" | "logout"> {
-	const { tables, change } = family;
+	const { tables, change } = context;
 
 	return {
 		async login({ authMethod: name, bearerToken, meta }, options) {
@@ -30,8 +30,8 @@ export function loginEndpoints(
 			if (method === undefined) throw aclNotFound(`: auth method ${JSON.stringify(name)} not found`);
 
 			const validator = getValidator(method);
-			const claims = await verifyClaims(bearerToken, validator, family);
-			const grants = resolveBindings(family, method, withEmptyValues(claims, validator));
+			const claims = await verifyClaims(bearerToken, validator, context);
+			const grants = resolveBindings(context, method, withBindNameValues(claims, validator));
 			const grantsNothing = Object.values(grants).every((each) => each.length === 0);
 			if (grantsNothing) {
 				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
@@ -64,7 +64,7 @@ export function loginEndpoints(
 async function verifyClaims(
 	token: string,
 	{ config, keys }: Validator,
-	{ clock, settings }: AclFamily,
+	{ clock, settings }: AclContext,
 ): Promise<Claims> {
 	const parsed = parseJwt(token);
 	const isAllowedAlgorithm = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
@@ -79,41 +79,41 @@ async function verifyClaims(
 		nowMs: clock.nowMs(),
 		allowsAnyAudience: settings.allowsAnyAudience === true && config.source.kind === "discovery",
 	});
-	return mappedClaims(parsed.claims, config);
+	return extractMappedClaims(parsed.claims, config);
 }
 
 /**
  * Adds `names` to the claims: the values that are substituted into bind names. It has an entry for every mapped claim,
  * which is an empty string if this login's token does not have that claim.
  */
-function withEmptyValues(claims: Claims, { config }: Validator): Claims & { readonly names: Claims["values"] } {
+function withBindNameValues(claims: Claims, { config }: Validator): Claims & { readonly names: Claims["values"] } {
 	const empty = [...config.claimMappings.values()].map((name): [string, string] => [name, ""]);
 	return { ...claims, names: new Map([...empty, ...claims.values]) };
 }
 
 /** Applies the auth method's binding rules to the claims, and returns what the matching rules grant. */
 function resolveBindings(
-	{ tables, settings, datacenter }: AclFamily,
+	{ tables, settings, datacenter }: AclContext,
 	method: AclAuthMethodRecord,
 	claims: Claims & { readonly names: Claims["values"] },
 ): Bindings {
-	const rules = tables().bindingRules.ofMethod(method.name).value;
+	const rules = tables().bindingRules.forAuthMethod(method.name).value;
 	const matching = rules.filter(({ selector }) => selector === "" || settings.selectorFilter(selector)(claims));
 	const bound = matching.map((rule) => ({ type: rule.bindType, name: computeBindName(rule, claims.names), rule }));
 
-	const named = (type: BindType) => bound.filter((each) => each.type === type).map(({ name }) => name);
+	const boundNames = (type: BindType) => bound.filter((each) => each.type === type).map(({ name }) => name);
 	// Roles and policies that do not exist grant nothing.
-	const existing = (table: "roles" | "policies", names: readonly string[]) =>
+	const linkExisting = (table: "roles" | "policies", names: readonly string[]) =>
 		names.flatMap((name) => {
 			const found = tables()[table].named(name).value;
 			return found === undefined ? [] : [{ id: found.id }];
 		});
 
 	return {
-		roles: existing("roles", named("role")),
-		policies: existing("policies", named("policy")),
-		serviceIdentities: named("service").map((service) => ({ service, datacenters: [] })),
-		nodeIdentities: named("node").map((node) => ({ node, datacenter })),
+		roles: linkExisting("roles", boundNames("role")),
+		policies: linkExisting("policies", boundNames("policy")),
+		serviceIdentities: boundNames("service").map((service) => ({ service, datacenters: [] })),
+		nodeIdentities: boundNames("node").map((node) => ({ node, datacenter })),
 		templatedPolicies: bound
 			.filter(({ type }) => type === "templated-policy")
 			.map(({ name: template, rule }) => {
@@ -124,7 +124,7 @@ function resolveBindings(
 
 function computeBindName({ bindType, bindName }: AclBindingRuleRecord, values: Claims["values"]): string {
 	const name = interpolateBindName(bindName, values);
-	if (isBindName(bindType as BindType, name)) return name;
+	if (isValidBindName(bindType as BindType, name)) return name;
 	const type = JSON.stringify(bindType);
 	throw aclInvalid(`computed ${type} bind name for bind target is invalid: ${JSON.stringify(name)}`);
 }

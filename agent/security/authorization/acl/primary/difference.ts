@@ -13,7 +13,7 @@ const batchCountMax = 500;
 const batchLengthMax = 256 * 1024;
 
 /** The modify index that each record had in the primary datacenter when it was last replicated. */
-export type CopiedIndexes = ReadonlyMap<string, number>;
+export type ReplicatedIndexes = ReadonlyMap<string, number>;
 
 /**
  * Compares this datacenter's ACL records with the primary's, and returns those to write and those to delete. The
@@ -26,17 +26,17 @@ export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
 	remote: readonly Remote[],
 	{
 		idOf,
-		recordOf,
+		toLocalRecord,
 		copied,
 	}: {
 		readonly idOf: (record: Value | Remote) => string;
-		readonly recordOf: (record: Remote) => Value;
-		readonly copied: CopiedIndexes;
+		readonly toLocalRecord: (record: Remote) => Value;
+		readonly copied: ReplicatedIndexes;
 	},
 ): Steps<{
 	readonly changed: readonly Omit<Value, keyof Indexed>[];
 	readonly deleted: readonly Value[];
-	readonly indexes: CopiedIndexes;
+	readonly indexes: ReplicatedIndexes;
 }> {
 	const unmatched = new Map<string, Value>();
 	const addUnmatched = (record: Value) => {
@@ -46,15 +46,15 @@ export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
 
 	const indexes = new Map<string, number>();
 	const changed: Omit<Value, keyof Indexed>[] = [];
-	const compare = (found: Remote) => {
-		const id = idOf(found);
+	const compare = (remoteRecord: Remote) => {
+		const id = idOf(remoteRecord);
 		const existing = unmatched.get(id);
 		unmatched.delete(id);
-		indexes.set(id, found.modifyIndex);
+		indexes.set(id, remoteRecord.modifyIndex);
 
-		if (existing !== undefined && copied.get(id) === found.modifyIndex) return;
-		const record = recordOf(found);
-		if (existing === undefined || contentText(existing) !== contentText(record)) changed.push(withoutIndexes(record));
+		if (existing !== undefined && copied.get(id) === remoteRecord.modifyIndex) return;
+		const record = toLocalRecord(remoteRecord);
+		if (existing === undefined || serializeContent(existing) !== serializeContent(record)) changed.push(withoutIndexes(record));
 	};
 	yield* forEachInSteps(remote, compare);
 
@@ -66,7 +66,7 @@ export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
  * renamed or deleted in the primary datacenter. Deleting it first avoids a name conflict, and a renamed record is then
  * written again.
  */
-export function renamedHolders<Value extends { readonly id: string; readonly name: string }>(
+export function findNameConflicts<Value extends { readonly id: string; readonly name: string }>(
 	local: readonly Value[],
 	changed: readonly { readonly id: string; readonly name: string }[],
 ): readonly Value[] {
@@ -78,15 +78,15 @@ export function renamedHolders<Value extends { readonly id: string; readonly nam
  * Splits changes into commands of limited size. Batches are built lazily, because building thousands in one go would
  * block other work.
  */
-export function* changeBatches<Item>(
+export function* batchChanges<Item>(
 	items: readonly Item[],
-	changeOf: (item: Item) => AclChange,
+	toChange: (item: Item) => AclChange,
 ): Generator<readonly AclChange[]> {
 	let batch: AclChange[] = [];
 	let length = 0;
 
 	for (const item of items) {
-		const change = changeOf(item);
+		const change = toChange(item);
 		const changeLength = JSON.stringify(change).length;
 		if (batch.length === batchCountMax || (batch.length > 0 && length + changeLength > batchLengthMax)) {
 			yield batch;
@@ -107,6 +107,6 @@ function withoutIndexes<Value extends Indexed>(record: Value): Omit<Value, keyof
 }
 
 /** Serializes a record's content with its fields sorted, so that records from different sources can be compared. */
-function contentText(record: Indexed): string {
+function serializeContent(record: Indexed): string {
 	return JSON.stringify(Object.entries(withoutIndexes(record)).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -1,22 +1,22 @@
 import type { AclEndpoints, ReadOptions } from "../../../../endpoints/index.ts";
 import { anonymousToken } from "../../../policy/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclFamily, PrimaryDatacenter } from "../family.ts";
+import type { AclContext, PrimaryDatacenter } from "../family.ts";
 import { createGlobalTokenLookup } from "./global-tokens.ts";
 
 /**
  * Adapts the ACL endpoints for a server in a secondary datacenter. It writes local tokens and login settings itself,
  * and forwards all other changes to the primary datacenter, from which they are replicated back.
  */
-export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, family: AclFamily): AclEndpoints {
-	const { tables } = family;
+export function forwardGlobalWrites(local: AclEndpoints, primary: PrimaryDatacenter, context: AclContext): AclEndpoints {
+	const { tables } = context;
 	const remote = () => primary.endpoints();
 	const inPrimary = <Options extends object>(options: Options) => ({ ...options, datacenter: primary.name });
 	const isLocal = (accessorId: string) => tables().tokens.get(accessorId).value?.local === true;
 
 	return {
 		...local,
-		...(primary.copiesTokens ? {} : unreplicatedTokenReads(local, primary, family)),
+		...(primary.replicatesTokens ? {} : unreplicatedTokenReads(local, primary, context)),
 		bootstrap: (secretId, options) => remote().bootstrap(secretId, inPrimary(options)),
 		setPolicy: (policy, options) => remote().setPolicy(policy, inPrimary(options)),
 		deletePolicy: (id, options) => remote().deletePolicy(id, inPrimary(options)),
@@ -43,7 +43,7 @@ export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, fam
 		async logout(options) {
 			const token = tables().tokens.withSecret(options.token).value;
 			// If tokens are not replicated, a token that is unknown here may be a global one.
-			const isGlobal = token === undefined ? !primary.copiesTokens : !token.local;
+			const isGlobal = token === undefined ? !primary.replicatesTokens : !token.local;
 			return isGlobal ? remote().logout(inPrimary(options)) : local.logout(options);
 		},
 	};
@@ -56,10 +56,10 @@ export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, fam
 function unreplicatedTokenReads(
 	local: AclEndpoints,
 	primary: PrimaryDatacenter,
-	family: AclFamily,
+	context: AclContext,
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken"> {
-	const { defaultPolicy, downPolicy } = family.settings;
-	const globalToken = createGlobalTokenLookup(primary, family);
+	const { defaultPolicy, downPolicy } = context.settings;
+	const lookUpGlobalToken = createGlobalTokenLookup(primary, context);
 	// Indexes are not comparable between datacenters, so reset `minIndex` instead of blocking on it.
 	const inPrimary = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
 
@@ -72,7 +72,7 @@ function unreplicatedTokenReads(
 
 		async ownToken(options) {
 			const result = await local.ownToken(options);
-			return result.value === undefined ? { ...result, value: (await globalToken(options.token))?.token } : result;
+			return result.value === undefined ? { ...result, value: (await lookUpGlobalToken(options.token))?.token } : result;
 		},
 
 		async expandedToken(accessorId, options) {
@@ -81,7 +81,7 @@ function unreplicatedTokenReads(
 
 			const value =
 				accessorId === undefined
-					? await globalToken(options.token || anonymousToken.secretId)
+					? await lookUpGlobalToken(options.token || anonymousToken.secretId)
 					: (await primary.endpoints().expandedToken(accessorId, inPrimary(options))).value;
 			return { ...result, value: value && { ...value, defaultPolicy, downPolicy } };
 		},

@@ -12,7 +12,7 @@ import { diffRecords } from "./difference.ts";
 async function startDatacenters(fields: Partial<PrimaryDatacenter> = {}) {
 	const first = await startAclServer();
 	const { clock } = first;
-	const primary = { name: "dc1", endpoints: () => first.acl, token: () => "", copiesTokens: true, ...fields };
+	const primary = { name: "dc1", endpoints: () => first.acl, token: () => "", replicatesTokens: true, ...fields };
 	const options = { fakeClock: clock, random: fakeRandom(2), datacenter: "dc2" };
 	const second = await startAclServer({ primary, initialManagement: "" }, {}, options);
 	const pass = () => clock.advanceAsync(3_000);
@@ -24,7 +24,7 @@ const names = async (acl: AclEndpoints) => (await acl.policies(read)).value.map(
 
 it("compares long lists in steps", () => {
 	const records = Array.from({ length: 5_000 }, (_, at) => ({ id: `${at}`, createIndex: 1, modifyIndex: at }));
-	const compared = { idOf: ({ id }: { readonly id: string }) => id, recordOf: (each: (typeof records)[0]) => each };
+	const compared = { idOf: ({ id }: { readonly id: string }) => id, toLocalRecord: (each: (typeof records)[0]) => each };
 	const there = records.slice(1);
 	const steps = () => diffRecords(records.slice(0, -1), there, { ...compared, copied: new Map() });
 	const { changed, deleted, indexes } = withoutPause(steps());
@@ -119,7 +119,7 @@ describe("a datacenter that is not the primary one", () => {
 				return first.acl.expandedToken(accessorId, options);
 			},
 		});
-		const { acl, clock } = await startDatacenters({ endpoints, copiesTokens: false });
+		const { acl, clock } = await startDatacenters({ endpoints, replicatesTokens: false });
 		const own = async (secret: string) => (await acl.ownToken({ ...read, token: secret })).value?.accessorId;
 		const global = await first.acl.setToken(token(), true, write);
 		const local = await acl.setToken(token({ local: true }), true, write);

@@ -12,10 +12,10 @@ import type {
 	Result,
 } from "../../../../endpoints/index.ts";
 import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
-import type { AclFamily, PrimaryDatacenter } from "../family.ts";
-import { type CopiedIndexes, changeBatches, diffRecords, renamedHolders } from "./difference.ts";
+import type { AclContext, PrimaryDatacenter } from "../family.ts";
+import { type ReplicatedIndexes, batchChanges, diffRecords, findNameConflicts } from "./difference.ts";
 
-type Kind = "policies" | "roles" | "tokens";
+type RecordKind = "policies" | "roles" | "tokens";
 
 /** Maximum time that a blocking query on the primary datacenter waits for the next change. */
 const waitMs = 300_000;
@@ -24,7 +24,7 @@ const pauseMs = 1_000;
 /** After consecutive failures, the pause grows up to this limit. */
 const pauseMsMax = 10_000;
 /** Options for writes to this datacenter. The leader makes them itself, so they need no token. */
-const local = { datacenter: "", token: "" };
+const localWrite = { datacenter: "", token: "" };
 
 /** A running ACL replication. */
 export interface Replication {
@@ -36,35 +36,35 @@ export interface Replication {
  * Without `leadership`, the server is standalone and always counts as the leader.
  */
 export function startReplication(
-	family: AclFamily,
+	family: AclContext,
 	primary: PrimaryDatacenter,
 	leadership: Leadership | undefined,
 ): Replication {
 	const { clock, logger } = family;
 	const isLeader = () => leadership?.leads() ?? true;
-	const kinds: readonly Kind[] = primary.copiesTokens ? ["policies", "roles", "tokens"] : ["policies", "roles"];
+	const kinds: readonly RecordKind[] = primary.replicatesTokens ? ["policies", "roles", "tokens"] : ["policies", "roles"];
 	let status = idleStatus(primary);
 	let cancellation: AbortController | undefined;
 
 	/** Replicates one kind of record in a loop, waiting for the next change after each round. */
-	async function follow(kind: Kind, { signal }: AbortController): Promise<void> {
+	async function replicate(kind: RecordKind, { signal }: AbortController): Promise<void> {
 		let index = 0;
-		let indexes: CopiedIndexes = new Map();
+		let indexes: ReplicatedIndexes = new Map();
 		let failures = 0;
-		let logged = "";
+		let lastLoggedError = "";
 
 		while (!signal.aborted && isLeader()) {
 			try {
-				const options = { ...local, datacenter: primary.name, token: primary.token(), signal };
+				const options = { ...localWrite, datacenter: primary.name, token: primary.token(), signal };
 				const read: ReadOptions = { ...options, consistency: "stale", minIndex: index, maxWaitMs: waitMs };
-				const copied = await copies[kind](family, primary.endpoints(), read, indexes);
+				const copied = await replicators[kind](family, primary.endpoints(), read, indexes);
 				indexes = copied.indexes;
 				// Restoring a snapshot in the primary datacenter can lower its index. Start over at 0 in that case, so that the
 				// next query does not block.
 				index = copied.index < index ? 0 : copied.index;
 
 				failures = 0;
-				logged = "";
+				lastLoggedError = "";
 				status = { ...status, [indexFields[kind]]: copied.index, lastSuccessMs: clock.nowMs() };
 			} catch (error) {
 				if (signal.aborted) return;
@@ -75,9 +75,9 @@ export function startReplication(
 				const lastError = `failed to replicate ACL ${kind} from ${primary.name}: ${errorMessage(error)}`;
 				// Do not log the first failure, which is normal at startup, before the primary datacenter has been discovered.
 				// Do not log the same message twice in a row either, because an outage may last for days.
-				if (failures > 1 && lastError !== logged) {
+				if (failures > 1 && lastError !== lastLoggedError) {
 					logger.warn(lastError);
-					logged = lastError;
+					lastLoggedError = lastError;
 				}
 				status = { ...status, lastErrorMs: clock.nowMs(), lastError };
 			}
@@ -87,15 +87,15 @@ export function startReplication(
 	}
 
 	// Stops any running loops, and starts new ones if this server is the leader.
-	function begin(): void {
+	function restart(): void {
 		cancellation?.abort();
 		cancellation = new AbortController();
 		status = { ...idleStatus(primary), running: isLeader() };
-		if (isLeader()) for (const kind of kinds) void follow(kind, cancellation);
+		if (isLeader()) for (const kind of kinds) void replicate(kind, cancellation);
 	}
 
-	leadership?.observe(begin);
-	begin();
+	leadership?.observe(restart);
+	restart();
 	return { status: () => status };
 }
 
@@ -104,14 +104,14 @@ const indexFields = {
 	policies: "replicatedIndex",
 	roles: "replicatedRoleIndex",
 	tokens: "replicatedTokenIndex",
-} as const satisfies Readonly<Record<Kind, keyof AclReplicationStatus>>;
+} as const satisfies Readonly<Record<RecordKind, keyof AclReplicationStatus>>;
 
-function idleStatus({ name, copiesTokens }: PrimaryDatacenter): AclReplicationStatus {
+function idleStatus({ name, replicatesTokens }: PrimaryDatacenter): AclReplicationStatus {
 	return {
 		enabled: true,
 		running: false,
 		sourceDatacenter: name,
-		type: copiesTokens ? "tokens" : "policies",
+		type: replicatesTokens ? "tokens" : "policies",
 		replicatedIndex: 0,
 		replicatedRoleIndex: 0,
 		replicatedTokenIndex: 0,
@@ -126,75 +126,75 @@ function idleStatus({ name, copiesTokens }: PrimaryDatacenter): AclReplicationSt
  * Returns the index of the list that was read, and the modify index of each record, which the next round uses to skip
  * unchanged records.
  */
-type Copy = (
-	family: AclFamily,
-	from: AclEndpoints,
+type Replicator = (
+	family: AclContext,
+	primaryAcl: AclEndpoints,
 	read: ReadOptions,
-	copied: CopiedIndexes,
-) => Promise<{ readonly index: number; readonly indexes: CopiedIndexes }>;
+	copied: ReplicatedIndexes,
+) => Promise<{ readonly index: number; readonly indexes: ReplicatedIndexes }>;
 
 const idOf = ({ id }: { readonly id: string }) => id;
 const accessorIdOf = ({ accessorId }: { readonly accessorId: string }) => accessorId;
 
-const copies: Readonly<Record<Kind, Copy>> = {
-	async policies(family, from, read, copied) {
-		const { index, value } = await from.policies(read);
-		const known = family.tables().policies;
+const replicators: Readonly<Record<RecordKind, Replicator>> = {
+	async policies(family, primaryAcl, read, copied) {
+		const { index, value } = await primaryAcl.policies(read);
+		const localTable = family.tables().policies;
 
 		// Consul omits the rules when it lists policies, so fetch each changed policy separately.
-		const complete: AclPolicyRecord[] = [];
+		const withRules: AclPolicyRecord[] = [];
 		for (const policy of value) {
-			const isCopied = copied.get(policy.id) === policy.modifyIndex && known.get(policy.id).value !== undefined;
-			const isComplete = policy.rules !== "" || isCopied;
-			const found = isComplete ? policy : (await from.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
+			const isCopied = copied.get(policy.id) === policy.modifyIndex && localTable.get(policy.id).value !== undefined;
+			const needsNoFetch = policy.rules !== "" || isCopied;
+			const found = needsNoFetch ? policy : (await primaryAcl.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
 			// The policy was deleted after it was listed. Fail this round instead of storing the policy without its rules.
 			if (found === undefined)
 				throw new DiscoError("ACL_CHANGED", `policy ${policy.name} changed while it was being replicated`);
-			complete.push(found);
+			withRules.push(found);
 		}
 
-		const existing = known.list().value;
-		const recordOf = (policy: AclPolicyRecord) => policy;
+		const existing = localTable.list().value;
+		const toLocalRecord = (policy: AclPolicyRecord) => policy;
 		const { changed, deleted, indexes } = await inSlices(
-			diffRecords(existing, complete, { idOf, recordOf, copied }),
+			diffRecords(existing, withRules, { idOf, toLocalRecord, copied }),
 			family.clock,
 		);
 
 		// Also delete local policies whose name now belongs to a different policy, because names must be unique.
-		const outdated = [...deleted, ...renamedHolders(existing, changed)];
-		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
-		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
+		const outdated = [...deleted, ...findNameConflicts(existing, changed)];
+		await writeChanges(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
+		await writeChanges(family, changed, (policy) => ({ kind: "policy-set", policy }));
 		return { index, indexes };
 	},
 
-	async roles(family, from, read, copied) {
-		const { index, value } = await from.roles({}, read);
+	async roles(family, primaryAcl, read, copied) {
+		const { index, value } = await primaryAcl.roles({}, read);
 		const existing = family.tables().roles.list().value;
-		const recordOf = (role: AclRole): AclRoleRecord => ({ ...role, policies: role.policies.map(idOf) });
+		const toLocalRecord = (role: AclRole): AclRoleRecord => ({ ...role, policies: role.policies.map(idOf) });
 		const { changed, deleted, indexes } = await inSlices(
-			diffRecords(existing, value, { idOf, recordOf, copied }),
+			diffRecords(existing, value, { idOf, toLocalRecord, copied }),
 			family.clock,
 		);
 
 		// Also delete local roles whose name now belongs to a different role, because names must be unique.
-		const outdated = [...deleted, ...renamedHolders(existing, changed)];
-		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
-		await write(family, changed, (role) => ({ kind: "role-set", role }));
+		const outdated = [...deleted, ...findNameConflicts(existing, changed)];
+		await writeChanges(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
+		await writeChanges(family, changed, (role) => ({ kind: "role-set", role }));
 		return { index, indexes };
 	},
 
-	async tokens(family, from, read, copied) {
-		const result: Result<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
+	async tokens(family, primaryAcl, read, copied) {
+		const result: Result<readonly AclToken[]> = await primaryAcl.tokens({ includeLocal: false, includeGlobal: true }, read);
 		const { tokens } = family.tables();
 		const globalTokens = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
-		const compared = { idOf: accessorIdOf, recordOf, copied };
+		const compared = { idOf: accessorIdOf, toLocalRecord: recordOf, copied };
 		const { changed, deleted, indexes } = await inSlices(
 			diffRecords(globalTokens, result.value, compared),
 			family.clock,
 		);
 
-		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
-		await write(family, changed, (token) => {
+		await writeChanges(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
+		await writeChanges(family, changed, (token) => {
 			const expectedIndex = tokens.get(token.accessorId).value?.modifyIndex ?? 0;
 			return { kind: "token-set", token, expectedIndex };
 		});
@@ -221,13 +221,13 @@ function recordOf(token: AclToken): AclTokenRecord {
  * Writes one change for each record, in batches. Callers write deletions before updates, so that a name is free by the
  * time another record takes it.
  */
-async function write<Item>(
-	{ change }: AclFamily,
+async function writeChanges<Item>(
+	{ change }: AclContext,
 	records: readonly Item[],
-	changeOf: (record: Item) => AclChange,
+	toChange: (record: Item) => AclChange,
 ): Promise<void> {
-	for (const batch of changeBatches(records, changeOf)) {
-		if (await change(local, ...batch)) continue;
+	for (const batch of batchChanges(records, toChange)) {
+		if (await change(localWrite, ...batch)) continue;
 		throw new DiscoError(
 			"ACL_CHANGED",
 			"a token changed in this datacenter during replication; it will be replicated again",

@@ -34,7 +34,7 @@ async function* archive() {
  * is a compile error.
  */
 export function methodSamples(ids: SampleIds): Samples {
-	const needsNothing = "it needs no permission";
+	const needsNoPermission = "it needs no permission";
 	return {
 		catalog: {
 			register: [
@@ -46,7 +46,7 @@ export function methodSamples(ids: SampleIds): Samples {
 				write,
 			],
 			deregister: [{ node: "n1", serviceId: "web" }, write],
-			datacenters: needsNothing,
+			datacenters: needsNoPermission,
 			nodes: [read],
 			services: [read],
 			service: ["web", read],
@@ -73,7 +73,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			history: ["a/1", read],
 			keepHistory: [[{ prefix: "a/", revisionsMax: 3 }], write],
 		},
-		status: { leader: needsNothing, peers: needsNothing },
+		status: { leader: needsNoPermission, peers: needsNoPermission },
 		session: {
 			create: [
 				{ name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "", nodeChecks: [], serviceChecks: [] },
@@ -85,7 +85,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			list: [read],
 			node: ["n1", read],
 			locks: [read],
-			nodeChecksOf: needsNothing,
+			nodeChecksOf: needsNoPermission,
 		},
 		txn: {
 			run: [
@@ -111,13 +111,13 @@ export function methodSamples(ids: SampleIds): Samples {
 			update: [{ node: "n1", segment: "", coordinate }, write],
 			nodes: [read],
 			node: ["n1", read],
-			datacenters: needsNothing,
-			sortNear: needsNothing,
+			datacenters: needsNoPermission,
+			sortNear: needsNoPermission,
 		},
 		event: {
 			fire: [{ name: "deploy", payload: bytes(""), nodeFilter: "", serviceFilter: "", tagFilter: "" }, write],
 			list: [{}, { token: "t", index: 0n, maxWaitMs: 0 }],
-			receive: needsNothing,
+			receive: needsNoPermission,
 		},
 		operator: {
 			keyring: [{ operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false }, write],
@@ -144,7 +144,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			tokens: [write],
 			deleteToken: ["01abcdef", write],
 			agents: [write],
-			admit: needsNothing,
+			admit: needsNoPermission,
 			authority: [write],
 			rotateAuthority: [false, write],
 			follow: [{ nodeId: "id-1", node: "n1", trusts: [], signerId: "", publicKey: "" }, read],
@@ -172,7 +172,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			traces: [{ service: "web", limit: 10 }, read],
 		},
 		authority: {
-			roots: needsNothing,
+			roots: needsNoPermission,
 			signService: [{ service: "web", publicKey: "no key" }, write],
 			signAgent: [{ node: "n1", publicKey: "no key", dnsNames: [], ipAddresses: [] }, write],
 		},

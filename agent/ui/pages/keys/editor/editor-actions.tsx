@@ -32,7 +32,7 @@ import { refreshTree } from "../tree.tsx";
 const keysWithoutTypingMax = 100;
 /** Maximum number of names that a dialog lists. */
 const listedNamesMax = 5;
-const readMaxMs = 10_000;
+const timeoutMs = 10_000;
 /**
  * Maximum size of a file that the user can upload or import. It only protects the browser, because the agent's default
  * limits are lower.
@@ -68,13 +68,13 @@ export async function reportWrite(text: string, { key, bytes, index }: NewValue)
 
 	// Read the key back to learn the index of the write, which is needed to undo it. If the read fails, the write is
 	// still reported, but cannot be undone.
-	const value = await readKey(key, AbortSignal.timeout(readMaxMs)).then(
+	const value = await readKey(key, AbortSignal.timeout(timeoutMs)).then(
 		(read) => read.value,
 		() => null,
 	);
 
-	const isOurs = value !== null && value.index !== index && displayText(value.bytes) === displayText(bytes);
-	notify(text, isOurs ? () => undo(value.index) : undefined);
+	const isOurWrite = value !== null && value.index !== index && displayText(value.bytes) === displayText(bytes);
+	notify(text, isOurWrite ? () => undo(value.index) : undefined);
 }
 
 async function undo(index: number): Promise<void> {
@@ -86,12 +86,12 @@ async function undo(index: number): Promise<void> {
 function reportChanges({ Index: index, New: created, Changed: changed, Deleted: deleted }: KvChanges): void {
 	refreshTree();
 
-	const done = [
+	const outcomes = [
 		["created", created],
 		["overwritten", changed],
 		["deleted", deleted],
 	] as const;
-	const texts = done.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countKeys(names)} ${verb}`);
+	const texts = outcomes.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countKeys(names)} ${verb}`);
 
 	// The index is 0 if nothing was written.
 	const canUndo = index !== 0 && deleted.length <= writtenKeysMax;
@@ -103,8 +103,8 @@ function countKeys({ length: count }: readonly string[]): string {
 }
 
 /** Writes a value. Throws if the key has changed since the page read it. */
-async function replace(value: NewValue, reason: string): Promise<void> {
-	if (!(await writeKey(value, reason))) throw conflictError();
+async function writeIfUnchanged(value: NewValue, note: string): Promise<void> {
+	if (!(await writeKey(value, note))) throw conflictError();
 }
 
 function conflictError(): Error {
@@ -241,7 +241,7 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 }
 
 /** Shows the difference from an earlier revision, and writes that revision's value once the user confirms. */
-export function askToRestore(revision: Revision, current: KeyValue | null, restored: () => void): void {
+export function askToRestore(revision: Revision, current: KeyValue | null, onRestored: () => void): void {
 	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
 
@@ -255,9 +255,9 @@ export function askToRestore(revision: Revision, current: KeyValue | null, resto
 		),
 		verb: "Restore",
 		field: noteField,
-		run: async (reason) => {
-			await replace(value, reason);
-			restored();
+		run: async (note) => {
+			await writeIfUnchanged(value, note);
+			onRestored();
 			await reportWrite(`${key} was restored.`, value);
 		},
 	});
@@ -265,24 +265,24 @@ export function askToRestore(revision: Revision, current: KeyValue | null, resto
 
 /** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
 export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
-	const [last, before] = await readHistory(key, AbortSignal.timeout(readMaxMs));
+	const [last, previous] = await readHistory(key, AbortSignal.timeout(timeoutMs));
 	// The history may have been trimmed. A single revision is enough only if it is the one that created the key.
-	if (last === undefined || (before === undefined && createdAt !== last.Index))
+	if (last === undefined || (previous === undefined && createdAt !== last.Index))
 		throw new Error("The previous value is not stored.");
 
-	const wasMissing = before === undefined || before.Deleted;
-	const reason = "Undo of the last change";
+	const wasMissing = previous === undefined || previous.Deleted;
+	const note = "Undo of the last change";
 	confirmAction({
 		title: `Undo the last change to ${key}`,
 		effect: wasMissing ? (
 			<p>Deletes the key, because it did not exist before.</p>
 		) : (
-			<Diff before={displayText(bytes)} after={displayText(before.bytes)} />
+			<Diff before={displayText(bytes)} after={displayText(previous.bytes)} />
 		),
 		verb: "Undo",
 		run: async () => {
-			if (!wasMissing) await replace({ key, bytes: before.bytes, flags: before.flags, index }, reason);
-			else if (!(await deleteKey({ key, index }, reason))) throw conflictError();
+			if (!wasMissing) await writeIfUnchanged({ key, bytes: previous.bytes, flags: previous.flags, index }, note);
+			else if (!(await deleteKey({ key, index }, note))) throw conflictError();
 			refreshTree();
 			notify(`The last change to ${key} was undone.`);
 		},
@@ -312,8 +312,8 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 		),
 		verb: "Save",
 		field: noteField,
-		run: async (reason) => {
-			await replace(value, reason);
+		run: async (note) => {
+			await writeIfUnchanged(value, note);
 			await reportWrite(`${key} was saved.`, value);
 		},
 	});
@@ -327,7 +327,7 @@ export async function askForImport(folder: string): Promise<void> {
 	confirmAction({
 		title: `Import ${file.name}`,
 		effect: <p>You can review the changes before anything is written.</p>,
-		field: { label: "Key prefix", initial: hasFolder(exported, folder) ? "" : folder },
+		field: { label: "Key prefix", initial: allKeysStartWith(exported, folder) ? "" : folder },
 		verb: "Continue",
 		run: async (prefix) => {
 			const preview = await importKeys(prefix, exported, { dry: true, overwrite: true });
@@ -339,7 +339,7 @@ export async function askForImport(folder: string): Promise<void> {
 }
 
 /** Returns whether all keys in an exported file already start with the folder, in which case they need no prefix. */
-function hasFolder(exported: string, folder: string): boolean {
+function allKeysStartWith(exported: string, folder: string): boolean {
 	const names = [...exported.matchAll(/"[Kk]ey":\s*("(?:[^"\\]|\\.)*")/g)].map(
 		([, name = '""']) => JSON.parse(name) as string,
 	);
@@ -380,5 +380,5 @@ function download(name: string, content: BlobPart): void {
 	link.href = URL.createObjectURL(new Blob([content]));
 	link.download = name;
 	link.click();
-	setTimeout(() => URL.revokeObjectURL(link.href), readMaxMs);
+	setTimeout(() => URL.revokeObjectURL(link.href), timeoutMs);
 }

@@ -54,9 +54,9 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	const searchField = useRef<HTMLInputElement>(null);
 
 	const { base, text } = draft.value;
-	const hasConflict = !isSame(base, current);
+	const hasConflict = !isSameValue(base, current);
 
-	const change = (next: Partial<Draft>) => {
+	const updateDraft = (next: Partial<Draft>) => {
 		draft.value = { ...draft.peek(), ...next };
 		if (draft.value.text === decodeValue(draft.value.base)) drafts.delete(url);
 		else drafts.set(url, draft.value);
@@ -77,7 +77,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 
 	useEffect(() => {
 		// Locking a key changes its index but not its value. Adopt the new index, or the check-and-set write would fail.
-		if (!hasConflict && base?.index !== current?.index) change({ base: current });
+		if (!hasConflict && base?.index !== current?.index) updateDraft({ base: current });
 	}, [current]);
 
 	useEffect(() => {
@@ -89,7 +89,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 			language: language.peek(),
 			save,
 			search: () => searchField.current?.focus(),
-			changed: (next) => change({ text: next }),
+			changed: (next) => updateDraft({ text: next }),
 		});
 
 		editor.current = opened;
@@ -99,7 +99,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 
 	// Resolves a conflict by making the stored value the draft's new base, and putting `next` in the editor.
 	const rebase = (next: string, advice: string, original?: string) => {
-		change({ base: current, flags: current?.flags ?? draft.peek().flags });
+		updateDraft({ base: current, flags: current?.flags ?? draft.peek().flags });
 		hint.value = advice;
 		editor.current?.replace(next, original);
 		editor.current?.focus();
@@ -184,7 +184,7 @@ function decodeValue(value: KeyValue | null): string {
  * Returns whether two versions of a key have the same value and flags. Different indexes are not enough to tell,
  * because locking a key changes its index but not its value.
  */
-function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
+function isSameValue(a: KeyValue | null, b: KeyValue | null): boolean {
 	return (
 		a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decodeValue(a) === decodeValue(b))
 	);

@@ -1,4 +1,4 @@
-const indent = "  ";
+const indentUnit = "  ";
 /** Matches one JSON token: a string, a bracket, a separator, or a number or literal such as `true`. */
 const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 
@@ -11,7 +11,7 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 	let level = 0;
 	let result = "";
 	const newLine = () => {
-		result += lineBreak + indent.repeat(level);
+		result += lineBreak + indentUnit.repeat(level);
 	};
 
 	for (const [at, token] of tokens.entries()) {
@@ -23,8 +23,8 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 			level += 1;
 			newLine();
 		} else if (token === "}" || token === "]") {
-			const before = tokens[at - 1];
-			if (before !== "{" && before !== "[") {
+			const previous = tokens[at - 1];
+			if (previous !== "{" && previous !== "[") {
 				level -= 1;
 				newLine();
 			}

@@ -25,8 +25,8 @@ export function merge(base: string, mine: string, theirs: string): string | unde
 	for (const change of changes) {
 		const { from, to, text } = change;
 		// If both people made the same change, apply it only once.
-		const isSame = last !== undefined && last.from === from && last.to === to && last.text === text;
-		if (isSame) continue;
+		const isDuplicate = last !== undefined && last.from === from && last.to === to && last.text === text;
+		if (isDuplicate) continue;
 		if (last !== undefined && from <= last.to) return undefined;
 
 		merged.push(...pieces.slice(position, from), text);

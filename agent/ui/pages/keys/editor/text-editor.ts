@@ -100,14 +100,14 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 
 			// The search ignores case by comparing lowercase texts. A few letters get longer in lowercase, which would shift
 			// all later positions, so a text with such letters is searched case-sensitively instead.
-			const [all, wanted] = lower.length === text.length ? [lower, words.toLowerCase()] : [text, words];
+			const [haystack, needle] = lower.length === text.length ? [lower, words.toLowerCase()] : [text, words];
 
-			const found = all.indexOf(wanted, view.state.selection.main.to);
+			const found = haystack.indexOf(needle, view.state.selection.main.to);
 			// After the last occurrence, wrap around to the top.
-			const from = found < 0 ? all.indexOf(wanted) : found;
-			if (wanted === "" || from < 0) return false;
+			const from = found < 0 ? haystack.indexOf(needle) : found;
+			if (needle === "" || from < 0) return false;
 
-			view.dispatch({ selection: { anchor: from, head: from + wanted.length }, scrollIntoView: true });
+			view.dispatch({ selection: { anchor: from, head: from + needle.length }, scrollIntoView: true });
 			return true;
 		},
 		setLanguage: (next) => view.dispatch({ effects: highlighting.reconfigure(highlightExtension(next)) }),
@@ -126,12 +126,12 @@ function markSelection(view: EditorView): DecorationSet {
 	return Decoration.set(Decoration.mark({ class: "found" }).range(from, to));
 }
 
-function keyBinding(key: string, act: () => void): KeyBinding {
+function keyBinding(key: string, action: () => void): KeyBinding {
 	return {
 		key,
 		preventDefault: true,
 		run: () => {
-			act();
+			action();
 			return true;
 		},
 	};

@@ -7,21 +7,21 @@ export interface Token {
 	readonly from: number;
 	readonly to: number;
 	/**
-	 * The name of the regular expression group that matched: `key`, `string`, `number`, `word` or `comment`. It is also a
+	 * The name of the regular expression group that matched: `key`, `string`, `number`, `wordPattern` or `comment`. It is also a
 	 * CSS class.
 	 */
 	readonly kind: string;
 }
 
 /** Matches a quoted string, even if its closing quote is missing. */
-const text = /(?<string>"(?:[^"\\]|\\.)*"?|'[^']*'?)/;
+const stringPattern = /(?<string>"(?:[^"\\]|\\.)*"?|'[^']*'?)/;
 /**
  * Matches a number or a literal such as `true`. It also consumes any other word, so that no part of that word is
  * highlighted.
  */
-const word = /(?<number>-?\b\d[\w.+-]*)|(?<word>\b(?:true|false|null|yes|no|on|off)\b)|[\w.-]+/;
+const wordPattern = /(?<number>-?\b\d[\w.+-]*)|(?<word>\b(?:true|false|null|yes|no|on|off)\b)|[\w.-]+/;
 
-function pattern(...parts: readonly RegExp[]): RegExp {
+function combinePatterns(...parts: readonly RegExp[]): RegExp {
 	return new RegExp(parts.map(({ source }) => source).join("|"), "g");
 }
 
@@ -30,11 +30,11 @@ function pattern(...parts: readonly RegExp[]): RegExp {
  * recognized only on their first line.
  */
 const patterns: Readonly<Record<Language, RegExp | undefined>> = {
-	json: pattern(/(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))/, text, word),
-	yaml: pattern(/(?<comment>(?<=^|\s)#.*)/, /(?<key>(?:[\w./-]+|"[^"]*"|'[^']*')(?=\s*:(?:\s|$)))/, text, word),
-	hcl: pattern(/(?<comment>(?:#|\/\/).*|\/\*.*?(?:\*\/|$))/, /(?<key>[\w-]+(?=\s*(?:=|\{|"[^"]*"\s*\{)))/, text, word),
-	toml: pattern(/(?<comment>#.*)/, /(?<key>^\s*\[.*?\]+|[\w."-]+(?=\s*=))/, text, word),
-	properties: pattern(/(?<comment>^\s*[#!;].*)/, /(?<key>^\s*(?:\\.|[^\s=:\\])+)/, word),
+	json: combinePatterns(/(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))/, stringPattern, wordPattern),
+	yaml: combinePatterns(/(?<comment>(?<=^|\s)#.*)/, /(?<key>(?:[\w./-]+|"[^"]*"|'[^']*')(?=\s*:(?:\s|$)))/, stringPattern, wordPattern),
+	hcl: combinePatterns(/(?<comment>(?:#|\/\/).*|\/\*.*?(?:\*\/|$))/, /(?<key>[\w-]+(?=\s*(?:=|\{|"[^"]*"\s*\{)))/, stringPattern, wordPattern),
+	toml: combinePatterns(/(?<comment>#.*)/, /(?<key>^\s*\[.*?\]+|[\w."-]+(?=\s*=))/, stringPattern, wordPattern),
+	properties: combinePatterns(/(?<comment>^\s*[#!;].*)/, /(?<key>^\s*(?:\\.|[^\s=:\\])+)/, wordPattern),
 	text: undefined,
 };
 
@@ -49,7 +49,7 @@ export function tokenize(line: string, language: Language): readonly Token[] {
 	return tokens;
 }
 
-const extensions: Readonly<Record<string, Language>> = {
+const languageByExtension: Readonly<Record<string, Language>> = {
 	json: "json",
 	yaml: "yaml",
 	yml: "yaml",
@@ -66,8 +66,8 @@ const extensions: Readonly<Record<string, Language>> = {
 
 /** Guesses the language of a value from the extension of its key, or else from its content. */
 export function detectLanguage(key: string, value: string): Language {
-	const byName = extensions[/\.(\w+)$/.exec(key)?.[1]?.toLowerCase() ?? ""];
-	if (byName !== undefined) return byName;
+	const fromExtension = languageByExtension[/\.(\w+)$/.exec(key)?.[1]?.toLowerCase() ?? ""];
+	if (fromExtension !== undefined) return fromExtension;
 	if (/^\s*[{[]/.test(value)) return "json";
 	if (/^(?:---|[\w.-]+:(?:\s|$))/m.test(value)) return "yaml";
 	return "text";
