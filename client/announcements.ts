@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
-import { untilNextTickMs } from "../lib/env/beat.ts";
+import { untilNextTickMs } from "../lib/env/aligned-timers.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";

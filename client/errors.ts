@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
-import { aclDenialAdvice } from "./refusal-advice.ts";
+import { aclDenialAdvice } from "./denial-advice.ts";
 
 /** The agent responded with an error status. The error code is `HTTP_STATUS`. */
 export class HttpStatusError extends DiscoError {

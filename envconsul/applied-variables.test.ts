@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { AppliedVariables } from "./applied-variables.ts";
-import type { DesiredVariables } from "./wanted.ts";
+import type { DesiredVariables } from "./desired-variables.ts";
 
 function wanted(values: Readonly<Record<string, string>>): DesiredVariables {
 	const child = new Map(Object.entries(values));

@@ -1,5 +1,5 @@
 import { describeChangedVariables, sameVariables } from "./environment.ts";
-import type { DesiredVariables } from "./wanted.ts";
+import type { DesiredVariables } from "./desired-variables.ts";
 
 /**
  * Tracks the variables that were last applied to the running command (or to the file, if there is no command), and

@@ -11,7 +11,7 @@ import type { Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
 import { checkVariables } from "./start-check.ts";
-import type { DesiredVariables } from "./wanted.ts";
+import type { DesiredVariables } from "./desired-variables.ts";
 
 interface Dependencies {
 	/** disco-env's own PATH, which is used to look up the command. */

@@ -5,7 +5,7 @@ import type { Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
-import { isCached, type DesiredVariables } from "./wanted.ts";
+import { isCached, type DesiredVariables } from "./desired-variables.ts";
 
 /** A file that has been written, but whose `-on-change` command has not succeeded yet. */
 interface PendingWrite {

@@ -11,8 +11,8 @@ import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, buildConfig, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
-import { findIneffectiveSettings } from "./mistakes.ts";
-import { readInheritedVariables } from "./own-variables.ts";
+import { findIneffectiveSettings } from "./ineffective-settings.ts";
+import { readInheritedVariables } from "./inherited-variables.ts";
 import { type Runner, startRunner } from "./runner.ts";
 import { forwardedSignals } from "./signal-name.ts";
 

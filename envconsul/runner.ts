@@ -12,10 +12,10 @@ import { exitCode, exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
-import { RejectionTracker } from "./refusal.ts";
+import { RejectionTracker } from "./rejection-tracker.ts";
 import { createRestartCoordinator, type RestartCoordinator, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
-import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./wanted.ts";
+import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./desired-variables.ts";
 
 export interface RunnerOptions {
 	/** The environment that disco-env was started with. */

@@ -3,7 +3,7 @@ import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { createDenialTracker } from "../lib/tools/refusals.ts";
+import { createDenialTracker } from "../lib/tools/denial-tracker.ts";
 import type { Config } from "./config.ts";
 import type { Pair, SourceResponse } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { errorCode } from "../../lib/errors.ts";
-import { processStartQueue } from "../../lib/process/turns.ts";
+import { processStartQueue } from "../../lib/process/start-queue.ts";
 import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
 
 /**

@@ -2,7 +2,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ClientResponder } from "./guard.ts";
-import { TcpThrottle } from "./tcp-turns.ts";
+import { TcpThrottle } from "./tcp-throttle.ts";
 
 /** Maximum number of open connections. Additional ones are closed immediately. */
 const connectionsMax = 1024;

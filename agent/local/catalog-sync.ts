@@ -6,7 +6,7 @@ import { type CatalogWriterOptions, createCatalogWriter, type PresentUnit } from
 import { createOutputDelays } from "./output-delays.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createUnitWrites, isRetryable, retryPauseMs } from "./unit-writes.ts";
-import { nodeUnit } from "./wanted-unit.ts";
+import { nodeUnit } from "./desired-unit.ts";
 
 export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "isOutputDelayed"> {
 	readonly clock: Clock;

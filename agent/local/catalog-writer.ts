@@ -4,7 +4,7 @@ import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { type CatalogUnit, diffUnit, isInSync, sameMap, type UnitChanges } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createRegistrationTokens } from "./registration-tokens.ts";
-import { nodeUnit, type OwnRegistrations, buildDesiredUnit } from "./wanted-unit.ts";
+import { nodeUnit, type OwnRegistrations, buildDesiredUnit } from "./desired-unit.ts";
 
 /** The fields of this node's record in the catalog. */
 export interface NodeIdentity {

@@ -14,4 +14,4 @@ export type {
 export type { ForeignRecords, LocalStore } from "./local-store.ts";
 export { createDiskStore, memoryStore } from "./local-store.ts";
 export type { MemberPool, ReachabilityReport, WanPool } from "./member-pool.ts";
-export { preloadRegistrations } from "./read-ahead.ts";
+export { preloadRegistrations } from "./preload-registrations.ts";

@@ -6,7 +6,7 @@ import { checkContent, serviceContent } from "../state/testing/records.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
 import { createRegistrationTable } from "./registration-table.ts";
-import { nodeUnit } from "./wanted-unit.ts";
+import { nodeUnit } from "./desired-unit.ts";
 
 const identity = { id: "", node: "n1", address: "10.0.0.1", datacenter: "dc1", taggedAddresses: {}, meta: {} };
 

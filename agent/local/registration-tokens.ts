@@ -2,7 +2,7 @@ import type { CheckContent } from "../endpoints/index.ts";
 import type { Source } from "../registration/index.ts";
 import type { AgentTokens } from "./agent-tokens.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { nodeUnit } from "./wanted-unit.ts";
+import { nodeUnit } from "./desired-unit.ts";
 
 /** Chooses the ACL tokens with which this agent writes to the catalog. */
 export interface RegistrationTokens {

@@ -3,7 +3,7 @@ import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { CatalogWriter, PresentUnit } from "./catalog-writer.ts";
-import { nodeUnit } from "./wanted-unit.ts";
+import { nodeUnit } from "./desired-unit.ts";
 
 /**
  * Writes each unit (a service with its checks) to the catalog when it changes, and retries failed writes. Tracks what

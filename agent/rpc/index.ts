@@ -3,7 +3,7 @@
  * serves.
  */
 
-export { requestFirstCertificate } from "./forward/ask-for-certificate.ts";
+export { requestFirstCertificate } from "./forward/request-certificate.ts";
 export { createForwardingEndpoints, type ForwardingEndpoints } from "./forward/create-forwarding-endpoints.ts";
 export { createDatacenterEndpoints, type DatacenterEndpoints } from "./forward/datacenter-endpoints.ts";
 export type { WanServer } from "./forward/datacenter-router.ts";

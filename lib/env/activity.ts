@@ -1,4 +1,4 @@
-import { untilNextTickMs } from "./beat.ts";
+import { untilNextTickMs } from "./aligned-timers.ts";
 import type { Clock } from "./clock.ts";
 import { pause } from "./pause.ts";
 

@@ -6,7 +6,7 @@
  * exactly.
  */
 export { Activity } from "./activity.ts";
-export { afterAbout, untilNextTickMs } from "./beat.ts";
+export { afterAbout, untilNextTickMs } from "./aligned-timers.ts";
 export type { Clock, Timer } from "./clock.ts";
 export type { AppendFile, Disk } from "./disk.ts";
 export type { Address, Connection, DatagramSocket, Listener, Network, StreamOptions } from "./network.ts";

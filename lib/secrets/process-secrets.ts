@@ -2,7 +2,7 @@ import type { Clock, Random } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Variables } from "./connection.ts";
-import type { SecretListener } from "./kept-secret.ts";
+import type { SecretListener } from "./managed-secret.ts";
 import { Redactor } from "./redactor.ts";
 import type { SecretRequest } from "./request.ts";
 import type { VaultConfig } from "./settings.ts";

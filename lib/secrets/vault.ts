@@ -5,7 +5,7 @@ import { type Api, hasStatus, createVaultApi } from "./api.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { FailureLog } from "./failure-log.ts";
 import { type Fetched, certificateResult } from "./fetch.ts";
-import { ManagedSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";
+import { ManagedSecret, type SecretDependencies, type SecretListener } from "./managed-secret.ts";
 import { isGoneError } from "./lease.ts";
 import { Mounts } from "./mounts.ts";
 import type { Redactor } from "./redactor.ts";

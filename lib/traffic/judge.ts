@@ -1,5 +1,5 @@
 import type { TrafficCounts } from "../api/index.ts";
-import { approximatePValue, type Proportion } from "./chance.ts";
+import { approximatePValue, type Proportion } from "./p-value.ts";
 import {
 	addCounts,
 	failedRequests,

@@ -7,10 +7,10 @@ import { nodeClock, nodeRandom, notifySystemdReady } from "../../lib/node/index.
 import { childEnvironment, type EnvironmentFilter, passAllVariables } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
-import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
+import type { SecretListener } from "../../lib/secrets/managed-secret.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
-import { createDenialTracker } from "../../lib/tools/refusals.ts";
+import { createDenialTracker } from "../../lib/tools/denial-tracker.ts";
 import type { BalancerDependencies } from "../balancer/dependencies.ts";
 import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig, TemplateConfig } from "../config/index.ts";

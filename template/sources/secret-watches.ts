@@ -1,5 +1,5 @@
 import type { DiscoError } from "../../lib/errors.ts";
-import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
+import type { SecretListener } from "../../lib/secrets/managed-secret.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { CertificateFile, SecretRequest } from "../../lib/secrets/request.ts";
 import type { Dependency } from "../dependencies/index.ts";

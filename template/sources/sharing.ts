@@ -6,7 +6,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import { type Clock, pause, type Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { createDenialTracker } from "../../lib/tools/refusals.ts";
+import { createDenialTracker } from "../../lib/tools/denial-tracker.ts";
 import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 
 /** The data that a template was rendered from, by dependency ID. */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { findChallengeTarget } from "../../template/balancer/certificates/acme/zone-place.ts";
+import { findChallengeTarget } from "../../template/balancer/certificates/acme/zone-target.ts";
 import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { sendOverTcp } from "../../template/balancer/dns/transport.ts";
 import { freePort } from "../agent/support.ts";

@@ -20,9 +20,9 @@ import type { Exchange } from "../wire/exchange.ts";
 import { parseLargeBody, smallBodyBytesMax } from "../wire/large-body.ts";
 import type { RecentResponses } from "../wire/recent-responses.ts";
 import { acceptsEncoding, send } from "../wire/send.ts";
-import type { ResponseThrottle } from "../wire/turns.ts";
+import type { ResponseThrottle } from "../wire/response-throttle.ts";
 import { startAudit } from "./audit.ts";
-import type { CrossSiteGuard } from "./foreign-pages.ts";
+import type { CrossSiteGuard } from "./cross-site-guard.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { logFinished, requestId } from "./request-log.ts";
 

@@ -15,9 +15,9 @@ import { createRoutes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
 import { createRecentResponses } from "../wire/recent-responses.ts";
 import { sendWithoutCommonHeaders } from "../wire/send.ts";
-import { createResponseThrottle } from "../wire/turns.ts";
+import { createResponseThrottle } from "../wire/response-throttle.ts";
 import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";
-import { createCrossSiteGuard } from "./foreign-pages.ts";
+import { createCrossSiteGuard } from "./cross-site-guard.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { createPathTable, type PathTable } from "./path-table.ts";
 

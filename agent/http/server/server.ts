@@ -21,7 +21,7 @@ import { attachQuickConnections } from "./quick-server.ts";
 import { rejectMalformed } from "./reject-malformed.ts";
 import { createSecureServer, replaceTls } from "./secure-server.ts";
 import { resolveTimeLimits } from "./time-limits.ts";
-import { NodeRequestQueue } from "./wait-for-turn.ts";
+import { NodeRequestQueue } from "./node-request-queue.ts";
 
 /** Maximum size of the request line and headers together, in bytes. The request line contains the KV key. */
 const headerBytesMaxDefault = 128 * 1024;

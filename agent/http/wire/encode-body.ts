@@ -5,7 +5,7 @@ import { encodeJson, joinJsonElements } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
-import { EncodingScheduler } from "./encoding-turns.ts";
+import { EncodingScheduler } from "./encoding-scheduler.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
 
 /** Time after which encoding yields to other tasks. */

@@ -9,7 +9,7 @@ import { deltaJson, type Elements, keyedElements, noElements, snapshotJson } fro
 import { contentPieces, type EncodedResponses, encodePieces } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, formatEvent } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
-import type { ResponseThrottle } from "./turns.ts";
+import type { ResponseThrottle } from "./response-throttle.ts";
 
 /**
  * Maximum duration of one blocking query. If nothing has changed by then, an SSE comment is sent, which reveals dead

@@ -16,7 +16,7 @@ export {
 	caHash,
 	clockHint,
 	createAgentKey,
-} from "./ask-to-join.ts";
+} from "./join-request.ts";
 export { type FirstServer, createFirstIdentity, type ExistingCa, signerFromExistingCa } from "./first-identity.ts";
 export { followIncarnations, type IncarnationChoice, type IncarnationFollower } from "./follow-incarnations.ts";
 export {

@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, randomUUID } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
-import { createAgentKey } from "./ask-to-join.ts";
+import { createAgentKey } from "./join-request.ts";
 
 /** An agent that has not been admitted yet. */
 export interface NewAgent {

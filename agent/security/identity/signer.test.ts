@@ -2,7 +2,7 @@ import { createPublicKey, X509Certificate } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { connect, createServer } from "node:tls";
 import { expect, it } from "vitest";
-import { createAgentKey } from "./ask-to-join.ts";
+import { createAgentKey } from "./join-request.ts";
 import type { Identity } from "./identity.ts";
 import { sealFor, unsealWithPrivateKey } from "./seal.ts";
 import {

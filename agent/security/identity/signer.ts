@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Ca, createCa, createCertificate, signCa, signCertificate } from "../../../lib/x509/index.ts";
-import { caHash } from "./ask-to-join.ts";
+import { caHash } from "./join-request.ts";
 import type { CaKey, Identity } from "./identity.ts";
 import { createSealKey, seal, sealFor, unseal, unsealWithPrivateKey } from "./seal.ts";
 

@@ -14,7 +14,7 @@ export {
 } from "./builtin.ts";
 export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
-export { explainNeeds, isNamedPermission, type NamedNeed, formatPermission, permissionNames } from "./explained.ts";
+export { explainNeeds, isNamedPermission, type NamedNeed, formatPermission, permissionNames } from "./explain-needs.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
 export { createPermissionsObserver } from "./observed-permissions.ts";
 export { parsePolicy, parsePolicyInSteps } from "./parse-policy.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Permission } from "./authorizer.ts";
-import { permissionNames } from "./explained.ts";
+import { permissionNames } from "./explain-needs.ts";
 import { createPermissionsObserver } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { compilePermissions } from "./permissions.ts";

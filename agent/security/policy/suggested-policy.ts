@@ -1,5 +1,5 @@
 import type { Access, Resource } from "./authorizer.ts";
-import { permissionNames } from "./explained.ts";
+import { permissionNames } from "./explain-needs.ts";
 import { namedResources, type RuleContent } from "./rule.ts";
 import type { PermissionUse } from "./use-log.ts";
 

@@ -1,4 +1,4 @@
-import { formatPermission } from "./explained.ts";
+import { formatPermission } from "./explain-needs.ts";
 import type { Need } from "./smallest-policy.ts";
 
 /** The permissions that a token has used although no rule grants them, because the default policy allowed them. */

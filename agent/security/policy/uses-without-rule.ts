@@ -1,4 +1,4 @@
-import { permissionNames } from "./explained.ts";
+import { permissionNames } from "./explain-needs.ts";
 import type { Permissions } from "./permissions.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import type { PermissionUse } from "./use-log.ts";

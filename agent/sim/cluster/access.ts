@@ -1,7 +1,7 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { AclTokenInput, Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { responseFilters } from "../../http/response-filters.ts";
-import type { AclSettings } from "../../security/authorization/acl/family.ts";
+import type { AclSettings } from "../../security/authorization/acl/context.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";

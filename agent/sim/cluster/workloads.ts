@@ -3,7 +3,7 @@ import type { Leadership, Endpoints as ServerEndpoints } from "../../endpoints/i
 import type { CommandResult, StateQuota } from "../../fsm/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
-import type { AclSettings } from "../../security/authorization/acl/family.ts";
+import type { AclSettings } from "../../security/authorization/acl/context.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { ClientWorld, Endpoints, TargetServer } from "./clients.ts";
 import type { World } from "./world.ts";

@@ -14,7 +14,7 @@ import type { Watches } from "../watches.ts";
 import type { KvHistory } from "./history.ts";
 import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
 import { KvViews, type PrefixIndexes } from "./views.ts";
-import { deletionRevision } from "./waiting-revisions.ts";
+import { deletionRevision } from "./pending-revisions.ts";
 
 /** The part of the session table that the KV table needs. */
 export interface SessionLookup {

@@ -1,7 +1,7 @@
 import type { NodeRecord } from "../../../lib/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { parseKeyValues } from "../../input/node-meta.ts";
+import { parseKeyValues } from "../../input/key-values.ts";
 import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 

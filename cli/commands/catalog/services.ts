@@ -1,7 +1,7 @@
 import type { Client, ReadOptions } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { parseKeyValues } from "../../input/node-meta.ts";
+import { parseKeyValues } from "../../input/key-values.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 

@@ -4,7 +4,7 @@ import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import type { Session } from "./session.ts";
 import { readBaseline } from "./steps/baseline.ts";
-import { rejectUnsafePlan, requireStandby } from "./steps/refusals.ts";
+import { rejectUnsafePlan, requireStandby } from "./steps/safety-checks.ts";
 import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import type { Plan } from "./steps/sequence.ts";

@@ -1,7 +1,7 @@
 import { unescape as percentDecode } from "node:querystring";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import type { Project, Variables } from "./plan/project.ts";
-import { SafeValues } from "./redactor-plain.ts";
+import { SafeValues } from "./safe-values.ts";
 
 /** Shorter values, such as `1` or `true`, are not hidden, because they also occur in unrelated text. */
 const lengthMin = 8;

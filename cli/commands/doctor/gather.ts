@@ -18,11 +18,11 @@ import { describeFileError } from "../../output/file-reason.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
 import { measureClockSkew, readServerClocks } from "./clocks.ts";
-import { isPortOpen } from "./is-open.ts";
+import { isPortOpen } from "./is-port-open.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
 import { queryDns } from "./query-dns.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
-import { findPortConflict } from "./taken-port.ts";
+import { findPortConflict } from "./port-conflict.ts";
 
 export interface GatherOptions {
 	readonly nowMs: () => number;

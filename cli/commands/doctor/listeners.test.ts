@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { hasListener } from "./listeners.ts";
-import { findPortConflict } from "./taken-port.ts";
+import { findPortConflict } from "./port-conflict.ts";
 
 it.each(["tcp", "udp"] as const)("finds a %s port only at the address that has it", async (protocol) => {
 	const host = "127.0.0.1";

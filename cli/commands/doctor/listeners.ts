@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { SocketAddress } from "node:net";
 import { endianness } from "node:os";
-import { isPortOpen } from "./is-open.ts";
+import { isPortOpen } from "./is-port-open.ts";
 
 /** The value of the state column for a listening TCP socket in `/proc/net/tcp`. */
 const listenState = "0A";

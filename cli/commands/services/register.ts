@@ -5,7 +5,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { existingFiles } from "../../input/late-options.ts";
-import { parseKeyValues } from "../../input/node-meta.ts";
+import { parseKeyValues } from "../../input/key-values.ts";
 import { buildCheck, checkFlags } from "./check-flags.ts";
 import { applyFileChecks } from "./file-checks.ts";
 import { type FileService, readDefinitions, requireFiles, tokenOptions } from "./files.ts";

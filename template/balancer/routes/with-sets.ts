@@ -2,7 +2,7 @@ import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { allOptions, type RouteOptions } from "../options/list.ts";
 import { defaultSet, type OptionSet, parseSet } from "../options/sets.ts";
 import { type Claim, withWarning } from "./labels.ts";
-import { withForwardAuthOrder } from "./login-order.ts";
+import { withForwardAuthOrder } from "./forward-auth-order.ts";
 import { isPrivate } from "./private-names.ts";
 import { withAllMiddlewares } from "./traefik-middlewares.ts";
 

@@ -4,7 +4,7 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
 import type { AclTokenContent } from "../../../state/index.ts";
 import { globalManagement } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
-import type { AclContext } from "./family.ts";
+import type { AclContext } from "./context.ts";
 import { isReservedId, isUuid, reservedIdMessage } from "./ids.ts";
 import { resolveTokenLinks } from "./links.ts";
 import { requireWritten } from "./policies.ts";

@@ -1,7 +1,7 @@
 import type { AclExpandedToken } from "../../../endpoints/index.ts";
 import type { AclGrants, AclPolicyRecord, AclTables, AclTokenRecord } from "../../../state/index.ts";
 import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../policy/index.ts";
-import type { AclSettings } from "./family.ts";
+import type { AclSettings } from "./context.ts";
 import { resolveRoleLinks, resolveTokenLinks } from "./links.ts";
 
 /**

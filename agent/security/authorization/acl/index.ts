@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { AclEndpoints, AclReplicationStatus, Leadership, Server, ServerPool } from "../../../endpoints/index.ts";
 import { bootstrapEndpoint } from "./bootstrap.ts";
-import type { AclContext, AclSettings } from "./family.ts";
+import type { AclContext, AclSettings } from "./context.ts";
 import { runLeaderDuties } from "./leader-duties.ts";
 import { authMethodEndpoints, createValidatorCache } from "./login/auth-methods.ts";
 import { bindingRuleEndpoints } from "./login/binding-rules.ts";
@@ -15,7 +15,7 @@ import { roleEndpoints } from "./roles.ts";
 import { tokenEndpoints, createTokenWriter } from "./tokens.ts";
 import { tokenUseEndpoints } from "./uses.ts";
 
-export type { AclSettings, ResetFile } from "./family.ts";
+export type { AclSettings, ResetFile } from "./context.ts";
 export type { Claims, SelectorFilter } from "./login/claims.ts";
 
 const noReplication: AclReplicationStatus = {

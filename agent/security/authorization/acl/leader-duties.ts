@@ -4,7 +4,7 @@ import type { Leadership } from "../../../endpoints/index.ts";
 import type { AclChange } from "../../../state/index.ts";
 import { anonymousToken, globalManagement, globalReadOnly } from "../../policy/index.ts";
 import { buildManagementToken } from "./bootstrap.ts";
-import type { AclContext } from "./family.ts";
+import type { AclContext } from "./context.ts";
 
 /** Pause between sweeps for expired tokens, and before retrying a failed attempt. */
 const pauseMs = 1_000;

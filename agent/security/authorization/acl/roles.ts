@@ -3,7 +3,7 @@ import type { AclEndpoints, AclRoleInput } from "../../../endpoints/index.ts";
 import type { AclRoleRecord } from "../../../state/index.ts";
 import { isRoleName } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
-import type { AclContext } from "./family.ts";
+import type { AclContext } from "./context.ts";
 import { validateIdentities } from "./grants.ts";
 import { isUuid, requireValidAclId } from "./ids.ts";
 import { resolveRolePolicyIds, resolveRoleLinks } from "./links.ts";

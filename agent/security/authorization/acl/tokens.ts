@@ -6,7 +6,7 @@ import type { AclTokenContent, AclTokenRecord } from "../../../state/index.ts";
 import { anonymousToken } from "../../policy/index.ts";
 import { aclInvalid, aclNotFound } from "./errors.ts";
 import { expandToken } from "./expanded.ts";
-import type { AclContext } from "./family.ts";
+import type { AclContext } from "./context.ts";
 import { validateIdentities } from "./grants.ts";
 import { isReservedId, isUuid, requireValidAclId, reservedIdMessage } from "./ids.ts";
 import { resolveLinkedIds, resolveTokenLinks } from "./links.ts";

@@ -1,6 +1,6 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { PermissionsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
-import type { AclContext } from "./family.ts";
+import type { AclContext } from "./context.ts";
 
 /** Maximum number of cached policies, and of cached policy sets. */
 const cachedMax = 1_000;

@@ -1,7 +1,7 @@
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
-import { traefikContainerRouters } from "./own-routers.ts";
+import { traefikContainerRouters } from "./traefik-container-routers.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /** Matches a Traefik rule that accepts every host, such as HostRegexp(`.+`) in v3 or HostRegexp(`{host:.+}`) in v2. */

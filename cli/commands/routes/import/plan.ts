@@ -10,7 +10,7 @@ import { ciphersVariable } from "./ciphers.ts";
 import { type ContainerRouter, routersVariable } from "./container-routers.ts";
 import { surveyContainers } from "./containers.ts";
 import { entryPointOptions } from "./entry-points.ts";
-import { findUnregisteredAuthServices } from "./logins.ts";
+import { findUnregisteredAuthServices } from "./forward-auth.ts";
 import { collectMiddlewares, type Middleware, type Provider } from "./middlewares.ts";
 import { type ExternalService, translateFileRouters } from "./routers.ts";
 import type { TraefikSetup } from "./setup.ts";

@@ -20,7 +20,7 @@ import type { ContainerRouter } from "./container-routers.ts";
 import { hasOwnRouterAt } from "./container-targets.ts";
 import { readEntryPoints } from "./entry-points.ts";
 import type { Middleware } from "./middlewares.ts";
-import { traefikContainerRouters } from "./own-routers.ts";
+import { traefikContainerRouters } from "./traefik-container-routers.ts";
 import { usesV3RuleSyntax } from "./rule-syntax.ts";
 import { type FileService, translateFileService } from "./services.ts";
 import type { TraefikSetup } from "./setup.ts";

@@ -8,7 +8,7 @@ import { dayMs, hourMs } from "../order-limits.ts";
 import type { Secret } from "../secret.ts";
 import type { SharedRecords } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import type { ChallengeTarget } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-target.ts";
 
 interface Dependencies {
 	readonly records: SharedRecords;

@@ -8,10 +8,10 @@ import type { Secret } from "../secret.ts";
 import type { SharedRecords } from "../store.ts";
 import { challengeName, hasWildcard } from "../subjects.ts";
 import { AcmeError, type Challenge } from "./ca.ts";
-import type { ChallengeTarget } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-target.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
 import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";
-import { findChallengeTarget, type ZoneDependencies, zoneTarget } from "./zone-place.ts";
+import { findChallengeTarget, type ZoneDependencies, zoneTarget } from "./zone-target.ts";
 
 interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 	readonly provider: (DnsProvider & HostProvider) | undefined;

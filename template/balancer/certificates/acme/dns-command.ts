@@ -6,7 +6,7 @@ import type { Logger } from "../../../../lib/log/index.ts";
 import { runCommand } from "../../../../lib/process/run-command.ts";
 import { DnsError } from "../../dns/provider.ts";
 import { minuteMs } from "../order-limits.ts";
-import type { ChallengeTarget } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-target.ts";
 
 export interface DnsCommandOptions {
 	readonly command: string;

@@ -4,7 +4,7 @@ import { errorMessage } from "../../../../../lib/errors.ts";
 import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodContent, AclAuthMethodRecord } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclContext } from "../family.ts";
+import type { AclContext } from "../context.ts";
 import { requireWritten } from "../policies.ts";
 import { tokenLifetimeMsMax, tokenLifetimeMsMin } from "../tokens.ts";
 import { type JwtConfig, parseJwtConfig } from "./jwt-config.ts";

@@ -3,7 +3,7 @@ import { errorMessage } from "../../../../../lib/errors.ts";
 import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodRecord, AclBindingRuleContent } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclContext } from "../family.ts";
+import type { AclContext } from "../context.ts";
 import { isUuid, requireValidAclId } from "../ids.ts";
 import { requireWritten } from "../policies.ts";
 import type { Validator } from "./auth-methods.ts";

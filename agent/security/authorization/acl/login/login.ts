@@ -3,7 +3,7 @@ import { compareUtf8, encodeJson } from "../../../../../lib/json/index.ts";
 import type { AclEndpoints, AclReference } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodRecord, AclBindingRuleRecord, AclGrants } from "../../../../state/index.ts";
 import { aclInvalid, aclNotFound } from "../errors.ts";
-import type { AclContext } from "../family.ts";
+import type { AclContext } from "../context.ts";
 import type { TokenWriter } from "../tokens.ts";
 import type { Validator } from "./auth-methods.ts";
 import { type BindType, interpolateBindName, isValidBindName } from "./bind-name.ts";

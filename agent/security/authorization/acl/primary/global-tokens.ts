@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../../../../lib/collections/bounded-map.ts";
 import { sha256 } from "../../../../../lib/node/index.ts";
 import type { AclExpandedToken } from "../../../../endpoints/index.ts";
-import type { AclContext, PrimaryDatacenter } from "../family.ts";
+import type { AclContext, PrimaryDatacenter } from "../context.ts";
 
 /** How long to remember that the primary datacenter does not know a secret. */
 const unknownTtlMs = 2_000;

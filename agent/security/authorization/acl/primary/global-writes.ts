@@ -1,7 +1,7 @@
 import type { AclEndpoints, ReadOptions } from "../../../../endpoints/index.ts";
 import { anonymousToken } from "../../../policy/index.ts";
 import { aclInvalid } from "../errors.ts";
-import type { AclContext, PrimaryDatacenter } from "../family.ts";
+import type { AclContext, PrimaryDatacenter } from "../context.ts";
 import { createGlobalTokenLookup } from "./global-tokens.ts";
 
 /**

@@ -4,7 +4,7 @@ import { fakeRandom } from "../../../../../lib/env/testing/index.ts";
 import { read, write } from "../../../../datacenter/testing/test-server.ts";
 import type { AclEndpoints } from "../../../../endpoints/acl-endpoints.ts";
 import { anonymousToken, globalManagement } from "../../../policy/index.ts";
-import type { PrimaryDatacenter } from "../family.ts";
+import type { PrimaryDatacenter } from "../context.ts";
 import { policy, role, startAclServer, token } from "../testing/acl-server.ts";
 import { diffRecords } from "./difference.ts";
 

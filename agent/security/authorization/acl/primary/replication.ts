@@ -12,7 +12,7 @@ import type {
 	Result,
 } from "../../../../endpoints/index.ts";
 import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
-import type { AclContext, PrimaryDatacenter } from "../family.ts";
+import type { AclContext, PrimaryDatacenter } from "../context.ts";
 import { type ReplicatedIndexes, batchChanges, diffRecords, findNameConflicts } from "./difference.ts";
 
 type RecordKind = "policies" | "roles" | "tokens";

@@ -6,7 +6,7 @@ import type { Logger } from "../../../../lib/log/index.ts";
 import { normalizeDnsName, valuesIn } from "../../dns/message.ts";
 import { queryNameServers, isDelegation } from "../../dns/name-servers.ts";
 import { type DnsChange, DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
-import type { ChallengeTarget } from "./challenge-place.ts";
+import type { ChallengeTarget } from "./challenge-target.ts";
 
 export interface ZoneDependencies {
 	readonly provider: DnsProvider;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { FairQueue, type QueuedRequest } from "../util/fair-queue/index.ts";
-import { TcpThrottle } from "./tcp-turns.ts";
+import { TcpThrottle } from "./tcp-throttle.ts";
 
 it("answers a few questions per turn, and retries after the queue was full", () => {
 	const clock = new FakeClock();

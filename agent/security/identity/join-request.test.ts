@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { afterEach, expect, it } from "vitest";
 import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { requestJoin, caHash, createAgentKey } from "./ask-to-join.ts";
+import { requestJoin, caHash, createAgentKey } from "./join-request.ts";
 import type { JoinToken } from "./join-token.ts";
 import { bindingBytes, bindingLabel, decodeJoinRequest, type JoinResponse, joinProtocol } from "./messages.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { EncodingScheduler } from "./encoding-turns.ts";
+import { EncodingScheduler } from "./encoding-scheduler.ts";
 
 /**
  * Encodes several responses concurrently, each in `slices` slices. Returns their names in the order in which the slices

@@ -3,7 +3,7 @@ import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import type { DnsProvider } from "../../dns/provider.ts";
-import { zoneTarget } from "./zone-place.ts";
+import { zoneTarget } from "./zone-target.ts";
 
 /** Returns the values that a name server serves after `seconds`, or undefined if it gives no authoritative answer. */
 type Server = (seconds: number) => readonly string[] | undefined;

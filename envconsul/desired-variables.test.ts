@@ -5,7 +5,7 @@ import { parseCommandLine } from "./command-line.ts";
 import { buildConfig } from "./config.ts";
 import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
-import { createComputeDesired } from "./wanted.ts";
+import { createComputeDesired } from "./desired-variables.ts";
 
 const args = ["-prefix", "app", "env"];
 const configWith = (compat: boolean) =>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createDenialTracker } from "./refusals.ts";
+import { createDenialTracker } from "./denial-tracker.ts";
 
 const refusal = (body: string) => Object.assign(new Error(body), { code: "HTTP_STATUS", status: 403, body });
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createProcessStartQueue } from "./turns.ts";
+import { createProcessStartQueue } from "./start-queue.ts";
 
 it("lets only a few start at a time, in order, and the next one when one has ended", async () => {
 	const turns = createProcessStartQueue(2);

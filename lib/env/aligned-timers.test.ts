@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { afterAbout } from "./beat.ts";
+import { afterAbout } from "./aligned-timers.ts";
 import { FakeClock } from "./testing/index.ts";
 
 test("tasks that begin a little before and after a beat run together, a whole delay later", () => {
