@@ -161,7 +161,8 @@ const exitCodeUnknown = 127;
 /** Runs a command line and returns the exit code. User errors are reported in one line on stderr. */
 export async function runCommandLine(args: readonly string[], io: CommandIo = processIo): Promise<number> {
 	const [firstArgument, ...rest] = args;
-	const name = firstArgument === "-v" || firstArgument === "-version" || firstArgument === "--version" ? "version" : firstArgument;
+	const name =
+		firstArgument === "-v" || firstArgument === "-version" || firstArgument === "--version" ? "version" : firstArgument;
 	const formatHelp = async (listsAllCommands = false) =>
 		(await import("./output/overview.ts")).formatHelpOverview(commands, listsAllCommands || isCompatible(io));
 	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");

@@ -154,7 +154,8 @@ export function createAclClient(requester: Requester): AclClient {
 		logout: (options) => write(requester, aclPath("logout"), options, { method: "POST" }),
 		authorize: (questions, options) =>
 			writeJson(requester, v1("internal", "acl", "authorize"), options, { method: "POST", json: questions }),
-		explain: (question, options) => writeJson(requester, aclPath("explain"), options, { method: "POST", json: question }),
+		explain: (question, options) =>
+			writeJson(requester, aclPath("explain"), options, { method: "POST", json: question }),
 		uses: async (options) => (await get<readonly AclTokenUses[]>(aclPath("uses"), options)).value,
 
 		policies: (options) => get(aclPath("policies"), options),

@@ -231,8 +231,10 @@ export function createAgentClient(requester: Requester): AgentClient {
 		service: async (id, options) =>
 			(await readOptional<AgentService>(requester, v1("agent", "service", id), options)).value,
 		serviceHealth: async (name, options) =>
-			(await readHealth<readonly AgentServiceHealth[] | null>(v1("agent", "health", "service", "name", name), options)) ??
-			[],
+			(await readHealth<readonly AgentServiceHealth[] | null>(
+				v1("agent", "health", "service", "name", name),
+				options,
+			)) ?? [],
 		instanceHealth: (id, options) => readHealth(v1("agent", "health", "service", "id", id), options),
 		checks: (options) => get(v1("agent", "checks"), options),
 		registerService: (registration, options) =>

@@ -92,7 +92,8 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	function encode(announcement: Announcement): string {
 		const { Routes: routes, ...others } = announcement;
 		const rest = JSON.stringify(others);
-		const cachedBody = lastEncoded?.rest === rest && isDeepStrictEqual(lastEncoded.routes, routes) ? lastEncoded.body : undefined;
+		const cachedBody =
+			lastEncoded?.rest === rest && isDeepStrictEqual(lastEncoded.routes, routes) ? lastEncoded.body : undefined;
 
 		lastEncoded = { rest, routes: routes?.slice(), body: cachedBody ?? encodeWithinLimit(announcement) };
 		return lastEncoded.body;

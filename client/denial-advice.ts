@@ -6,8 +6,7 @@ const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
  * cli/output/error-advice.ts matches parts of these texts.
  */
 export function aclDenialAdvice(denial: string): string {
-	if (denial.includes("ACL not found"))
-		return "; the token was deleted, has expired or never existed: use another one";
+	if (denial.includes("ACL not found")) return "; the token was deleted, has expired or never existed: use another one";
 
 	const [, accessor, permission, name] =
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(denial) ?? [];

@@ -134,7 +134,11 @@ export function refuseHiddenReads(
 		return (name: string, options = {} as Options) =>
 			checkedRead(
 				instancesReadId(kind, name, options),
-				{ named: { resource: "service", names: [name] }, entries: permissionForAll("node"), isOnlyForExistingEntries: true },
+				{
+					named: { resource: "service", names: [name] },
+					entries: permissionForAll("node"),
+					isOnlyForExistingEntries: true,
+				},
 				options,
 				(readOptions) => read(name, readOptions),
 				firstEntryName,
@@ -155,7 +159,9 @@ export function refuseHiddenReads(
 				for (const { Service, Instances } of result.value) {
 					const lastEntryName = Instances[0]?.Node.Node;
 					if (lastEntryName !== undefined)
-						histories.set(`${instancesReadId("health", Service, options)} ${options.datacenter ?? ""}`, { lastEntryName });
+						histories.set(`${instancesReadId("health", Service, options)} ${options.datacenter ?? ""}`, {
+							lastEntryName,
+						});
 				}
 				return result;
 			},

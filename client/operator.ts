@@ -80,7 +80,10 @@ export function createOperatorClient(requester: Requester): OperatorClient {
 		transferRaftLeader: (id, options) =>
 			write(requester, operatorPath("raft", "transfer-leader"), options, { method: "POST", query: { id } }),
 		transferLeadership: (options) =>
-			write(requester, operatorPath("raft", "transfer-leader"), options, { method: "POST", query: { id: options?.id } }),
+			write(requester, operatorPath("raft", "transfer-leader"), options, {
+				method: "POST",
+				query: { id: options?.id },
+			}),
 		autopilotConfiguration: (options) => get(operatorPath("autopilot", "configuration"), options),
 		setAutopilotConfiguration: (configuration, options) =>
 			writeJson(requester, operatorPath("autopilot", "configuration"), options, {

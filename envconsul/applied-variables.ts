@@ -1,5 +1,5 @@
-import { describeChangedVariables, sameVariables } from "./environment.ts";
 import type { DesiredVariables } from "./desired-variables.ts";
+import { describeChangedVariables, sameVariables } from "./environment.ts";
 
 /**
  * Tracks the variables that were last applied to the running command (or to the file, if there is no command), and
@@ -43,7 +43,9 @@ export class AppliedVariables {
 	reasonFor(next: DesiredVariables): string {
 		if (this.#isForced) return "the configuration was reloaded";
 		if (this.#isUncertain) return "the previous change failed";
-		return this.#applied === undefined ? "the file is not up to date" : describeChangedVariables(this.#applied.child, next.child);
+		return this.#applied === undefined
+			? "the file is not up to date"
+			: describeChangedVariables(this.#applied.child, next.child);
 	}
 
 	/** Records that these variables have been applied. */

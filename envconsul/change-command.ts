@@ -8,10 +8,10 @@ import { exitAdvice } from "../lib/process/start-failure.ts";
 import type { SupervisedProgram } from "../lib/process/supervisor.ts";
 import { startProgram } from "./child.ts";
 import type { Config } from "./config.ts";
+import type { DesiredVariables } from "./desired-variables.ts";
 import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
 import { checkVariables } from "./start-check.ts";
-import type { DesiredVariables } from "./desired-variables.ts";
 
 interface Dependencies {
 	/** disco-env's own PATH, which is used to look up the command. */
@@ -156,7 +156,11 @@ export class ChangeCommand {
 	}
 
 	/** Runs the command once. Daemons that it starts are left running after it exits. */
-	async #run(line: string, variables: Variables, { timeoutMs, killTimeoutMs }: Config["changeLimits"]): Promise<RunResult> {
+	async #run(
+		line: string,
+		variables: Variables,
+		{ timeoutMs, killTimeoutMs }: Config["changeLimits"],
+	): Promise<RunResult> {
 		const { path, clock } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
 

@@ -2,7 +2,7 @@ import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { type Invocation, toInvocation } from "../lib/process/command.ts";
 import { waitForGroupExit } from "../lib/process/group.ts";
-import { findCommandProblem, startAdvice, findStartProblem } from "../lib/process/start-failure.ts";
+import { findCommandProblem, findStartProblem, startAdvice } from "../lib/process/start-failure.ts";
 import { type ChildExitStatus, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
 import type { Command } from "./config.ts";
 import type { Variables } from "./environment.ts";

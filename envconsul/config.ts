@@ -273,7 +273,8 @@ function parseDefaults(texts: readonly string[]): Variables {
 	return new Map(
 		texts.map((text): [string, string] => {
 			const equalsIndex = text.indexOf("=");
-			if (equalsIndex < 1) throw new DiscoError("CONFIG_DEFAULT_INVALID", `invalid default "${text}"; expected NAME=VALUE`);
+			if (equalsIndex < 1)
+				throw new DiscoError("CONFIG_DEFAULT_INVALID", `invalid default "${text}"; expected NAME=VALUE`);
 			return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 		}),
 	);

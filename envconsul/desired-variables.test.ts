@@ -3,9 +3,9 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
 import { buildConfig } from "./config.ts";
+import { createComputeDesired } from "./desired-variables.ts";
 import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
-import { createComputeDesired } from "./desired-variables.ts";
 
 const args = ["-prefix", "app", "env"];
 const configWith = (compat: boolean) =>

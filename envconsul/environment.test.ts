@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { CatalogServiceEntry } from "../lib/api/index.ts";
 import {
-	describeChangedVariables,
 	buildVariables,
+	describeChangedVariables,
 	type NameOptions,
 	type SourceResponse,
 	sameVariables,

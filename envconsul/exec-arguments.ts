@@ -43,7 +43,9 @@ export function buildExecution(
 
 	// Each assignment ends in an extra `x`, which `%x` removes again, because `$(...)` would strip trailing newlines.
 	const script = [
-		...assignments.map(([name, value], index) => `v${index}=$(printf '${toOctalEscapes(name)}=${toOctalEscapes(value)}x')`),
+		...assignments.map(
+			([name, value], index) => `v${index}=$(printf '${toOctalEscapes(name)}=${toOctalEscapes(value)}x')`,
+		),
 		`exec ${quoteForShell(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
 	].join("\n");
 	return { file: "/bin/sh", args: ["-c", script, "sh", file, ...args], env: textVariables };

@@ -2,10 +2,10 @@ import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { writeCache } from "./cache.ts";
 import type { Config } from "./config.ts";
+import { type DesiredVariables, isCached } from "./desired-variables.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
-import { isCached, type DesiredVariables } from "./desired-variables.ts";
 
 /** A file that has been written, but whose `-on-change` command has not succeeded yet. */
 interface PendingWrite {

@@ -9,7 +9,7 @@ import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
-import { type Config, buildConfig, mergeLayers } from "./config.ts";
+import { buildConfig, type Config, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeForError } from "./exit-code.ts";
 import { findIneffectiveSettings } from "./ineffective-settings.ts";
 import { readInheritedVariables } from "./inherited-variables.ts";

@@ -113,7 +113,9 @@ function parseRollouts(base64: string | null): readonly Rollout[] {
 	try {
 		const rollouts = JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8")) as unknown;
 		if (!Array.isArray(rollouts)) return [];
-		return rollouts.filter((rollout): rollout is Rollout => typeof rollout?.id === "string" && typeof rollout?.failed === "number");
+		return rollouts.filter(
+			(rollout): rollout is Rollout => typeof rollout?.id === "string" && typeof rollout?.failed === "number",
+		);
 	} catch {
 		return [];
 	}

@@ -7,6 +7,7 @@ import { AppliedVariables } from "./applied-variables.ts";
 import { ChangeCommand } from "./change-command.ts";
 import { type Child, checkStart, commandInvocation, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
+import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./desired-variables.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { exitCode, exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
@@ -15,7 +16,6 @@ import { Outputs } from "./outputs.ts";
 import { RejectionTracker } from "./rejection-tracker.ts";
 import { createRestartCoordinator, type RestartCoordinator, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
-import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./desired-variables.ts";
 
 export interface RunnerOptions {
 	/** The environment that disco-env was started with. */
@@ -201,7 +201,8 @@ class ChildRunner implements Runner {
 	async #startReplacement(checked: DesiredVariables, config: Config): Promise<void> {
 		// Include changes that arrived while the old process was stopping, unless the command cannot be started with them.
 		const newest = this.#desiredVariables();
-		const isUsable = newest !== undefined && this.#checkStartOrReject(newest, undefined) && (await this.#tryWriteOutputs(newest));
+		const isUsable =
+			newest !== undefined && this.#checkStartOrReject(newest, undefined) && (await this.#tryWriteOutputs(newest));
 
 		// If the configuration was reloaded meanwhile and the fallback is used, the reload still has to be applied.
 		if (isUsable || config === this.#config) this.#variables.setForced(false);
@@ -319,7 +320,9 @@ class ChildRunner implements Runner {
 	 */
 	async #isShuttingDown(child: Child | undefined): Promise<boolean> {
 		const program = child?.program;
-		const hasExited = this.#config.compat ? program?.hasExited === true : (await program?.survivesForwardedSignal()) === false;
+		const hasExited = this.#config.compat
+			? program?.hasExited === true
+			: (await program?.survivesForwardedSignal()) === false;
 		return hasExited || this.#isTerminating || this.#exitCode !== undefined;
 	}
 

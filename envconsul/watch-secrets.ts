@@ -50,7 +50,8 @@ function watchSecret(
 		// The version must be the same in all disco-env processes, because rolling restarts compare it. Each process has
 		// its own leases, so only changes to static secrets are counted.
 		const isStatic = previousEndMs === undefined;
-		if (previousSecret !== undefined && isStatic && !isDeepStrictEqual(previousSecret?.Data, secret?.Data)) changeCount++;
+		if (previousSecret !== undefined && isStatic && !isDeepStrictEqual(previousSecret?.Data, secret?.Data))
+			changeCount++;
 		previousSecret = secret;
 
 		// Prefer Vault's own version number, which only KV version 2 has.
@@ -63,6 +64,10 @@ function watchSecret(
 		onFailure(error);
 	};
 
-	secrets.follow(source.request, { onValue, onTransientError: reportIfUnavailable, onFailure: reportFailure }, stop.signal);
+	secrets.follow(
+		source.request,
+		{ onValue, onTransientError: reportIfUnavailable, onFailure: reportFailure },
+		stop.signal,
+	);
 	return stop;
 }

@@ -35,7 +35,13 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 
 	// HAProxy serves every registered service on the public port, so only containers with a SERVICE_NAME are registered
 	// (-explicit).
-	const registratorArgs = ["-internal", "-explicit", "-cleanup", `-owner=${owner}`, `-labels=${env["DISCO_LABELS"] ?? ""}`];
+	const registratorArgs = [
+		"-internal",
+		"-explicit",
+		"-cleanup",
+		`-owner=${owner}`,
+		`-labels=${env["DISCO_LABELS"] ?? ""}`,
+	];
 	const tools = [
 		childProgram("registrator", ["disco-registrator", ...registratorArgs, `consul://${agentAddress}`], {
 			env: { ...sharedVariables(env), ...waitingForDocker },

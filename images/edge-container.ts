@@ -3,7 +3,7 @@ import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { type EdgeStart, checkHandoverFile } from "../lib/process/edge-start.ts";
+import { checkHandoverFile, type EdgeStart } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
 import { acceptsConnections, type Environment, isAgentListening } from "./child.ts";
@@ -83,7 +83,12 @@ export class EdgeContainer {
 	}
 
 	async #checkOptions(previousId?: string): Promise<void> {
-		await checkEdge(parseEdgeSettings(this.#args, this.#env), `${handoverDir}/check-${this.#id}`, previousId, this.#log);
+		await checkEdge(
+			parseEdgeSettings(this.#args, this.#env),
+			`${handoverDir}/check-${this.#id}`,
+			previousId,
+			this.#log,
+		);
 	}
 
 	/** Runs the programs until the turn ends. Fails with `HANDOVER_FAILED` if an upgrade does not succeed. */
@@ -131,7 +136,14 @@ export class EdgeContainer {
 
 		const haproxies = this.#haproxies;
 		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
-		const programs = edgePrograms(settings, { start: currentStartMode, fence, haproxies, selfRestart, onListening, log });
+		const programs = edgePrograms(settings, {
+			start: currentStartMode,
+			fence,
+			haproxies,
+			selfRestart,
+			onListening,
+			log,
+		});
 
 		const abandonUpgrade = new AbortController();
 		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);

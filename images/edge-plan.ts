@@ -63,7 +63,9 @@ export function edgePlan(
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
 
 	const hasAddress = options.some((word) => /^--?(bind|advertise)(=|$)/.test(word));
-	const bindArgs = hasAddress ? [] : [`-bind=${mode === "single" ? "127.0.0.1" : chooseClusterAddress(interfaces, lastAddress)}`];
+	const bindArgs = hasAddress
+		? []
+		: [`-bind=${mode === "single" ? "127.0.0.1" : chooseClusterAddress(interfaces, lastAddress)}`];
 	const subcommand = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
 	return { mode, agentArgs: [...subcommand, ...bindArgs, ...options], joinToken };
 }

@@ -12,7 +12,7 @@ import { Callers } from "../registrator/sync/callers.ts";
 import type { Embedding } from "../registrator/sync/sync.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
 import { type ContainerFeed, toContainerService } from "./container-feed.ts";
-import { clusterFile, hasIdentity, readNodeName, fetchAgentAddress } from "./edge-agent.ts";
+import { clusterFile, fetchAgentAddress, hasIdentity, readNodeName } from "./edge-agent.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
@@ -44,7 +44,11 @@ interface Settings {
  * already has root access to the Docker socket. It starts watching Docker for the balancer before the agent is ready.
  */
 export function edgeRegistrator(settings: Settings): Program {
-	return whenReady({ name: "registrator", run: (stop) => runEmbeddedRegistrator(settings, stop) }, async () => hasIdentity(), nodeClock);
+	return whenReady(
+		{ name: "registrator", run: (stop) => runEmbeddedRegistrator(settings, stop) },
+		async () => hasIdentity(),
+		nodeClock,
+	);
 }
 
 /** Runs the registrator once, and resolves with the reason why it stopped. */
@@ -95,7 +99,13 @@ async function runEmbeddedRegistrator(
 			containers.updateSoon(() => {
 				gateway ||= gatewayAddress();
 				const services = claimedServices().map(toContainerService);
-				return { node: owner, services, callers: callers.retainRunning(overview().containers), existing: existingContainerNames, gateway };
+				return {
+					node: owner,
+					services,
+					callers: callers.retainRunning(overview().containers),
+					existing: existingContainerNames,
+					gateway,
+				};
 			}),
 		onListed,
 		onExisting: (names) => {

@@ -6,7 +6,7 @@ import type { SelfRestart } from "../registrator/outage/index.ts";
 import { childProgram, isAgentListening, lookUpUser, lowMemoryNodeFlags } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFileWriter } from "./containers-file.ts";
-import { agentDir, hasIdentity, hasLeader, readNodeName, fetchAgentAddress } from "./edge-agent.ts";
+import { agentDir, fetchAgentAddress, hasIdentity, hasLeader, readNodeName } from "./edge-agent.ts";
 import { balancerDir, edgeBalancer } from "./edge-balancer.ts";
 import { edgeRegistrator } from "./edge-registrator.ts";
 import type { EdgeSettings } from "./edge-settings.ts";

@@ -44,7 +44,8 @@ export class HeldChecks {
 		const isRegular = gapMs >= intervalMs && gapMs <= intervalMs + startMsMax;
 
 		let problems = await this.#findProblems();
-		const mayHold = isRegular && this.#consecutivePasses >= passesMin && !this.#isHolding && this.#dockerWaits !== false;
+		const mayHold =
+			isRegular && this.#consecutivePasses >= passesMin && !this.#isHolding && this.#dockerWaits !== false;
 		if (problems === "" && mayHold) problems = await this.#hold(client);
 
 		this.#consecutivePasses = problems === "" && isRegular ? this.#consecutivePasses + 1 : 0;

@@ -23,7 +23,9 @@ export function withHostWarnings(embedding: Embedding, log: (line: string) => vo
 			await pause(intervalMs, nodeClock, stop);
 		}
 	}
-	warnPeriodically().catch((error: unknown) => log(`failed to check the containers' extra_hosts: ${errorMessage(error)}`));
+	warnPeriodically().catch((error: unknown) =>
+		log(`failed to check the containers' extra_hosts: ${errorMessage(error)}`),
+	);
 
 	return {
 		...embedding,

@@ -9,7 +9,7 @@ import { createDryRunBackend } from "./backends/dry-run.ts";
 import { openBackend } from "./backends/open.ts";
 import { isOff } from "./mapping/metadata.ts";
 import { createServiceSource, type ForcedTags } from "./mapping/service-source.ts";
-import { helpText, type Options, parseCommandLine, ignoredOptionWarnings } from "./options.ts";
+import { helpText, ignoredOptionWarnings, type Options, parseCommandLine } from "./options.ts";
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
 import { type AnnouncedSource, buildAnnouncedState } from "./report/announcement.ts";
@@ -19,7 +19,13 @@ import { openSites, type Site } from "./sites.ts";
 import { withContainerMark } from "./sync/container-mark.ts";
 import { JoinedNetworks } from "./sync/join-networks.ts";
 import { computeDifference, runOnce } from "./sync/once.ts";
-import { type Embedding, waitUntilDockerResponds, waitUntilRegistryResponds, runSync, type SyncOptions } from "./sync/sync.ts";
+import {
+	type Embedding,
+	runSync,
+	type SyncOptions,
+	waitUntilDockerResponds,
+	waitUntilRegistryResponds,
+} from "./sync/sync.ts";
 
 const alwaysReachable = async () => true;
 
@@ -118,7 +124,13 @@ async function start(
 	const sources = sites.map((site) => {
 		const { owner, status } = site;
 		const { address, isResponding } = site.docker;
-		return { owner, address, status, isResponding: isResponding ?? alwaysReachable, overview: () => overviews.get(site)?.() };
+		return {
+			owner,
+			address,
+			status,
+			isResponding: isResponding ?? alwaysReachable,
+			overview: () => overviews.get(site)?.(),
+		};
 	});
 	announcedSources.push(...sources);
 
@@ -220,7 +232,10 @@ async function runWithJoinedNetworks(sync: SyncOptions, signal: AbortSignal): Pr
 	const ownAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 	const networks = await JoinedNetworks.open(sync.docker, ownAddresses, sync.logger);
 	try {
-		await runSync({ ...sync, docker: networks.docker, mapServices: networks.withNetworkJoins(sync.mapServices) }, signal);
+		await runSync(
+			{ ...sync, docker: networks.docker, mapServices: networks.withNetworkJoins(sync.mapServices) },
+			signal,
+		);
 	} finally {
 		await networks.close();
 	}

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../lib/duration.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { signalGroup } from "../../lib/process/group.ts";
-import { startScript } from "../../lib/process/start-script.ts";
 import { processStartQueue } from "../../lib/process/start-queue.ts";
+import { startScript } from "../../lib/process/start-script.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { createTailBuffer, formatCapturedOutput } from "./tail-buffer.ts";
 

@@ -56,9 +56,11 @@ export function advertisedAddresses(
 function poolTaggedAddresses(pool: "lan" | "wan", address: string, fragment: Fragment): Record<string, string> {
 	const prefix = pool === "lan" ? "advertise_addr" : "advertise_addr_wan";
 	const ipv4 =
-		parseFamilyAddress(`${prefix}_ipv4`, fragment[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
+		parseFamilyAddress(`${prefix}_ipv4`, fragment[`${prefix}_ipv4`], isIPv4, "IPv4") ??
+		(isIPv4(address) ? address : "");
 	const ipv6 =
-		parseFamilyAddress(`${prefix}_ipv6`, fragment[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
+		parseFamilyAddress(`${prefix}_ipv6`, fragment[`${prefix}_ipv6`], isIPv6, "IPv6") ??
+		(isIPv6(address) ? address : "");
 	return {
 		[pool]: address,
 		...(ipv4 === "" ? {} : { [`${pool}_ipv4`]: ipv4 }),

@@ -41,7 +41,10 @@ function connectFields({ native, sidecar_service: sidecar }: NonNullable<Service
 
 /** Converts a check from a configuration file, like `toServiceFields`. */
 export function toCheckFields({ header, ...rest }: CheckDefinition, path = ""): CheckFields {
-	return { ...(renameKeys(rest, checkApiNames) as CheckFields), ...decodeFreeForm("Header", header, headerField, path) };
+	return {
+		...(renameKeys(rest, checkApiNames) as CheckFields),
+		...decodeFreeForm("Header", header, headerField, path),
+	};
 }
 
 /**

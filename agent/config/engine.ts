@@ -94,7 +94,10 @@ function rejectEtcdKeys(fragment: Fragment): void {
 }
 
 /** Rejects server settings that cannot work with etcd, and warns about those that have no effect with it. */
-function checkServerSettings(fragment: Fragment, { dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1]): void {
+function checkServerSettings(
+	fragment: Fragment,
+	{ dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1],
+): void {
 	if (dev) throw invalid("engine does not work with -dev, which keeps the state in memory; remove one of them");
 	if (fragment.read_replica === true || fragment.non_voting_server === true)
 		throw invalid(

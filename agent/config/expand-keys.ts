@@ -44,7 +44,9 @@ export function withAddressesExpanded(
 
 	for (const key of addressListKeys) {
 		// A template may select several addresses.
-		const expandedList = fragment[key]?.flatMap((text) => (text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text]));
+		const expandedList = fragment[key]?.flatMap((text) =>
+			text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text],
+		);
 		setOrDelete(expanded, key, expandedList);
 	}
 

@@ -21,14 +21,20 @@ import type { TlsConfig } from "./tls.ts";
 
 /** Reads the identity from the configured data directory. Returns undefined if there is no identity, or with `-dev`. */
 export function configuredIdentity(configured: Fragment, dev: boolean): Identity | undefined {
-	return dev || configured.data_dir === undefined || configured.data_dir === "" ? undefined : readIdentity(configured.data_dir);
+	return dev || configured.data_dir === undefined || configured.data_dir === ""
+		? undefined
+		: readIdentity(configured.data_dir);
 }
 
 /**
  * Merges the identity's settings into the user's configuration, which takes precedence. Warns if the two differ in a
  * way that would cut the agent off from its cluster.
  */
-export function withIdentity(configured: Fragment, identity: Identity | undefined, warn: (text: string) => void): Fragment {
+export function withIdentity(
+	configured: Fragment,
+	identity: Identity | undefined,
+	warn: (text: string) => void,
+): Fragment {
 	if (identity === undefined) return configured;
 	const { datacenter, domain, node, nodeId, kind, gossipKey, join: addresses, founding, stage, primary } = identity;
 
@@ -106,11 +112,20 @@ function gossipForStage(stage: ClusterStage): Fragment {
  * configuration files, because they were written before the cluster was secured. Until the "enforced" stage, denials
  * are only counted, unless the files (`configured`) already deny by default.
  */
-export function aclWithIdentity(acl: AclConfig, identity: Identity | undefined, configured: Fragment["acl"]): AclConfig {
+export function aclWithIdentity(
+	acl: AclConfig,
+	identity: Identity | undefined,
+	configured: Fragment["acl"],
+): AclConfig {
 	const { stage } = identity ?? {};
 	if (stage === undefined || !includesStage(stage, "counted")) return acl;
 	const deniesByDefault = configured?.enabled === true && configured.default_policy === "deny";
-	return { ...acl, enabled: true, defaultPolicy: "deny", countsOnly: !deniesByDefault && !includesStage(stage, "enforced") };
+	return {
+		...acl,
+		enabled: true,
+		defaultPolicy: "deny",
+		countsOnly: !deniesByDefault && !includesStage(stage, "enforced"),
+	};
 }
 
 const httpsPort = 8501;
@@ -150,7 +165,9 @@ export function tlsWithIdentity(configured: TlsConfig, identity: Identity | unde
 
 	const { certFile, caFile, caFolder } = configured.https;
 	const hasConfiguredFiles = certFile !== "" || caFile !== "" || caFolder !== "";
-	const tls = hasConfiguredFiles ? configured : { ...configured, https: { ...configured.https, texts: identityPems(identity) } };
+	const tls = hasConfiguredFiles
+		? configured
+		: { ...configured, https: { ...configured.https, texts: identityPems(identity) } };
 
 	const { internalRpc } = tls;
 	const { stage } = identity;

@@ -1,6 +1,10 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { formatInterfaceAddress, type InterfaceAddress, interfaceAddresses } from "../../lib/address-templates/index.ts";
+import {
+	formatInterfaceAddress,
+	type InterfaceAddress,
+	interfaceAddresses,
+} from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 

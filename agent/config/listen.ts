@@ -4,7 +4,10 @@ import type { Fragment } from "./keys.ts";
 import type { ListenConfig, RuntimeConfig } from "./runtime-config.ts";
 
 /** Returns the addresses that HTTP and DNS listen on by default (`client_addr`). Fails with `CONFIG_INVALID`. */
-export function clientAddresses({ client_addr: configured }: Fragment, warn: (text: string) => void): readonly string[] {
+export function clientAddresses(
+	{ client_addr: configured }: Fragment,
+	warn: (text: string) => void,
+): readonly string[] {
 	if (configured !== "") return parseAddresses("client_addr", configured ?? "127.0.0.1");
 	warn("client_addr is empty, so HTTP and DNS are off");
 	return [];

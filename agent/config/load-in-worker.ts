@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { runOneShotThread, findThreadScript } from "../../lib/node/one-shot-thread.ts";
+import { findThreadScript, runOneShotThread } from "../../lib/node/one-shot-thread.ts";
 import { deepFreeze, type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { LoadRequest, LoadResponse } from "./thread.ts";

@@ -14,7 +14,8 @@ export function roleConfig(
 	const server = fragment.server ?? false;
 	const expectedServers = fragment.bootstrap_expect ?? 0;
 
-	if (expectedServers < 0) throw invalid(`bootstrap_expect: ${expectedServers} is negative; set it to the number of servers`);
+	if (expectedServers < 0)
+		throw invalid(`bootstrap_expect: ${expectedServers} is negative; set it to the number of servers`);
 	if (dev && expectedServers > 1) {
 		throw invalid(
 			`bootstrap_expect: ${expectedServers} servers cannot form a cluster with -dev, which runs one server in memory; remove -dev`,
@@ -27,7 +28,8 @@ export function roleConfig(
 	if (!server && fragment.bootstrap === true) {
 		throw invalid("bootstrap works only on servers; set server = true (-server)");
 	}
-	if (!server && expectedServers > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
+	if (!server && expectedServers > 0)
+		throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
 
 	// Only `-dev` agents and servers that keep their log in etcd can run without a data directory.
 	if (!dev && (fragment.data_dir ?? "") === "" && (!server || usesRaft(fragment))) {

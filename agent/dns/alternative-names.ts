@@ -51,7 +51,10 @@ function dottedNameCandidates(prefixLabels: readonly string[]): readonly Service
 		return prefixLabels.length - 2 > dotsMax ? [] : [parseService([prefixLabels.slice(0, -1).join("."), last])];
 	}
 	const labelCounts = Array.from({ length: Math.min(prefixLabels.length - 1, dotsMax) }, (_, index) => index + 2);
-	return labelCounts.map((count) => ({ service: prefixLabels.slice(-count).join("."), tag: prefixLabels.slice(0, -count).join(".") }));
+	return labelCounts.map((count) => ({
+		service: prefixLabels.slice(-count).join("."),
+		tag: prefixLabels.slice(0, -count).join("."),
+	}));
 }
 
 function unicodeLabels(labels: readonly string[]): readonly string[] | undefined {

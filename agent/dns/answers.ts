@@ -350,7 +350,11 @@ function srvTarget(resolved: ResolvedAddress, nodeName: string, context: AnswerC
 }
 
 /** Reports an instance that is left out of the answer. */
-export function reportOmittedInstance({ node, service }: InstanceRecord, reason: string, { onLeftOut }: AnswerContext): void {
+export function reportOmittedInstance(
+	{ node, service }: InstanceRecord,
+	reason: string,
+	{ onLeftOut }: AnswerContext,
+): void {
 	onLeftOut?.(`service ${JSON.stringify(service.id)} on node ${JSON.stringify(node.node)}`, reason);
 }
 

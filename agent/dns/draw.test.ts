@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { shuffleFromFront, shuffleWeighted, NumberDrawer } from "./draw.ts";
+import { NumberDrawer, shuffleFromFront, shuffleWeighted } from "./draw.ts";
 
 describe("drawing", () => {
 	it("draws the same first items as a full draw, and starts over for every draw", () => {

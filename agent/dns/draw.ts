@@ -20,7 +20,11 @@ export function shuffleFromFront<Item>(items: readonly Item[], random: Random): 
  * Returns a copy of the array in weighted random order: an element with twice the weight of another is twice as likely
  * to come first (Efraimidis and Spirakis 2006). Elements with a weight of 0 come last.
  */
-export function shuffleWeighted<Item>(items: readonly Item[], weightOf: (item: Item) => number, random: Random): Item[] {
+export function shuffleWeighted<Item>(
+	items: readonly Item[],
+	weightOf: (item: Item) => number,
+	random: Random,
+): Item[] {
 	// Each item gets a random arrival time that is exponentially distributed, with its weight as the rate.
 	const arrival = (weight: number) =>
 		weight > 0 ? -Math.log(1 - random.next()) / weight : Number.MAX_VALUE * (0.5 + random.next() / 2);

@@ -315,7 +315,8 @@ function makePlan(
 			options,
 			onLeftOut,
 		},
-		datacenterOffset: labelBeforeDomain === datacenter ? headerBytes + name.length - zone.domain.length - datacenter.length - 1 : 0,
+		datacenterOffset:
+			labelBeforeDomain === datacenter ? headerBytes + name.length - zone.domain.length - datacenter.length - 1 : 0,
 		instances: undefined,
 		prepared: undefined,
 		clients: new Set(),

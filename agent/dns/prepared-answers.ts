@@ -91,7 +91,9 @@ function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerC
 		const recordNumber = numbers.get(key) ?? records.length;
 		if (recordNumber === records.length) {
 			numbers.set(key, recordNumber);
-			records.push({ bytes: Buffer.concat([questionPointerBytes, addressRecord(resolved.address, context.ttlSeconds)]) });
+			records.push({
+				bytes: Buffer.concat([questionPointerBytes, addressRecord(resolved.address, context.ttlSeconds)]),
+			});
 		}
 		recordIndexes[index] = recordNumber;
 	}

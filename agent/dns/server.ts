@@ -139,7 +139,9 @@ function listenError(requested: Address, error: unknown): DiscoError {
 
 	if (code === "EADDRINUSE") {
 		const advice = "stop it or choose another port (ports.dns, -dns-port)";
-		return new DiscoError("ADDRESS_IN_USE", `DNS: ${address} is in use by another program; ${advice}`, { cause: error });
+		return new DiscoError("ADDRESS_IN_USE", `DNS: ${address} is in use by another program; ${advice}`, {
+			cause: error,
+		});
 	}
 
 	if (code === "EADDRNOTAVAIL") {

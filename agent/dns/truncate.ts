@@ -63,7 +63,11 @@ interface SizeLimits {
 export function sizeLimitsFor(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
 	if (transport === "tcp") return { untruncatedBytesMax: tcpBytesMax, searchBytesMax: tcpBytesMax, isPlain: false };
 	const bytesMax = Math.min(datagramBytesMax, Math.max(plainUdpBytesMax, udpSizeBytes ?? 0));
-	return { untruncatedBytesMax: bytesMax - udpHeaderBytes, searchBytesMax: bytesMax, isPlain: bytesMax === plainUdpBytesMax };
+	return {
+		untruncatedBytesMax: bytesMax - udpHeaderBytes,
+		searchBytesMax: bytesMax,
+		isPlain: bytesMax === plainUdpBytesMax,
+	};
 }
 
 /** Returns the maximum number of answers for clients that accept at most 512 bytes. */
@@ -93,7 +97,9 @@ function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boole
 	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.untruncatedBytesMax) {
 		const withoutAuthority = { ...fitted, authority: [] };
 		const isFarOverLimit = encodedBytes(withoutAuthority, compress) - limits.searchBytesMax > stepwiseBytesMax;
-		const count = isFarOverLimit ? searchFittingCount(withoutAuthority, limits.searchBytesMax, compress) : fitted.answers.length - 1;
+		const count = isFarOverLimit
+			? searchFittingCount(withoutAuthority, limits.searchBytesMax, compress)
+			: fitted.answers.length - 1;
 		fitted = keepAnswers(withoutAuthority, count, "matching");
 	}
 	return fitted;

@@ -19,7 +19,12 @@ export interface Datacenters {
 }
 
 /** The coordinate of a node before any measurement. Serf starts with the same values. */
-const initialCoordinate = Object.freeze({ vec: Object.freeze(Array<number>(8).fill(0)), error: 1.5, adjustment: 0, height: 1e-5 });
+const initialCoordinate = Object.freeze({
+	vec: Object.freeze(Array<number>(8).fill(0)),
+	error: 1.5,
+	adjustment: 0,
+	height: 1e-5,
+});
 
 /** Returns the `Datacenters` for a server that is not in a WAN pool, and so knows only its own datacenter. */
 export function createSingleDatacenter(datacenter: string, node: string): Datacenters {

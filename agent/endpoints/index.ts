@@ -54,12 +54,12 @@ export type {
 	AclTokenFilter,
 	AclTokenInput,
 } from "./acl-endpoints.ts";
-export { policyMessage, toRoleInput, toTokenInput, roleMessage, tokenMessage } from "./acl-messages.ts";
+export { policyMessage, roleMessage, tokenMessage, toRoleInput, toTokenInput } from "./acl-messages.ts";
 export { formatActionCommand } from "./agent-command.ts";
 export { CallEnd } from "./call-end.ts";
 export { createOverviewCounter, type HealthCount } from "./catalog-overview.ts";
 export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
-export { type Datacenters, createSingleDatacenter } from "./datacenters.ts";
+export { createSingleDatacenter, type Datacenters } from "./datacenters.ts";
 export type {
 	AgentAction,
 	AgentsEndpoints,

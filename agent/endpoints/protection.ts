@@ -130,9 +130,14 @@ export function createProtection({ store, clock, threshold, onChange }: Protecti
 		}
 
 		const recentlyHealthyCount = healthy.size + lostAtMs.size;
-		const isProtected = lostAtMs.size > 0 && recentlyHealthyCount >= instancesMin && healthy.size < healthyShareMin * recentlyHealthyCount;
+		const isProtected =
+			lostAtMs.size > 0 &&
+			recentlyHealthyCount >= instancesMin &&
+			healthy.size < healthyShareMin * recentlyHealthyCount;
 		const output = isProtected
-			? Object.freeze(instances.map((instance) => (lostAtMs.has(instanceKey(instance)) ? asPassing(instance) : instance)))
+			? Object.freeze(
+					instances.map((instance) => (lostAtMs.has(instanceKey(instance)) ? asPassing(instance) : instance)),
+				)
 			: instances;
 
 		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostAtMs, isProtected });

@@ -19,7 +19,7 @@ import { Appender } from "./appender.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { Election, successorHeadStartMs, type Term } from "./election.ts";
 import { Follower } from "./follower.ts";
-import { createLogKeys, type LogKeys, type LeaderRecord } from "./layout.ts";
+import { createLogKeys, type LeaderRecord, type LogKeys } from "./layout.ts";
 import { prepareLog } from "./prepare-log.ts";
 import { Replica } from "./replica.ts";
 import { encodeRestore } from "./restore-entry.ts";

@@ -6,7 +6,14 @@ import { noLeader } from "../raft/index.ts";
 import { decodeBatch } from "./batch.ts";
 import type { EtcdClient, KeyChange, KeyValue } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import { decodeHead, decodeRecord, type LogKeys, type LeaderRecord, type Position, type SnapshotHead } from "./layout.ts";
+import {
+	decodeHead,
+	decodeRecord,
+	type LeaderRecord,
+	type LogKeys,
+	type Position,
+	type SnapshotHead,
+} from "./layout.ts";
 import type { Replica } from "./replica.ts";
 
 /**
@@ -156,7 +163,9 @@ export class Follower {
 			if (this.#isClosed || ownTerm !== term()) return this.#runAfter(0);
 
 			// The log in etcd is behind or differs from what this server has applied, for example after a restore of etcd.
-			const hasDiverged = head.index < appliedBeforePoll.index || (head.index === appliedBeforePoll.index && head.batch !== appliedBeforePoll.batch);
+			const hasDiverged =
+				head.index < appliedBeforePoll.index ||
+				(head.index === appliedBeforePoll.index && head.batch !== appliedBeforePoll.batch);
 			if (ownTerm !== undefined) {
 				if (hasDiverged || leaderRevision !== ownTerm.revision) onOutdated();
 			} else {

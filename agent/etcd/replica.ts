@@ -167,7 +167,10 @@ export class Replica<Result> {
 
 		// There are two normal reasons for the gap: a newer snapshot has replaced the batches, or etcd was restored from a
 		// backup, in which case it no longer has this server's last batch. If neither applies, the log is damaged.
-		const hasOurLastBatch = this.#lastKey !== undefined && lastBatchKey && decodeBatch(lastBatchKey.key, lastBatchKey.value).id === previous.batch;
+		const hasOurLastBatch =
+			this.#lastKey !== undefined &&
+			lastBatchKey &&
+			decodeBatch(lastBatchKey.key, lastBatchKey.value).id === previous.batch;
 		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
 		if (isSnapshotCurrent || (hasOurLastBatch === true && index <= previous.index))
 			throw new DiscoError(

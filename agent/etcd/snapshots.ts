@@ -135,8 +135,8 @@ export class Snapshots {
 	}
 
 	/**
-	 * Writes the pieces to etcd as the parts of a snapshot with a new random name. After each part, awaits `yieldToEventLoop`,
-	 * which lets other work run.
+	 * Writes the pieces to etcd as the parts of a snapshot with a new random name. After each part, awaits
+	 * `yieldToEventLoop`, which lets other work run.
 	 */
 	async #upload(pieces: Iterable<Uint8Array>, term: Term, giveWay?: () => Promise<void>): Promise<UploadedParts> {
 		const { random, keys, client } = this.#options;

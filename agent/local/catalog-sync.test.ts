@@ -10,8 +10,8 @@ import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
 import { checkContent } from "../state/testing/records.ts";
 import { createCatalogSync } from "./catalog-sync.ts";
-import { createRegistrationTable } from "./registration-table.ts";
 import { nodeUnit } from "./desired-unit.ts";
+import { createRegistrationTable } from "./registration-table.ts";
 
 const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 const identity = {

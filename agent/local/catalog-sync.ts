@@ -3,10 +3,10 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { CheckContent, ServiceRecord } from "../endpoints/index.ts";
 import { type CatalogWriterOptions, createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
+import { nodeUnit } from "./desired-unit.ts";
 import { createOutputDelays } from "./output-delays.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createUnitWrites, isRetryable, retryPauseMs } from "./unit-writes.ts";
-import { nodeUnit } from "./desired-unit.ts";
 
 export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "isOutputDelayed"> {
 	readonly clock: Clock;

@@ -2,9 +2,9 @@ import { errorCode } from "../../lib/errors.ts";
 import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../endpoints/index.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { type CatalogUnit, diffUnit, isInSync, sameMap, type UnitChanges } from "./catalog-diff.ts";
+import { buildDesiredUnit, nodeUnit, type OwnRegistrations } from "./desired-unit.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createRegistrationTokens } from "./registration-tokens.ts";
-import { nodeUnit, type OwnRegistrations, buildDesiredUnit } from "./desired-unit.ts";
 
 /** The fields of this node's record in the catalog. */
 export interface NodeIdentity {
@@ -214,7 +214,8 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	return {
 		write: (unit, present, checkIds) => withWriteSlot(() => writeChanges(unit, present, checkIds)),
 		differs: (unit, present) =>
-			(unit === nodeUnit && !nodeInSync) || !isInSync(diffUnit(buildDesiredUnit(table, own, unit), present, isOutputDelayed)),
+			(unit === nodeUnit && !nodeInSync) ||
+			!isInSync(diffUnit(buildDesiredUnit(table, own, unit), present, isOutputDelayed)),
 		observeNode(record) {
 			nodeInSync = record !== undefined && isSameNode(identity, record);
 			isNodeDenied = false;

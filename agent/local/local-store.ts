@@ -150,7 +150,9 @@ export function createDiskStore(
 
 	async function renameDamagedFile(kind: keyof typeof dirs, path: string): Promise<void> {
 		const damagedPath = `${path}.damaged`;
-		logger.error(`${path} is damaged, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, { kept: damagedPath });
+		logger.error(`${path} is damaged, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, {
+			kept: damagedPath,
+		});
 		try {
 			await disk.rename(path, damagedPath);
 		} catch (error) {
@@ -216,7 +218,11 @@ function parseFile(
 	return parsed.version === formatVersion ? recordParsers[kind](value) : undefined;
 }
 
-function parseForeignRecord(kind: keyof typeof recordParsers, file: unknown, foreign: ForeignRecords | undefined): unknown {
+function parseForeignRecord(
+	kind: keyof typeof recordParsers,
+	file: unknown,
+	foreign: ForeignRecords | undefined,
+): unknown {
 	try {
 		return recordParsers[kind](foreign?.[kind](file));
 	} catch {

@@ -5,8 +5,8 @@ import type { CheckPlan } from "../registration/index.ts";
 import { checkContent, serviceContent } from "../state/testing/records.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
-import { createRegistrationTable } from "./registration-table.ts";
 import { nodeUnit } from "./desired-unit.ts";
+import { createRegistrationTable } from "./registration-table.ts";
 
 const identity = { id: "", node: "n1", address: "10.0.0.1", datacenter: "dc1", taggedAddresses: {}, meta: {} };
 

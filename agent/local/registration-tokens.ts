@@ -1,8 +1,8 @@
 import type { CheckContent } from "../endpoints/index.ts";
 import type { Source } from "../registration/index.ts";
 import type { AgentTokens } from "./agent-tokens.ts";
-import type { RegistrationTable } from "./registration-table.ts";
 import { nodeUnit } from "./desired-unit.ts";
+import type { RegistrationTable } from "./registration-table.ts";
 
 /** Chooses the ACL tokens with which this agent writes to the catalog. */
 export interface RegistrationTokens {

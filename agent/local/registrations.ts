@@ -62,7 +62,11 @@ export function createRegistrations({ table, store, health, sync }: Registration
 
 		if (source === "api") {
 			const changed = [...updatedChecks.filter(({ current }) => !addedIds.has(current.checkId)), ...addedChecks];
-			await Promise.all([store.saveService(service), ...replacedIds.map(removeCheckFiles), ...changed.map(store.saveCheck)]);
+			await Promise.all([
+				store.saveService(service),
+				...replacedIds.map(removeCheckFiles),
+				...changed.map(store.saveCheck),
+			]);
 		}
 		await publish([content.id]);
 	};
@@ -149,7 +153,8 @@ function unknownServiceError(id: string): DiscoError {
  */
 function createCheck(table: RegistrationTable, registered: CheckPlan, token: string, source: Source): LocalCheck {
 	const existing = table.checks.get(registered.content.checkId)?.current;
-	const result: Partial<CheckContent> = existing === undefined ? {} : { status: existing.status, output: existing.output };
+	const result: Partial<CheckContent> =
+		existing === undefined ? {} : { status: existing.status, output: existing.output };
 	return { registered, current: Object.freeze({ ...registered.content, ...result }), token, source };
 }
 

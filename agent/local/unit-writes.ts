@@ -127,7 +127,10 @@ export function createUnitWrites(
 				if (!isFailing && state.failures === 1)
 					logger.info("failed to update the catalog; trying again", { unit, error: errorMessage(error) });
 				isFailing = true;
-				state.retry = clock.after(retryPauseMs(state.failures, random, isUrgent()), () => void writePending(unit, state));
+				state.retry = clock.after(
+					retryPauseMs(state.failures, random, isUrgent()),
+					() => void writePending(unit, state),
+				);
 				break;
 			}
 		}

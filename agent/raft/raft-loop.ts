@@ -14,7 +14,7 @@ import {
 	raftRules,
 } from "./core/index.ts";
 import { FullDisk } from "./full-disk.ts";
-import { isNewerData, logFailed, noLeader, transferFailed, diskSpaceTimeout } from "./log-errors.ts";
+import { diskSpaceTimeout, isNewerData, logFailed, noLeader, transferFailed } from "./log-errors.ts";
 import { createYielder, paced } from "./paced.ts";
 import { ProgressReporter, type RecoveryProgress } from "./progress.ts";
 import type { Proposals } from "./proposals.ts";
@@ -22,7 +22,7 @@ import { RaftStore, type SnapshotHead, type StoredSnapshot } from "./raft-store.
 import type { RaftTransport } from "./raft-transport.ts";
 import { recoverPeers } from "./recover-peers.ts";
 import type { StateMachine } from "./replicated-log.ts";
-import { receiveState, createStateStream } from "./state-stream.ts";
+import { createStateStream, receiveState } from "./state-stream.ts";
 import { upgradeLocalLog } from "./upgrade-local.ts";
 
 export interface RaftLoopOptions<Result> {
@@ -252,7 +252,10 @@ export class RaftLoop<Result> {
 
 		const missingAtFirst = await this.#store.missingFiles();
 		// Check twice, because the log itself may have removed or created a file while the directory was being listed.
-		const missing = missingAtFirst.length === 0 ? [] : (await this.#store.missingFiles()).filter((name) => missingAtFirst.includes(name));
+		const missing =
+			missingAtFirst.length === 0
+				? []
+				: (await this.#store.missingFiles()).filter((name) => missingAtFirst.includes(name));
 		if (missing.length === 0 || !this.#running) return [];
 
 		this.#rewriteDue = true;

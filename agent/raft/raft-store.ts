@@ -2,10 +2,10 @@ import { InOrder } from "../../lib/async/in-order.ts";
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode } from "../../lib/errors.ts";
 import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./core/index.ts";
-import { replaceLostHardState, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
+import { readHardState, replaceLostHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {
-	type LogFiles,
 	findMissingFiles,
+	type LogFiles,
 	openLogDir,
 	raftFormat,
 	segmentPath,
@@ -301,7 +301,11 @@ export class RaftStore {
 
 			const bytes = (await disk.read(path)) ?? new Uint8Array();
 			const segment = { path, firstIndex, last };
-			const { entries: segmentEntries, validSizeBytes, salt } = await scanSegmentWithPauses(bytes, segment, yieldToEventLoop);
+			const {
+				entries: segmentEntries,
+				validSizeBytes,
+				salt,
+			} = await scanSegmentWithPauses(bytes, segment, yieldToEventLoop);
 			for (const entry of segmentEntries) entries.push(fromStoredEntry(entry));
 			onRead?.(entries.length);
 

@@ -95,7 +95,9 @@ function parsePeer(value: unknown, position: number): Configuration["servers"][n
 	const peer = (value ?? {}) as { readonly id?: unknown; readonly address?: unknown; readonly non_voter?: unknown };
 	const { id, address, non_voter: nonVoter = false } = peer;
 	if (typeof id !== "string" || typeof address !== "string" || typeof nonVoter !== "boolean")
-		throw new Error(`server ${position + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`);
+		throw new Error(
+			`server ${position + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`,
+		);
 	return { id, address, voter: !nonVoter };
 }
 

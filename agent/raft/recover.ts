@@ -32,7 +32,9 @@ export async function recoverLocalLog<Result>(options: {
 	const writer = new SegmentWriter({ ...options, segments });
 	await writer.removeThrough(snapshot.index);
 	// These are the segments that `removeThrough` left: those with entries after the snapshot, and always the last one.
-	const remainingSegments = segments.filter((_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1);
+	const remainingSegments = segments.filter(
+		(_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1,
+	);
 
 	let { index: lastIndex, term: lastTerm } = snapshot;
 	for (const [at, firstIndex] of remainingSegments.entries()) {

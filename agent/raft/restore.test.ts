@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
-import { RestoreAssembler, encodeRestoreEntries } from "./restore-entries.ts";
+import { encodeRestoreEntries, RestoreAssembler } from "./restore-entries.ts";
 import { LocalLog } from "./testing/local-log.ts";
 import { bytes, foreignSnapshot, List } from "./testing/shared-tests.ts";
 

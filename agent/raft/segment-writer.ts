@@ -65,7 +65,8 @@ export class SegmentWriter {
 		assert(first !== undefined, "a batch is not empty");
 
 		await this.#removeUnfinished();
-		if (this.#newSegmentDue || (this.#openSegment?.file.sizeBytes ?? 0) >= segmentSizeBytesMax) await this.closeSegment();
+		if (this.#newSegmentDue || (this.#openSegment?.file.sizeBytes ?? 0) >= segmentSizeBytesMax)
+			await this.closeSegment();
 		this.#openSegment ??= await this.#createSegment(first.index);
 
 		const segment = this.#openSegment;

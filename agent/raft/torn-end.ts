@@ -116,7 +116,8 @@ export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: Unre
 
 	// The header was written completely, so it must be correct. If it is not, it was damaged later.
 	const header = readEntryHeader(bytes, offset);
-	if (header.index !== index || header.length > entrySizeBytesMax || hasFlippedLengthBit(bytes, offset, salt)) return false;
+	if (header.index !== index || header.length > entrySizeBytesMax || hasFlippedLengthBit(bytes, offset, salt))
+		return false;
 
 	const end = headerEnd + header.length;
 	const isCutOff = end > bytes.length;

@@ -86,7 +86,9 @@ export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(check
 
 	for (const [memberName, member] of value) {
 		const normalizedName = foldedName(memberName);
-		const name = [...durationOptionNames].find((each) => each.toLowerCase() === normalizedName || each === aliases[normalizedName]);
+		const name = [...durationOptionNames].find(
+			(each) => each.toLowerCase() === normalizedName || each === aliases[normalizedName],
+		);
 		if (name !== undefined && member === "") {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",

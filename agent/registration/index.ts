@@ -28,6 +28,6 @@ export { parseServiceRegistration, parseServiceRegistrations, serviceBody, servi
 export { addressFields, type ServiceFields, serviceFields, toApiService } from "./service-fields.ts";
 export {
 	buildServiceRegistration,
-	type ServiceRegistration,
 	buildStandaloneCheck,
+	type ServiceRegistration,
 } from "./service-registration.ts";

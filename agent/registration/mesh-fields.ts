@@ -5,8 +5,8 @@ import {
 	integer,
 	listOf,
 	objectOf,
-	toPlainData,
 	text,
+	toPlainData,
 	withoutZeros,
 	withSchema,
 } from "../../lib/json/index.ts";

@@ -8,8 +8,8 @@ import {
 	mapOf,
 	objectOf,
 	oneOrMany,
-	toPlainData,
 	text,
+	toPlainData,
 } from "../../lib/json/index.ts";
 import type { MeshFields } from "../state/index.ts";
 import { checkFields, singleCheckFields, toApiCheck } from "./check-fields.ts";

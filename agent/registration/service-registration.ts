@@ -57,8 +57,10 @@ function parseWeights(weights: ServiceFields["Weights"]): ServiceContent["weight
 	const passing = weights.Passing ?? 0;
 	const warning = weights.Warning ?? 0;
 	if (passing < 1) throw invalidServiceError(`Invalid Weights: Passing must be greater than 0; it is ${passing}`);
-	if (warning < 0) throw invalidServiceError(`Invalid Weights: Warning must be greater or equal than 0; it is ${warning}`);
-	if (passing > 65_535 || warning > 65_535) throw invalidServiceError("Invalid Weights: Passing and Warning must be at most 65535");
+	if (warning < 0)
+		throw invalidServiceError(`Invalid Weights: Warning must be greater or equal than 0; it is ${warning}`);
+	if (passing > 65_535 || warning > 65_535)
+		throw invalidServiceError("Invalid Weights: Passing and Warning must be at most 65535");
 	return { passing, warning };
 }
 

@@ -3,13 +3,13 @@
  * serves.
  */
 
-export { requestFirstCertificate } from "./forward/request-certificate.ts";
 export { createForwardingEndpoints, type ForwardingEndpoints } from "./forward/create-forwarding-endpoints.ts";
 export { createDatacenterEndpoints, type DatacenterEndpoints } from "./forward/datacenter-endpoints.ts";
 export type { WanServer } from "./forward/datacenter-router.ts";
 export { storedRole, storedToken } from "./forward/families/acl-convert.ts";
 export { createKeyringEndpoint } from "./forward/families/keyring.ts";
 export { serveSnapshots } from "./forward/families/snapshot.ts";
+export { requestFirstCertificate } from "./forward/request-certificate.ts";
 export { routeToDatacenters } from "./forward/route-datacenters.ts";
 export { createServedMethods } from "./forward/served-methods.ts";
 export { callServer } from "./forward/servers.ts";

@@ -3,10 +3,10 @@ import { fromPlainData } from "../../lib/json/index.ts";
 import type { ForeignRecords } from "../local/index.ts";
 import {
 	buildServiceRegistration,
+	buildStandaloneCheck,
 	checkFields,
 	type RegistrationRules,
 	serviceFields,
-	buildStandaloneCheck,
 } from "../registration/index.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

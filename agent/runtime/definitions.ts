@@ -7,10 +7,10 @@ import type { Batch, RunningLocalAgent } from "../local/index.ts";
 import {
 	assertScriptsAllowed,
 	buildServiceRegistration,
+	buildStandaloneCheck,
 	type CheckPlan,
 	type RegistrationRules,
 	type ServiceRegistration,
-	buildStandaloneCheck,
 } from "../registration/index.ts";
 import { type ConfiguredWatch, parseConfiguredWatch } from "../watch/index.ts";
 

@@ -45,7 +45,10 @@ export function startHandlers(deps: {
 		};
 	}
 
-	const apiOptions = { address: localApiUrl(apiAddress), ...(apiAddress.secure === true ? { tls: localApiTlsOptions(config) } : {}) };
+	const apiOptions = {
+		address: localApiUrl(apiAddress),
+		...(apiAddress.secure === true ? { tls: localApiTlsOptions(config) } : {}),
+	};
 	const env = process.env;
 	const watches = createWatches({ ...apiOptions, env, clock, random, logger });
 	const remoteExec = config.remoteExec

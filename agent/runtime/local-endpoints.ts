@@ -23,7 +23,11 @@ export interface LocalEndpoints {
  * Creates the endpoints for this server's own state. If the server starts without ACLs, `reconfigure` can add the ACL
  * endpoints later.
  */
-export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, commonClock: CommonClock): LocalEndpoints {
+export function openLocalEndpoints(
+	deps: ServerDependencies,
+	core: ServerCore,
+	commonClock: CommonClock,
+): LocalEndpoints {
 	let settings = buildAclSettings(deps, core, deps.config);
 	// `createEndpoints` passes this factory for the ACL endpoints to `exposeAclOpener` before it returns.
 	let openAcl: (given: AclSettings) => AclEndpoints;
@@ -116,7 +120,11 @@ function createEndpoints(
 	return endpoints;
 }
 
-function buildEnrollmentSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, endpoints: () => Endpoints) {
+function buildEnrollmentSettings(
+	deps: ServerDependencies,
+	{ cluster, datacenters }: ServerCore,
+	endpoints: () => Endpoints,
+) {
 	return enrollmentSettings(deps.active.current().config, {
 		servers: () => cluster.peerAddresses(),
 		members: () => deps.pool()?.members() ?? [],

@@ -4,7 +4,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type Server, readStoredServers } from "../raft/index.ts";
+import { readStoredServers, type Server } from "../raft/index.ts";
 
 /**
  * Recovers a server's ID from its Raft log after its `node-id` file was lost. With a different ID, the server would run

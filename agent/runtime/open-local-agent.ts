@@ -5,9 +5,9 @@ import {
 	createDiskStore,
 	createLocalAgent,
 	memoryStore,
+	preloadRegistrations,
 	type ReportCheck,
 	type RunningLocalAgent,
-	preloadRegistrations,
 } from "../local/index.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";

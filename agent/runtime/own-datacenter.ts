@@ -134,7 +134,9 @@ export async function openOwnDatacenter(
 		// Save a new gossip key in the identity file, so that a copy of that file alone is enough to rejoin the cluster.
 		onKey: async (key) => {
 			if (config.identity !== undefined)
-				await changeIdentity(config.dataDir, (identity) => (identity.gossipKey === key ? identity : { ...identity, gossipKey: key }));
+				await changeIdentity(config.dataDir, (identity) =>
+					identity.gossipKey === key ? identity : { ...identity, gossipKey: key },
+				);
 		},
 		onWanChange: () => server?.datacenters.serversChanged(),
 		onUserEvent: (event) => endpoints.event?.receive(event),

@@ -6,7 +6,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { type Server, readStoredServers } from "../raft/index.ts";
+import { readStoredServers, type Server } from "../raft/index.ts";
 import { openDataDir } from "./data-directory.ts";
 import { recoverNodeId } from "./lost-node-id.ts";
 
@@ -25,7 +25,8 @@ export interface RecoveredServer {
  * up first, because it may be the last copy of the data. Returns undefined if it is already the only server.
  *
  * Fails with `SERVER_DATA_MISSING`, with `SERVERS_ALIVE` if another server is reachable (unless `force` is set), or
- * with any error of `readStoredServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is running.
+ * with any error of `readStoredServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is
+ * running.
  */
 export async function recoverServer(
 	config: RuntimeConfig,

@@ -101,7 +101,8 @@ export function reportConsumers(deps: {
 		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
 		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
 		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
-		const areClientsDue = maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
+		const areClientsDue =
+			maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
 
 		const { toolsVersion } = log;
 		const haveToolsChanged = toolsVersion !== lastToolsReport.version;

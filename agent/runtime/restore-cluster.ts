@@ -72,7 +72,9 @@ export function withLostNodesFailed(
 	keepsAgents: boolean,
 ): readonly SnapshotRecord[] {
 	const agents = records.flatMap(({ kind, value }) => (kind === "admission" && !value.isRemoved ? [value] : []));
-	const lostNodes = new Set<unknown>(agents.filter(({ kind }) => !keepsAgents || kind === "server").map(({ node }) => node));
+	const lostNodes = new Set<unknown>(
+		agents.filter(({ kind }) => !keepsAgents || kind === "server").map(({ node }) => node),
+	);
 
 	return records.flatMap((record): readonly SnapshotRecord[] => {
 		const { kind, value } = record;

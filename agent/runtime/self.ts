@@ -129,7 +129,8 @@ function buildStats(deps: SelfDependencies): Readonly<Record<string, Readonly<Re
 	const failure = deps.joinFailure();
 
 	const serfStats = (members: readonly AgentMemberRecord[]) => {
-		const countWithStatus = (expectedStatus: string) => String(members.filter(({ status }) => status === expectedStatus).length);
+		const countWithStatus = (expectedStatus: string) =>
+			String(members.filter(({ status }) => status === expectedStatus).length);
 		return {
 			encrypted: String(config.encrypted),
 			failed: countWithStatus("failed"),

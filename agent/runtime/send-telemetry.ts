@@ -1,10 +1,10 @@
 import type { Trace } from "../../lib/api/index.ts";
 import {
 	buildMetricFamilies,
+	buildZeroFamilies,
 	processMetrics,
 	processReadings,
 	reportToFamilies,
-	buildZeroFamilies,
 } from "../../lib/metrics/index.ts";
 import { destinationsFromEnvironment } from "../../lib/telemetry/destinations.ts";
 import { startTelemetry } from "../../lib/telemetry/start.ts";

@@ -285,7 +285,10 @@ function createRoutedEndpoints(
 	ownEndpoints: GuardedEndpoints,
 ): GuardedEndpoints {
 	return routeToDatacenters({
-		ownEndpoints: engine.leadership === undefined ? ownEndpoints : forwardToLeader(deps, { ownEndpoints, cluster, store: engine.store }),
+		ownEndpoints:
+			engine.leadership === undefined
+				? ownEndpoints
+				: forwardToLeader(deps, { ownEndpoints, cluster, store: engine.store }),
 		datacenter: deps.config.datacenter,
 		endpointsOf: (name) => datacenters.endpointsOf(name),
 	});
@@ -315,7 +318,11 @@ function openCommonClock(
 /** Returns endpoints that forward to the leader every request that this server cannot handle as a follower. */
 function forwardToLeader(
 	{ config, network, clock, random, logger, opened }: ServerDependencies,
-	{ ownEndpoints, cluster, store }: { readonly ownEndpoints: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
+	{
+		ownEndpoints,
+		cluster,
+		store,
+	}: { readonly ownEndpoints: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
 	// A follower can wait for a new token to arrive only in the primary datacenter, because the token's index refers to
 	// the primary's log.

@@ -33,7 +33,7 @@ import { derivedNodeId } from "./derived-node-id.ts";
 import { guardDataDir } from "./guard-directory.ts";
 import { dnsAddresses } from "./listening.ts";
 import { recoverNodeId } from "./lost-node-id.ts";
-import { agentMetrics, dumpOnSignal, registerGauges, createExpiryGauge, startRaftMetrics } from "./metrics/index.ts";
+import { agentMetrics, createExpiryGauge, dumpOnSignal, registerGauges, startRaftMetrics } from "./metrics/index.ts";
 import { type HttpDependencies, openHttp } from "./open-http.ts";
 import { openLocalAgent, readRegistrations } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
@@ -159,7 +159,15 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	const shutdown = createAgentShutdown(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
 	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
-	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, shutdown, devStatus: deps.devStatus });
+	const http = await openHttp(context, {
+		datacenter,
+		endpoints,
+		local,
+		dns,
+		rpcTls,
+		shutdown,
+		devStatus: deps.devStatus,
+	});
 	active.allowReloads();
 
 	startIdentity(context, datacenter, rpcTls);
@@ -173,7 +181,15 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
 	opened.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
 	logger.named("agent").info("ready", { node: config.nodeName, datacenter: config.datacenter, server: config.server });
-	return { nodeId, http, reload: active.reload, leave: shutdown.leave, left: shutdown.left, gaveUp, close: shutdown.close };
+	return {
+		nodeId,
+		http,
+		reload: active.reload,
+		leave: shutdown.leave,
+		left: shutdown.left,
+		gaveUp,
+		close: shutdown.close,
+	};
 }
 
 /**

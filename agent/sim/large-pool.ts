@@ -124,7 +124,10 @@ class LargePoolRun {
 
 		const countSeen = this.#createCounter(names.map((name) => `failed ${name}`));
 		const expectedCount = count * this.#pool.running().length;
-		await this.#measureSpread(`${count} killed members`, countSeen, expectedCount, { stepMs: 250, limitMs: deathLimitMs });
+		await this.#measureSpread(`${count} killed members`, countSeen, expectedCount, {
+			stepMs: 250,
+			limitMs: deathLimitMs,
+		});
 	}
 
 	/**
@@ -163,7 +166,10 @@ class LargePoolRun {
 		const countSeen = this.#createCounter(names.map((name) => `join ${name}`));
 		// Every member, including the new ones, reports a join event for each new member.
 		const expectedCount = newcomerCount * (others + newcomerCount);
-		await this.#measureSpread(`${newcomerCount} new members`, countSeen, expectedCount, { stepMs: 50, limitMs: 60_000 });
+		await this.#measureSpread(`${newcomerCount} new members`, countSeen, expectedCount, {
+			stepMs: 50,
+			limitMs: 60_000,
+		});
 	}
 
 	/** Returns a function that counts how often these events were seen. */
@@ -180,7 +186,8 @@ class LargePoolRun {
 	): Promise<void> {
 		const world = { simulation: this.#simulation, pool: this.#pool };
 		const spread = await watchSpread(world, { description, countSeen, expectedCount, ...timing });
-		if (countSeen() !== expectedCount) this.#violations.push(`${description}: seen ${countSeen()} times instead of ${expectedCount}`);
+		if (countSeen() !== expectedCount)
+			this.#violations.push(`${description}: seen ${countSeen()} times instead of ${expectedCount}`);
 		this.#spreads.push(spread);
 		this.#scenario.onStep?.(spread);
 	}

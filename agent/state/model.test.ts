@@ -14,12 +14,12 @@ import {
 } from "./index.ts";
 import { queryService } from "./testing/records.ts";
 import {
-	compareBytes,
 	type CheckRow,
 	type Command,
+	compareBytes,
 	equalsIgnoreCase,
-	ReferenceModel,
 	type NodeRow,
+	ReferenceModel,
 	type ServiceRow,
 } from "./testing/reference-model.ts";
 

@@ -5,16 +5,16 @@ import type { CatalogTables } from "./catalog/tables.ts";
 import { deregister, register } from "./catalog/writes.ts";
 import type { EnrollmentChange } from "./enrollment-records.ts";
 import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
-import { tombstonesPerSlice, sizesSubtractedPerSlice } from "./kv/table.ts";
+import { sizesSubtractedPerSlice, tombstonesPerSlice } from "./kv/table.ts";
 import type {
 	AutopilotContent,
 	CaContent,
 	CoordinateRecord,
 	Deregistration,
+	HistoryCounts,
 	KvHistoryRule,
 	KvRecord,
 	KvWrite,
-	HistoryCounts,
 	PreparedQueryContent,
 	PreparedQueryRecord,
 	Registration,

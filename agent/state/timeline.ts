@@ -1,6 +1,6 @@
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
-import { selectsBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
+import { isBookkeeping, selectsBookkeeping } from "./timeline-bookkeeping.ts";
 import type { ChangeRecord, NewChange, TimelineQuery, TimelineRecord, TimelineSnapshot } from "./timeline-records.ts";
 
 /** Limits of the timeline. When any of them is exceeded, the oldest changes are dropped. */
@@ -154,7 +154,8 @@ export class Timeline {
 			}
 
 			let order = 0;
-			for (const change of withoutImplied(pending)) this.#appendOrMerge(stampChange(change, this.#index, order++, origin));
+			for (const change of withoutImplied(pending))
+				this.#appendOrMerge(stampChange(change, this.#index, order++, origin));
 			this.#dropOldest(origin.timeMs);
 		}
 

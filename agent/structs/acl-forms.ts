@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import * as decoders from "../../lib/json/index.ts";
-import { type Encodable, isObject, objectOf, toPlainData, schemaOf, withSchema } from "../../lib/json/index.ts";
+import { type Encodable, isObject, objectOf, schemaOf, toPlainData, withSchema } from "../../lib/json/index.ts";
 import { bytes, type Codec, nullable, readConverted, string, struct, type Value } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";

@@ -85,7 +85,10 @@ interface RecordForm<Item> extends Form<Item> {
 }
 
 /** Returns the form of a record that is nested in another record. */
-export function recordForm<Item>(fields: Fields, { message = "", ...decoderOptions }: RecordFormOptions = {}): RecordForm<Item> {
+export function recordForm<Item>(
+	fields: Fields,
+	{ message = "", ...decoderOptions }: RecordFormOptions = {},
+): RecordForm<Item> {
 	const { shape, text: encodeText } = recordJson<Item>(fields);
 	const msgpack = recordMsgpack<Item>(fields);
 

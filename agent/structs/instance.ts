@@ -75,7 +75,9 @@ function prefixServiceFields(fields: typeof serviceFields): Fields {
 	const fieldsToPrefix: Fields = { kind, id, service, tags, address, taggedAddresses, weights, ...others };
 
 	return {
-		...Object.fromEntries(Object.entries(fieldsToPrefix).map(([key, each]) => [key, { ...each, name: `Service${each.name}` }])),
+		...Object.fromEntries(
+			Object.entries(fieldsToPrefix).map(([key, each]) => [key, { ...each, name: `Service${each.name}` }]),
+		),
 		peerName,
 		createIndex,
 		modifyIndex,

@@ -22,7 +22,10 @@ export function recordProtobuf<Item>(fields: Fields, raftIndexNumber?: number): 
 	const message = Object.fromEntries(columns.map(({ name, type, number }) => [name, `${type} ${number}`]));
 
 	return {
-		message: raftIndexNumber === undefined ? message : { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndexNumber}` },
+		message:
+			raftIndexNumber === undefined
+				? message
+				: { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndexNumber}` },
 		convert(item) {
 			const record = item as Readonly<Record<string, unknown>>;
 			const converted: Record<string, unknown> = {};

@@ -34,7 +34,10 @@ export function stateOfInstance(checks: readonly Check[]): State {
  * critical only if no instance can receive traffic. `hasLostInstances` means that some instances ran on a server that
  * has stopped responding.
  */
-export function stateOfCounts({ critical, warning, passing, maintenance, none }: HealthCounts, hasLostInstances = false): State {
+export function stateOfCounts(
+	{ critical, warning, passing, maintenance, none }: HealthCounts,
+	hasLostInstances = false,
+): State {
 	if (critical > 0 && warning + passing + none === 0) return "critical";
 	if (critical + warning > 0 || hasLostInstances) return "warning";
 	if (maintenance > 0) return "maintenance";

@@ -13,5 +13,5 @@ export { parseWatch, type WatchDefinition } from "./definition.ts";
 export { followWatch, type WatchChange } from "./follow.ts";
 export { readWatched } from "./read.ts";
 export { createRemoteExec, type ExecAnnouncement, type ExecJob, execEvent } from "./remote-exec.ts";
-export { type HandlerCommand, runHandlerCommand, resolveCommand } from "./run-child.ts";
+export { type HandlerCommand, resolveCommand, runHandlerCommand } from "./run-child.ts";
 export { jobStopSpec, waitOrStop } from "./stop-child.ts";

@@ -1,8 +1,8 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
+import { processStartQueue } from "../../lib/process/start-queue.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
-import { processStartQueue } from "../../lib/process/start-queue.ts";
 import { jobStopSpec, waitOrStop } from "./stop-child.ts";
 
 /**

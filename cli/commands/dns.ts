@@ -50,7 +50,10 @@ const queryTypes: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PT
 function parseQueryType(text: string): RecordType {
 	const type = text.toUpperCase();
 	if (type === "ANY" || queryTypes.some((known) => known === type)) return type as RecordType;
-	throw new DiscoError("ARGUMENT_INVALID", `invalid TYPE "${text}"; expected one of ${[...queryTypes, "ANY"].join(", ")}`);
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`invalid TYPE "${text}"; expected one of ${[...queryTypes, "ANY"].join(", ")}`,
+	);
 }
 
 interface Server {

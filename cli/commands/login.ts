@@ -95,7 +95,8 @@ function rejectOtherOptions(values: object, mode: string, ...options: readonly s
 function parseMeta(entries: readonly string[]): Readonly<Record<string, string>> {
 	const pairs = entries.map((each) => {
 		const equalsIndex = each.indexOf("=");
-		if (equalsIndex < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);
+		if (equalsIndex < 1)
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);
 		return [each.slice(0, equalsIndex), each.slice(equalsIndex + 1)] as const;
 	});
 	return Object.fromEntries(pairs);

@@ -222,7 +222,9 @@ function formatPlan(from: Side, to: Side): string {
 		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything keeps running.`,
 		...(oldFollowers.length === 0
 			? []
-			: [`Stop ${productName(from)} on ${oldFollowers.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
+			: [
+					`Stop ${productName(from)} on ${oldFollowers.join(" and ")}. From here on, writes fail; reads and DNS continue.`,
+				]),
 		`Copy the state of ${from.node} again.`,
 		...(from.clients.length === 0 ? [] : [`Connect ${agents} to the new servers, which accept writes from then on.`]),
 		`Stop ${productName(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,

@@ -66,8 +66,11 @@ export function clippedLines(
 
 		const at = titles.indexOf(title);
 		const cellWidthMax = Math.max(min, (widths[at] ?? 0) - excess);
-		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - cellWidthMax)}` : `${cell.slice(0, cellWidthMax - 1)}…`);
-		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > cellWidthMax ? clip(cell) : cell)));
+		const clip = (cell: string) =>
+			keeps === "end" ? `…${cell.slice(1 - cellWidthMax)}` : `${cell.slice(0, cellWidthMax - 1)}…`;
+		rows = rows.map((row) =>
+			row.map((cell, index) => (index === at && cell.length > cellWidthMax ? clip(cell) : cell)),
+		);
 	}
 
 	return columns(rows).split(/(?<=\n)/);

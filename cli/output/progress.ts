@@ -25,7 +25,8 @@ export function createProgress(label: string, total?: number, terminal: Progress
 
 			drawnAtMs = nowMs;
 			isShown = true;
-			const totalSuffix = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
+			const totalSuffix =
+				total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
 			// `\r` returns to the start of the line, and `ESC [K` erases the rest of it.
 			terminal.write(`\r${done}${totalSuffix} ${label}\u001b[K`);
 		},

@@ -32,7 +32,8 @@ function suggestService(typed: string, names: readonly string[]): string | undef
 	const byLowercaseName = new Map(names.map((name) => [name.toLowerCase(), name]));
 	const lowercaseTyped = typed.toLowerCase();
 	const similar =
-		nearest(lowercaseTyped, byLowercaseName.keys()) ?? [...byLowercaseName.keys()].find((each) => lowercaseTyped.length > 2 && each.includes(lowercaseTyped));
+		nearest(lowercaseTyped, byLowercaseName.keys()) ??
+		[...byLowercaseName.keys()].find((each) => lowercaseTyped.length > 2 && each.includes(lowercaseTyped));
 	return similar === undefined ? undefined : `did you mean "${oneLine(byLowercaseName.get(similar) ?? "")}"?`;
 }
 

@@ -55,7 +55,9 @@ export class QuickResponse {
 	}
 
 	body(): Buffer {
-		return this.#bodyParts.length === 1 ? (this.#bodyParts[0] as Buffer) : Buffer.concat(this.#bodyParts, this.#bodyBytes);
+		return this.#bodyParts.length === 1
+			? (this.#bodyParts[0] as Buffer)
+			: Buffer.concat(this.#bodyParts, this.#bodyBytes);
 	}
 
 	/** Parses the next bytes. They are copied, so the caller can reuse the buffer. */

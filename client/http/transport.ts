@@ -61,7 +61,12 @@ export interface Transport {
  */
 export function createTransport(address: AgentAddress, options: ClientOptions): Transport {
 	const idleMs = options.idleConnectionMs ?? idleConnectionMsDefault;
-	const poolOptions = { keepAlive: idleMs > 0, keepAliveMsecs: 30_000, maxSockets: Number.POSITIVE_INFINITY, timeout: idleMs };
+	const poolOptions = {
+		keepAlive: idleMs > 0,
+		keepAliveMsecs: 30_000,
+		maxSockets: Number.POSITIVE_INFINITY,
+		timeout: idleMs,
+	};
 
 	let httpAgent: Agent | undefined;
 	const getHttpAgent = () => {
@@ -86,7 +91,9 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 	const attempt = (to: AgentAddress, request: TransportRequest) =>
 		to.protocol === "http"
 			? sendOnce(httpRequest, getHttpAgent(), to, request, options.connectTimeoutMs)
-			: loadHttpsClient().then((client) => sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs));
+			: loadHttpsClient().then((client) =>
+					sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs),
+				);
 
 	// Sends a request to one address, and retries it if its keep-alive connection turns out to be closed.
 	const sendTo = async (to: AgentAddress, request: TransportRequest): Promise<StreamedAnswer> => {

@@ -66,8 +66,11 @@ export class Fence {
 			]),
 		);
 
-		const unchangedEndpoints = new Set([...owned].flatMap(([owner, { endpoint }]) => (this.#owned.has(owner) ? endpoint : [])));
-		for (const { id, endpoint } of this.#owned.values()) if (!unchangedEndpoints.has(endpoint)) this.#stale.release(endpoint, id);
+		const unchangedEndpoints = new Set(
+			[...owned].flatMap(([owner, { endpoint }]) => (this.#owned.has(owner) ? endpoint : [])),
+		);
+		for (const { id, endpoint } of this.#owned.values())
+			if (!unchangedEndpoints.has(endpoint)) this.#stale.release(endpoint, id);
 		this.#owned = owned;
 
 		this.#isConfirmed = false;

@@ -15,7 +15,8 @@ const lastAddress = (address: InterfaceAddress) => networkAddress(address) | (al
  * Returns whether the network's first and last addresses are usable by hosts. IPv4 reserves them, except in networks
  * of only one or two addresses (RFC 3021).
  */
-const hasNoReservedAddresses = (address: InterfaceAddress) => address.version === 6 || address.prefixLength >= bitWidth(address) - 1;
+const hasNoReservedAddresses = (address: InterfaceAddress) =>
+	address.version === 6 || address.prefixLength >= bitWidth(address) - 1;
 
 /** Formats `value` as an address of the same IP version as `address`. */
 function formatValue(address: InterfaceAddress, value: bigint): string {
@@ -39,7 +40,10 @@ function numericAttribute(version: 4 | 6, name: string): (address: InterfaceAddr
 /** Returns the bytes of the address in decimal, separated by spaces: `10 0 0 1`. */
 function formatOctets(address: InterfaceAddress): string {
 	const bits = bitWidth(address);
-	return Array.from({ length: bits / 8 }, (_, target) => (address.value >> BigInt(bits - 8 * (target + 1))) & 0xffn).join(" ");
+	return Array.from(
+		{ length: bits / 8 },
+		(_, target) => (address.value >> BigInt(bits - 8 * (target + 1))) & 0xffn,
+	).join(" ");
 }
 
 /** The attributes that the template functions `attr` and `join` can read from an address, named as in go-sockaddr. */
@@ -52,7 +56,8 @@ export const attributes: Readonly<Record<string, (address: InterfaceAddress) => 
 	flags: ({ flags }) => flags.join("|"),
 	hex: (address) => address.value.toString(16).padStart(bitWidth(address) / 4, "0"),
 	host: (address) => formatValue(address, address.value),
-	last_usable: (address) => formatValue(address, hasNoReservedAddresses(address) ? lastAddress(address) : lastAddress(address) - 1n),
+	last_usable: (address) =>
+		formatValue(address, hasNoReservedAddresses(address) ? lastAddress(address) : lastAddress(address) - 1n),
 	mask_bits: ({ prefixLength }) => String(prefixLength),
 	name: ({ name }) => name,
 	netmask: (address) => formatValue(address, netmask(address)),

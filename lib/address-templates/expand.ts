@@ -32,7 +32,10 @@ export function expandAddresses(key: string, text: string, knownAddresses?: read
 	if (expanded.includes("{{")) throw configError(`${key}: "${text}" has a {{ without a matching }}`);
 	if (expanded === "") {
 		const addressList = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
-		throw new DiscoError("ADDRESS_NONE", `${key}: "${text}" selects no address; this machine has ${addressList || "none"}`);
+		throw new DiscoError(
+			"ADDRESS_NONE",
+			`${key}: "${text}" selects no address; this machine has ${addressList || "none"}`,
+		);
 	}
 	return expanded;
 }

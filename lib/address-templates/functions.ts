@@ -61,7 +61,9 @@ const interfaceFlags = new Set(["broadcast", "down", "loopback", "multicast", "p
  * flags. This mirrors the effect of go-sockaddr's bit mask.
  */
 function selectByFlags(text: string): (address: InterfaceAddress) => boolean {
-	const requested = text.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flagTests, name, "flag") }));
+	const requested = text
+		.split("|")
+		.map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flagTests, name, "flag") }));
 	const forInterface = requested.filter(({ name }) => interfaceFlags.has(name));
 	const forAddress = requested.filter(({ name }) => !interfaceFlags.has(name));
 

@@ -43,7 +43,11 @@ const unknownInterfaceIndex = Number.MAX_SAFE_INTEGER;
 export function interfaceAddresses(): InterfaceAddress[] {
 	const defaultName = defaultInterface();
 	return Object.entries(networkInterfaces())
-		.map(([name, entries = []]) => ({ name, entries, index: Number(readSysfs(name, "ifindex")) || unknownInterfaceIndex }))
+		.map(([name, entries = []]) => ({
+			name,
+			entries,
+			index: Number(readSysfs(name, "ifindex")) || unknownInterfaceIndex,
+		}))
 		.sort((one, other) => one.index - other.index)
 		.flatMap(({ name, entries }) => {
 			const isLoopback = entries.some(({ internal }) => internal);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../env/testing/fake-clock.ts";
 import { hurriedClock } from "../env/testing/hurried-clock.ts";
 import { nodeClock } from "../node/index.ts";
-import { inSlices, createSlicePause } from "./in-slices.ts";
+import { createSlicePause, inSlices } from "./in-slices.ts";
 import { type Steps, sharedSteps, withoutPause } from "./steps.ts";
 
 /** Each step takes longer than a slice. */

@@ -120,8 +120,11 @@ function readOptionalFile(path: string): string {
 /** Fetches the temporary credentials of the container's IAM role or, outside of a container service, the instance's. */
 async function fetchRoleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
 	const relativeUri = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
-	const containerUrl = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relativeUri && `${taskCredentialsUrl}${relativeUri}`);
-	const response = containerUrl ? await get(containerUrl, containerHeaders(variables)) : await fetchInstanceRoleCredentials(variables);
+	const containerUrl =
+		variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relativeUri && `${taskCredentialsUrl}${relativeUri}`);
+	const response = containerUrl
+		? await get(containerUrl, containerHeaders(variables))
+		: await fetchInstanceRoleCredentials(variables);
 
 	const keys = parseJsonResponse<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(
 		response,

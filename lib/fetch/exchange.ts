@@ -16,7 +16,10 @@ export interface ExchangeResponse {
  * Sends one HTTP request without following redirects, and reads the response. `timeoutMs` limits the total time for
  * both.
  */
-export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<ExchangeResponse> {
+export async function exchange(
+	url: URL,
+	options: SendOptions & { readonly bytesMax: number },
+): Promise<ExchangeResponse> {
 	const { timeoutMs, bytesMax } = options;
 	const timeout = createTimeoutSignal(options.signal, timeoutMs);
 

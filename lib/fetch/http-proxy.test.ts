@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { type HttpProxy, selectProxy, openTunnel } from "./http-proxy.ts";
+import { type HttpProxy, openTunnel, selectProxy } from "./http-proxy.ts";
 
 it.each([
 	["vault.example.test", "", true],

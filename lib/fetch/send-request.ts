@@ -1,6 +1,6 @@
 import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from "node:http";
 import { isIP } from "node:net";
-import { type ProxyTarget, selectProxy, openTunnel } from "./http-proxy.ts";
+import { openTunnel, type ProxyTarget, selectProxy } from "./http-proxy.ts";
 
 export interface SendOptions {
 	/** Default: `GET`. */

@@ -109,7 +109,8 @@ export const durationMs: Decoder<number> = withSchema(
 	},
 	(value, field) => {
 		if (typeof value === "number" || typeof value === "bigint") return Number(value) / 1e6;
-		if (typeof value !== "string") throw wrongTypeError(value, field, "a duration such as 10s or a number of nanoseconds");
+		if (typeof value !== "string")
+			throw wrongTypeError(value, field, "a duration such as 10s or a number of nanoseconds");
 
 		const parsedMs = value === "" ? 0 : tryParseDurationMs(value);
 		if (parsedMs === undefined) {

@@ -167,7 +167,10 @@ export const silentLogger: Logger = {
 	setLevel: () => {},
 };
 
-const formatters = { text: formatTextLine, json: formatJsonLine, ecs: formatEcsLine } satisfies Record<LogFormat, typeof formatTextLine>;
+const formatters = { text: formatTextLine, json: formatJsonLine, ecs: formatEcsLine } satisfies Record<
+	LogFormat,
+	typeof formatTextLine
+>;
 
 function formatTextLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
 	const pairs = Object.entries(fields)

@@ -10,6 +10,6 @@ export type {
 } from "./family.ts";
 export { buildMetricFamilies, histogramLimits } from "./family.ts";
 export type { Aggregate, Gauge, Metrics, MetricsReport } from "./metrics.ts";
-export { createMetrics, prometheusName, reportToFamilies, buildZeroFamilies } from "./metrics.ts";
+export { buildZeroFamilies, createMetrics, prometheusName, reportToFamilies } from "./metrics.ts";
 export { processMetrics, processReadings } from "./process-metrics.ts";
 export { contentTypes, formatMetrics, parseMetricsFormat, type TextFormat } from "./text-formats.ts";

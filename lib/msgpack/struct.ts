@@ -50,7 +50,9 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 	const longFields = sorted.filter((field) => field.codec.long !== undefined);
 	const long: LongValues<T> = {
 		isLong: (value) =>
-			longFields.some((field) => field.codec.long?.isLong(fieldValue(value as Readonly<Record<string, unknown>>, field))),
+			longFields.some((field) =>
+				field.codec.long?.isLong(fieldValue(value as Readonly<Record<string, unknown>>, field)),
+			),
 		*write(writer, value) {
 			const record = value as Readonly<Record<string, unknown>>;
 			const omitsSome = writeHeader(writer, record);

@@ -1,6 +1,6 @@
 import type { NotifyResult } from "../api/index.ts";
 import { errorCode } from "../errors.ts";
-import { exchange, parseRetryAfter, type ExchangeResponse } from "../fetch/exchange.ts";
+import { type ExchangeResponse, exchange, parseRetryAfter } from "../fetch/exchange.ts";
 import type { SendOptions } from "../fetch/send-request.ts";
 import { formatPayload, type Message } from "./message.ts";
 import type { Receiver } from "./receivers.ts";

@@ -6,8 +6,8 @@ export type FlagGroups<Specs extends FlagSpecs> = Readonly<
 >;
 
 /**
- * Formats the options for a help text, under the headings of `groups`. An option appears in the first group that matches
- * it. Those that match no group come last, under "Other options", so a new option cannot be left out.
+ * Formats the options for a help text, under the headings of `groups`. An option appears in the first group that
+ * matches it. Those that match no group come last, under "Other options", so a new option cannot be left out.
  */
 export function groupedFlagsHelp<Specs extends FlagSpecs>(specs: Specs, groups: FlagGroups<NoInfer<Specs>>): string {
 	const remaining = new Map(Object.entries(specs).filter(([, spec]) => spec.hidden !== true));

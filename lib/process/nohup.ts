@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { hasProcessTable, ignoresSignal, readProcFile, readProcLink, readProcess } from "./process-table.ts";
+import { hasProcessTable, ignoresSignal, readProcess, readProcFile, readProcLink } from "./process-table.ts";
 
 let cachedResult: boolean | undefined;
 

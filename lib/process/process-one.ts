@@ -58,7 +58,10 @@ export function becomeReaper(name: string, { forwardsInterrupt }: { readonly for
 	if (process.pid !== 1 || execve === undefined || !existsSync(shell)) return;
 
 	const commandLine = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-	execve(shell, ["sh", "-c", reaperScript(forwardsInterrupt), name, ...commandLine], { ...process.env, [reaperVariable]: "1" });
+	execve(shell, ["sh", "-c", reaperScript(forwardsInterrupt), name, ...commandLine], {
+		...process.env,
+		[reaperVariable]: "1",
+	});
 }
 
 /**

@@ -35,7 +35,13 @@ export async function runCommand(
 	const child = execa(file, args, {
 		...(options.capture === true
 			? // The casts are needed because execa's types only allow descriptors up to 9.
-				{ stdin: "ignore", stdout: outputTarget as "pipe", stderr: outputTarget as "pipe", all: true, maxBuffer: capturedLengthMax }
+				{
+					stdin: "ignore",
+					stdout: outputTarget as "pipe",
+					stderr: outputTarget as "pipe",
+					all: true,
+					maxBuffer: capturedLengthMax,
+				}
 			: { stdio: "inherit" }),
 		env: options.environment,
 		extendEnv: false,

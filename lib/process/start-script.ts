@@ -62,7 +62,9 @@ export async function startScript(
 
 	const outputs =
 		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.parentEnd];
-	const ended = new Promise<ChildExitStatus>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));
+	const ended = new Promise<ChildExitStatus>((resolve) =>
+		child.once("exit", (code, signal) => resolve({ code, signal })),
+	);
 	const drained = outputs.map((stream) => new Promise((resolve) => stream.on("error", ignore).once("close", resolve)));
 	return { child, outputs, ended, closed: Promise.all(drained).then(() => ended) };
 }

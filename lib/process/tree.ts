@@ -1,10 +1,17 @@
 import { isGroupRunning, signalGroup, signalProcess } from "./group.ts";
-import { catchesSignal, ignoresSignal, listProcesses, type ProcessInfo, readProcLink, readProcess } from "./process-table.ts";
+import {
+	catchesSignal,
+	ignoresSignal,
+	listProcesses,
+	type ProcessInfo,
+	readProcess,
+	readProcLink,
+} from "./process-table.ts";
 import {
 	findRoots,
 	handlesReload,
-	killsChildEarly,
 	isWrapper,
+	killsChildEarly,
 	maySuspend,
 	reloadRecipients,
 	stopRecipients,

@@ -47,7 +47,8 @@ export function parseRouteAddress(text: string): RouteAddress {
 	// The scheme's default port may be spelled out. `parseRouteHost` rejects any other port.
 	const host = hostAndPort.replace(scheme === "http" ? /:80$/ : /:443$/, "");
 	const pathSegments = segments.filter((name) => name !== "");
-	if (scheme === "tls" && pathSegments.length > 0) throw invalidAddressError(text, "a tls:// address cannot have a path");
+	if (scheme === "tls" && pathSegments.length > 0)
+		throw invalidAddressError(text, "a tls:// address cannot have a path");
 	if (pathSegments.some((name) => !pathSegmentPattern.test(name) || name === "." || name === "..")) {
 		throw invalidAddressError(
 			text,
@@ -64,7 +65,8 @@ export function parseRouteAddress(text: string): RouteAddress {
  * quote. Error: `ROUTE_INVALID`.
  */
 export function parseRouteHost(host: string, fullAddress = host): string {
-	if (/:\d+$/.test(host)) throw invalidAddressError(fullAddress, "omit the port; the container port belongs in the label name");
+	if (/:\d+$/.test(host))
+		throw invalidAddressError(fullAddress, "omit the port; the container port belongs in the label name");
 
 	const isWildcard = host.startsWith("*.");
 	const name = (isWildcard ? host.slice(2) : host).replace(/\.$/, "");

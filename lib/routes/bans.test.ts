@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseBannedNetwork, formatBans, parseBans } from "./bans.ts";
+import { formatBans, parseBannedNetwork, parseBans } from "./bans.ts";
 
 it.each([
 	["198.51.100.7/32", "198.51.100.7"],

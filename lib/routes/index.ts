@@ -1,6 +1,6 @@
 /** Code that is shared by the balancers and `disco routes`: route addresses and their KV keys. */
 export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardForHost } from "./address.ts";
-export { type Bans, parseBannedNetwork, formatBans, networksOverlap, parseBans, parseCidr } from "./bans.ts";
+export { type Bans, formatBans, networksOverlap, parseBannedNetwork, parseBans, parseCidr } from "./bans.ts";
 export { withCrashLoops } from "./crash-loops.ts";
 export { externalNode, routeKeys } from "./keys.ts";
 export {

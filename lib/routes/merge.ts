@@ -1,5 +1,5 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
-import { isFailingTraffic, isDetectedFromTraffic } from "./incidents.ts";
+import { isDetectedFromTraffic, isFailingTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
@@ -12,7 +12,8 @@ const detectionDelayMs = 10_000;
 /** Sorts failing routes first, and then by address. */
 export function compareRoutes(a: RouteReport, b: RouteReport): number {
 	return (
-		statesWorstFirst.indexOf(a.State) - statesWorstFirst.indexOf(b.State) || (a.Address < b.Address ? -1 : Number(a.Address > b.Address))
+		statesWorstFirst.indexOf(a.State) - statesWorstFirst.indexOf(b.State) ||
+		(a.Address < b.Address ? -1 : Number(a.Address > b.Address))
 	);
 }
 

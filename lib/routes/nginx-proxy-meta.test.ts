@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseNginxProxyMeta, encodeNginxProxyMeta } from "./nginx-proxy-meta.ts";
+import { encodeNginxProxyMeta, parseNginxProxyMeta } from "./nginx-proxy-meta.ts";
 
 test.each([true, false])("marks pass through Meta (%s)", (isSet) => {
 	const marks = { pathHash: "0a1b", ignoresCertificates: isSet, ignoresClientCas: !isSet, hasDefaultHsts: isSet };

@@ -52,7 +52,8 @@ export function routeProtection(meta: Readonly<Record<string, string>>, tags: re
 	const addresses = entries.filter(([key, value]) => addressKeyPattern.test(key) && value !== "");
 	const isRouted = addresses.length > 0;
 
-	if (addresses.some(([, value]) => privateHostPattern.test(value))) return { kind: "protected", cause: "a private name" };
+	if (addresses.some(([, value]) => privateHostPattern.test(value)))
+		return { kind: "protected", cause: "a private name" };
 
 	for (const [key] of entries) {
 		const option = routeKeyPattern.exec(key)?.[1];

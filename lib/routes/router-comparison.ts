@@ -114,7 +114,9 @@ export function compareRouters(router: Router, ownMatch: RouterMatch, all: Itera
 function balancerPrefers(match: RouterMatch, ownMatch: RouterMatch): boolean {
 	if (!match.isClaimed) return false;
 	if (match.host === ownMatch.host && isStartPage(match)) return !ownMatch.isExactPath;
-	return match.host === ownMatch.host ? routePath(match).startsWith(`${routePath(ownMatch)}/`) : ownMatch.host.startsWith("*");
+	return match.host === ownMatch.host
+		? routePath(match).startsWith(`${routePath(ownMatch)}/`)
+		: ownMatch.host.startsWith("*");
 }
 
 /** Returns whether a request can match both a route's host and the host of a match (see `RouterMatch.host`). */

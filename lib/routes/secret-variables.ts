@@ -18,7 +18,9 @@ export function withoutProviderSecrets(
 	const isSecret = (name: string) =>
 		name === "DISCO_ACME_EAB_HMAC" ||
 		name === "DISCO_NOTIFY" ||
-		Object.entries(secretNamePatterns).some(([provider, pattern]) => providers.includes(provider) && pattern.test(name));
+		Object.entries(secretNamePatterns).some(
+			([provider, pattern]) => providers.includes(provider) && pattern.test(name),
+		);
 
 	return Object.fromEntries(
 		Object.entries(variables).flatMap(([name, value]) =>

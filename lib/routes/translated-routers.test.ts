@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseRoutersMeta, type Router, encodeRoutersMeta } from "./translated-routers.ts";
+import { encodeRoutersMeta, parseRoutersMeta, type Router } from "./translated-routers.ts";
 
 const routers = Array.from(
 	{ length: 30 },

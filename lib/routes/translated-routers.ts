@@ -99,11 +99,13 @@ export function redirectedHttpWarning(router: string): string {
 
 /** Encodes routers as Meta entries. Their names, hosts and paths must be plain ASCII. */
 export function encodeRoutersMeta(routers: readonly Router[]): readonly (readonly [key: string, value: string])[] {
-	const encodedRouters = routers.map(({ name, priority, scheme, mayUseBothSchemes, isFullyTranslated, protections, matches }) => {
-		const schemes = `${scheme}${mayUseBothSchemes ? "+" : ""}`;
-		const accuracy = isFullyTranslated ? "exact" : "wider";
-		return `${[name, priority, schemes, accuracy, protections.join(), matches.map(encodeMatch).join()].join("|")};`;
-	});
+	const encodedRouters = routers.map(
+		({ name, priority, scheme, mayUseBothSchemes, isFullyTranslated, protections, matches }) => {
+			const schemes = `${scheme}${mayUseBothSchemes ? "+" : ""}`;
+			const accuracy = isFullyTranslated ? "exact" : "wider";
+			return `${[name, priority, schemes, accuracy, protections.join(), matches.map(encodeMatch).join()].join("|")};`;
+		},
+	);
 	const chunks = encodedRouters.join("").match(/.{1,512}/g) ?? [];
 	const meta = chunks.map((chunk, at) => [chunkKey(at), chunk] as const);
 

@@ -65,7 +65,11 @@ export function parseIssuedCertificate(data: Data, path: string): Certificate {
  * Returns the certificates from an earlier run that can be reused. They must be in the request's files, match the
  * requested names, and come with every part (key and CA) that the templates need.
  */
-export function findStoredCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
+export function findStoredCertificates({
+	files = [],
+	otherPaths = [],
+	data = {},
+}: SecretRequest): readonly Certificate[] {
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
 	const texts = new Map([...paths].map((path) => [path, ignoringErrors(() => readTextFileSync(path))]));
 	const { certificates } = parsePemBlocks(files.map(({ path }) => texts.get(path)).join("\n"));

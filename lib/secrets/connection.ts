@@ -1,6 +1,6 @@
 import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
-import { type HttpProxy, type ProxyTarget, selectProxy, openTunnel } from "../fetch/http-proxy.ts";
+import { type HttpProxy, openTunnel, type ProxyTarget, selectProxy } from "../fetch/http-proxy.ts";
 import type { ClientFiles } from "../tls/client-files.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;

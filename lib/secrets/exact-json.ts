@@ -40,6 +40,8 @@ export function stringifyExactJson(value: unknown): string {
 	if (value instanceof ExactNumber) return value.text;
 	if (Array.isArray(value)) return `[${value.map(stringifyExactJson).join(",")}]`;
 	if (typeof value !== "object" || value === null) return JSON.stringify(value);
-	const members = Object.entries(value).map(([name, member]) => `${JSON.stringify(name)}:${stringifyExactJson(member)}`);
+	const members = Object.entries(value).map(
+		([name, member]) => `${JSON.stringify(name)}:${stringifyExactJson(member)}`,
+	);
 	return `{${members.join(",")}}`;
 }

@@ -22,7 +22,9 @@ export class FailureLog {
 		// A retryable error, such as a sealed Vault, usually affects all subjects, so its cause omits the request path.
 		// Status 500 is the exception: it counts once per subject, whatever its text.
 		const isRetryable = error instanceof VaultError && error.retryable;
-		const cause = isRetryable ? `${error.status} ${error.status === 500 ? subject : error.reason}` : errorMessage(error);
+		const cause = isRetryable
+			? `${error.status} ${error.status === 500 ? subject : error.reason}`
+			: errorMessage(error);
 
 		const causes = this.#causesBySubject.get(subject) ?? new Set();
 		const count = this.#subjectCounts.get(cause) ?? 0;

@@ -108,7 +108,9 @@ function determineLifetime(
 	const { settings, clock } = deps;
 	const { lease_duration: seconds = 0, renewable = false } = response.auth ?? response;
 	const withLifetime = (kind: Fetched["kind"], lifetime: number, fraction = jitteredThreshold(deps)) =>
-		lifetime > 0 ? { kind, lease: createLease({ seconds: lifetime, renewable: false }, requestedAtMs, fraction) } : undefined;
+		lifetime > 0
+			? { kind, lease: createLease({ seconds: lifetime, renewable: false }, requestedAtMs, fraction) }
+			: undefined;
 
 	if (findCreatedGrant(response) !== undefined) {
 		// A token without a duration never expires.

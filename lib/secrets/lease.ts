@@ -37,7 +37,8 @@ const retryDelay = { firstMs: 250, maxMs: 60_000 };
  */
 export function nextStep(lease: Lease, canReplace: boolean): Step {
 	const { grantedAtMs, endMs, longestGrantMs, failed } = lease;
-	if (!lease.renewable) return { action: "replace", atMs: grantedAtMs + (endMs - grantedAtMs) * lease.replaceAfterFraction };
+	if (!lease.renewable)
+		return { action: "replace", atMs: grantedAtMs + (endMs - grantedAtMs) * lease.replaceAfterFraction };
 
 	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - longestGrantMs / 5;
 	let renewAtMs = grantedAtMs + ((endMs - grantedAtMs) * 2) / 3;
@@ -57,7 +58,13 @@ export interface Grant {
 }
 
 export function createLease({ seconds, renewable }: Grant, grantedAtMs: number, replaceAfterFraction: number): Lease {
-	return { grantedAtMs, endMs: grantedAtMs + seconds * 1000, longestGrantMs: seconds * 1000, renewable, replaceAfterFraction };
+	return {
+		grantedAtMs,
+		endMs: grantedAtMs + seconds * 1000,
+		longestGrantMs: seconds * 1000,
+		renewable,
+		replaceAfterFraction,
+	};
 }
 
 export interface KeeperOptions {

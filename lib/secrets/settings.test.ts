@@ -3,7 +3,7 @@ import { withoutPause } from "../async/steps.ts";
 import { decodeObject, readConfig } from "../hcl/index.ts";
 import { parseFlags } from "../options/flags.ts";
 import { autoAuthBlock } from "./blocks.ts";
-import { stringifyExactJson, parseExactJson } from "./exact-json.ts";
+import { parseExactJson, stringifyExactJson } from "./exact-json.ts";
 import { vaultFlags, vaultFlagsToLayer } from "./flags.ts";
 import { enginePath, Mounts } from "./mounts.ts";
 import { Redactor, redactMembers } from "./redactor.ts";

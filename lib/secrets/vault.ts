@@ -1,12 +1,12 @@
 import type { Clock, Random, Timer } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import { type Api, hasStatus, createVaultApi } from "./api.ts";
+import { type Api, createVaultApi, hasStatus } from "./api.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { FailureLog } from "./failure-log.ts";
-import { type Fetched, certificateResult } from "./fetch.ts";
-import { ManagedSecret, type SecretDependencies, type SecretListener } from "./managed-secret.ts";
+import { certificateResult, type Fetched } from "./fetch.ts";
 import { isGoneError } from "./lease.ts";
+import { ManagedSecret, type SecretDependencies, type SecretListener } from "./managed-secret.ts";
 import { Mounts } from "./mounts.ts";
 import type { Redactor } from "./redactor.ts";
 import { type SecretRequest, secretMembers } from "./request.ts";
@@ -115,7 +115,9 @@ export class Vault {
 			const stored = certificates
 				.findStoredCertificates(request)
 				.map((cert) => certificateResult(cert, this.#deps, isNew));
-			const fresh = stored.find((fetched) => (fetched.lease?.replaceAfterFraction ?? 0) > 0 && !this.#isUsedByOtherSecret(fetched));
+			const fresh = stored.find(
+				(fetched) => (fetched.lease?.replaceAfterFraction ?? 0) > 0 && !this.#isUsedByOtherSecret(fetched),
+			);
 			if (fresh !== undefined) secret.accept(fresh);
 		}
 
@@ -185,7 +187,11 @@ export class Vault {
 	/** Revokes a lease or token. Returns the reason if that fails, and undefined on success. */
 	async #revoke(created: NonNullable<Fetched["created"]>): Promise<string | undefined> {
 		const { api, token } = this.#deps;
-		const call = { token: "token" in created ? created.token : (token.acquired ?? ""), data: {}, timeoutMs: revokeTimeoutMs };
+		const call = {
+			token: "token" in created ? created.token : (token.acquired ?? ""),
+			data: {},
+			timeoutMs: revokeTimeoutMs,
+		};
 		try {
 			if ("token" in created) await api("auth/token/revoke-self", call);
 			else {

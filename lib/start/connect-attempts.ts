@@ -18,5 +18,7 @@ export function extendConnectAttemptTimeout(moduleName: string, nodeRequire: (na
 	if (!networkModulePattern.test(moduleName)) return;
 
 	const net = nodeRequire("node:net") as typeof import("node:net");
-	net.setDefaultAutoSelectFamilyAttemptTimeout(Math.max(connectAttemptMs, net.getDefaultAutoSelectFamilyAttemptTimeout()));
+	net.setDefaultAutoSelectFamilyAttemptTimeout(
+		Math.max(connectAttemptMs, net.getDefaultAutoSelectFamilyAttemptTimeout()),
+	);
 }

@@ -65,7 +65,8 @@ export function sizeHeap(): void {
 	const { execve } = process as { readonly execve?: Execve };
 	// The restarted program inherits only the standard streams. So do not restart if we need other descriptors, such as
 	// an IPC channel or an argument like /dev/fd/63.
-	const needsOtherDescriptors = process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
+	const needsOtherDescriptors =
+		process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
 	if (execve === undefined || needsOtherDescriptors || process.platform === "win32") return;
 
 	const size = largerHeap(readMemoryLimits());

@@ -87,7 +87,8 @@ function parseDestination(text: string, headers: Readonly<Record<string, string>
 		return { kind, host, port: Number(url.port || statsdPort), tags: url.searchParams.getAll("tag") };
 	}
 
-	if (kind !== "http" && kind !== "https") throw invalid(`metrics cannot be sent to ${kind}://; use ${exampleAddresses}`);
+	if (kind !== "http" && kind !== "https")
+		throw invalid(`metrics cannot be sent to ${kind}://; use ${exampleAddresses}`);
 	for (const name of url.searchParams.keys())
 		if (name !== "encoding")
 			throw invalid("the metrics address has a query parameter other than encoding; send it as a header instead");

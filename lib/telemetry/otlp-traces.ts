@@ -4,7 +4,7 @@ import { type Clock, pause } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Destination, OtlpDestination } from "./destinations.ts";
-import { toAttributes, nanoseconds } from "./otlp-metrics.ts";
+import { nanoseconds, toAttributes } from "./otlp-metrics.ts";
 import { createFailureReporter } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 

@@ -38,7 +38,8 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		const suffix = allTags.length === 0 ? "" : `|#${allTags.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
 		const key = `${name}${suffix}`;
 
-		if (typeof value !== "number") return formatTimerLines({ name, suffix, family }, value, takeIncrease(key, value.count));
+		if (typeof value !== "number")
+			return formatTimerLines({ name, suffix, family }, value, takeIncrease(key, value.count));
 		if (family.type === "counter") {
 			const added = takeIncrease(key, value);
 			return added > 0 ? [`${name}:${formatNumber(added)}|c${suffix}`] : [];

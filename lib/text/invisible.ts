@@ -12,7 +12,9 @@ const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r
  * are kept, because they are part of the layout; use `quoteText` for a value inside a message.
  */
 export function showInvisible(text: string): string {
-	return text.replace(invisiblePattern, (character) => (/[\n\t]/.test(character) ? character : escapeCharacter(character)));
+	return text.replace(invisiblePattern, (character) =>
+		/[\n\t]/.test(character) ? character : escapeCharacter(character),
+	);
 }
 
 /** Returns a value in double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */

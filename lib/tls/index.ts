@@ -4,7 +4,7 @@
  */
 
 export { type AcceptedTls, createTlsAcceptor, type TlsAcceptor } from "./accept.ts";
-export { allCiphers, resolveCipherName, knownCiphers } from "./balancer-ciphers.ts";
+export { allCiphers, knownCiphers, resolveCipherName } from "./balancer-ciphers.ts";
 export { type ClientPems, clientCaCerts, clientTls } from "./client.ts";
 export { type ConnectTlsOptions, connectTls } from "./connect.ts";
 export { contextOptions, keyPermissionWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";

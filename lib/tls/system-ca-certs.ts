@@ -40,12 +40,16 @@ export function systemCaCerts(): readonly string[] {
 export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
 	const { SSL_CERT_FILE: file, SSL_CERT_DIR: dirs, NODE_EXTRA_CA_CERTS: extra } = env;
 	const bundle = store.bundles.find((path) => existsSync(path));
-	const inDirs = (dirs ? dirs.split(delimiter) : store.directories).flatMap((dir) => ifReadable(() => filesBelow(dir, 0)));
+	const inDirs = (dirs ? dirs.split(delimiter) : store.directories).flatMap((dir) =>
+		ifReadable(() => filesBelow(dir, 0)),
+	);
 	const paths = new Set([file || bundle, ...inDirs, extra]);
 	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
 
 	const hasBothOverrides = Boolean(file && dirs);
-	const builtIn = hasBothOverrides ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...readOsCertificateStore()];
+	const builtIn = hasBothOverrides
+		? []
+		: [...(bundle === undefined ? tls.rootCertificates : []), ...readOsCertificateStore()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
 	// Remove duplicates, because most CAs are both in the bundle and in a directory.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];

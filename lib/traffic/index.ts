@@ -1,3 +1,3 @@
-export * from "./p-value.ts";
 export * from "./counts.ts";
 export * from "./judge.ts";
+export * from "./p-value.ts";

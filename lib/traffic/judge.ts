@@ -1,5 +1,4 @@
 import type { TrafficCounts } from "../api/index.ts";
-import { approximatePValue, type Proportion } from "./p-value.ts";
 import {
 	addCounts,
 	failedRequests,
@@ -9,6 +8,7 @@ import {
 	successRate,
 	unansweredRequests,
 } from "./counts.ts";
+import { approximatePValue, type Proportion } from "./p-value.ts";
 
 /**
  * Detects outliers among the instances of a route by comparing each instance's traffic with that of its siblings, which
@@ -22,8 +22,8 @@ export interface BadJudgement {
 	readonly state: "bad";
 	/**
 	 * - `errors`: too many requests failed.
-	 * - `unansweredRate`: too many requests have no response yet. This is a snapshot, which may have been taken in the middle
-	 *   of a burst, so callers act on it only if it persists.
+	 * - `unansweredRate`: too many requests have no response yet. This is a snapshot, which may have been taken in the
+	 *   middle of a burst, so callers act on it only if it persists.
 	 * - `slow`: the mean response time is too high.
 	 */
 	readonly reason: "errors" | "unanswered" | "slow";
@@ -128,7 +128,8 @@ export function hasSymptoms(counts: TrafficCounts): boolean {
 function judgeErrors(instance: TrafficCounts, siblings: TrafficCounts, options: Options): BadJudgement | undefined {
 	const ownFailures = failureProportion(instance);
 	const siblingFailures = failureProportion(siblings);
-	if (ownFailures.hits < failedRequestsMin || !hasMuchHigherRate(ownFailures, siblingFailures, margins.errors)) return undefined;
+	if (ownFailures.hits < failedRequestsMin || !hasMuchHigherRate(ownFailures, siblingFailures, margins.errors))
+		return undefined;
 
 	const areFailuresExpected = options.expectsFailures || siblingFailures.hits > 0;
 	const pValueMax = areFailuresExpected ? pValuesMax.expectedFailures : pValuesMax.unexpectedFailures;

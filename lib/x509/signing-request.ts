@@ -68,7 +68,8 @@ function decode(bytes: Uint8Array): SigningRequest {
 }
 
 /**
- * Returns the names in the subjectAltNameOid extension, which a request carries inside its `extensionRequestOid` attribute.
+ * Returns the names in the subjectAltNameOid extension, which a request carries inside its `extensionRequestOid`
+ * attribute.
  */
 function requestedNames(attributes: DerElement | undefined): ReturnType<typeof decodeNames> {
 	for (const attribute of childrenOf(attributes)) {

@@ -1,8 +1,8 @@
 import { char } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { type Key, MapEntries, mergeKey } from "./map-entries.ts";
-import { readPlain, isAtPlainScalar } from "./plain-scalar.ts";
-import { readName, readProperties, isAtProperties } from "./properties.ts";
+import { isAtPlainScalar, readPlain } from "./plain-scalar.ts";
+import { isAtProperties, readName, readProperties } from "./properties.ts";
 import { readQuoted } from "./quoted-scalar.ts";
 import type { Properties, Values, YamlMap, YamlValue } from "./values.ts";
 

@@ -4,8 +4,8 @@ import { Cursor } from "./cursor.ts";
 import type { Fail } from "./error.ts";
 import { FlowReader } from "./flow.ts";
 import { type Key, MapEntries, mergeKey } from "./map-entries.ts";
-import { readLine, readPlain, isAtPlainScalar } from "./plain-scalar.ts";
-import { readDirectives, readName, readProperties, isAtProperties } from "./properties.ts";
+import { isAtPlainScalar, readLine, readPlain } from "./plain-scalar.ts";
+import { isAtProperties, readDirectives, readName, readProperties } from "./properties.ts";
 import { readQuoted } from "./quoted-scalar.ts";
 import { type Properties, type ValueOptions, Values, type YamlMap, type YamlValue } from "./values.ts";
 
@@ -103,7 +103,12 @@ class BlockReader {
 		if (lineProperties !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
 			return this.#readValue(indent, allowsUnindentedList, this.#mergeProperties(earlierProperties, lineProperties));
 		if (code === char.pipe || code === char.greater)
-			return this.#values.scalar(readBlock(cursor, indent), false, this.#mergeProperties(earlierProperties, lineProperties), at);
+			return this.#values.scalar(
+				readBlock(cursor, indent),
+				false,
+				this.#mergeProperties(earlierProperties, lineProperties),
+				at,
+			);
 		return this.#readInline({ indent, column, mayStartBlock, at, earlierProperties, lineProperties });
 	}
 
@@ -127,7 +132,9 @@ class BlockReader {
 
 		cursor.skipBlanks();
 		if (!cursor.isAtIndicator(char.colon))
-			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#mergeProperties(earlierProperties, lineProperties), at);
+			return text === undefined
+				? value
+				: this.#values.scalar(text, isPlain, this.#mergeProperties(earlierProperties, lineProperties), at);
 
 		// A colon follows, so the value is a key. That requires a place where a map can start, and a short key on one line.
 		if (!mayStartBlock || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
@@ -243,7 +250,10 @@ class BlockReader {
 	}
 
 	/** Combines properties that are spread over several lines. */
-	#mergeProperties(earlierProperties: Properties | undefined, lineProperties: Properties | undefined): Properties | undefined {
+	#mergeProperties(
+		earlierProperties: Properties | undefined,
+		lineProperties: Properties | undefined,
+	): Properties | undefined {
 		if (earlierProperties === undefined || lineProperties === undefined) return lineProperties ?? earlierProperties;
 		const hasDuplicate = Object.keys(lineProperties).some((kind) => Object.hasOwn(earlierProperties, kind));
 		return hasDuplicate

@@ -92,7 +92,8 @@ export class Values {
 	/** Ends a list or map, and records it under its anchor if it has one. */
 	close<Value extends YamlValue>(value: Value, properties: Properties | undefined, countAtOpen: number): Value {
 		this.#depth--;
-		if (properties?.anchor !== undefined) this.#setAnchor(properties.anchor, { value, size: this.#valueCount - countAtOpen });
+		if (properties?.anchor !== undefined)
+			this.#setAnchor(properties.anchor, { value, size: this.#valueCount - countAtOpen });
 		return value;
 	}
 

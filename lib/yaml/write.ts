@@ -1,4 +1,4 @@
-import { type ScalarPosition, formatScalar } from "./write-scalar.ts";
+import { formatScalar, type ScalarPosition } from "./write-scalar.ts";
 
 /** A number or other token that is written verbatim. */
 export class PlainWord {

@@ -52,7 +52,9 @@ function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
 	const [ca, cert, key] = [readPem(certDir, "ca.pem"), readPem(certDir, "cert.pem"), readPem(certDir, "key.pem")];
 	const fileWithoutCertificate = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
 	const problem =
-		fileWithoutCertificate === undefined ? findKeyProblem(key, cert) : `${fileWithoutCertificate.path} contains no certificate; use a PEM file`;
+		fileWithoutCertificate === undefined
+			? findKeyProblem(key, cert)
+			: `${fileWithoutCertificate.path} contains no certificate; use a PEM file`;
 	if (problem !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${problem}`);
 	return { ...target, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
 }

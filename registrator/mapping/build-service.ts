@@ -127,7 +127,12 @@ function splitTags(text: string, compat: boolean): string[] {
  *
  * The first two lists keep their order, except that `compat` reverses each of them, as the original registrator does.
  */
-function buildTags(serviceTagList: string, forcedTagList: string, protocolTag: string | undefined, compat: boolean): string[] {
+function buildTags(
+	serviceTagList: string,
+	forcedTagList: string,
+	protocolTag: string | undefined,
+	compat: boolean,
+): string[] {
 	const ordered = (text: string) => (compat ? splitTags(text, compat).reverse() : splitTags(text, compat));
 	return [...ordered(serviceTagList), ...ordered(forcedTagList), ...(protocolTag === undefined ? [] : [protocolTag])];
 }

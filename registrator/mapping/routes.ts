@@ -82,7 +82,10 @@ export function containerRoutes(
 		[...metadata.forPort(innerPort).values].some(
 			([key, value]) => /^check_(https?|cmd|script|ttl|tcp|grpc)$/.test(key) && value !== "",
 		);
-	const translation = translateLabels(container, nativeRoutes.size > 0 ? [] : options.dialects, { ...options, hasCheck });
+	const translation = translateLabels(container, nativeRoutes.size > 0 ? [] : options.dialects, {
+		...options,
+		hasCheck,
+	});
 	const translated = metaByPort(translation);
 	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 

@@ -73,7 +73,10 @@ function isSecret(key: string, value: string): boolean {
 	const text = value.slice(0, searchedLengthMax);
 	if (isSecretPair(key.slice(0, searchedLengthMax), text)) return true;
 	return (
-		secretValuePatterns.some((pattern) => pattern.test(text)) || hasSecretField(text) || hasSecretOption(text) || hasBasicAuth(text)
+		secretValuePatterns.some((pattern) => pattern.test(text)) ||
+		hasSecretField(text) ||
+		hasSecretOption(text) ||
+		hasBasicAuth(text)
 	);
 }
 

@@ -45,7 +45,9 @@ export function selectPorts(container: Container, settings: Settings, options: M
 
 	const routed = [...(routes?.ports?.keys() ?? [])];
 	const implied = options.compat ? [] : impliedPorts(metadata, listPortsIncluding(routed));
-	const all = listPortsIncluding([...routed, ...implied]).map((port) => toCandidate(port, container, settings, options));
+	const all = listPortsIncluding([...routed, ...implied]).map((port) =>
+		toCandidate(port, container, settings, options),
+	);
 
 	const reachable = all.filter(
 		({ port, network, isRouted }) => options.internal || isRouted || (network ?? port.binding) !== undefined,
@@ -90,7 +92,8 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 
 	return named.filter((innerPort) => {
 		const merged = metadata.forPort(innerPort);
-		const portSpecificValue = (key: string) => (merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined);
+		const portSpecificValue = (key: string) =>
+			merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined;
 		const isRequested = portSpecificValue("name") !== undefined || !isOff(portSpecificValue("register") ?? "false");
 		return isRequested && !taken.has(innerPort) && !duplicatesOnlyPortName(portSpecificValue("name"), metadata, known);
 	});

@@ -55,8 +55,10 @@ export function createServiceSource(tags: ForcedTags, options: MappingOptions): 
 		const mapContainer = (neighbours?: Neighbours) =>
 			servicesFromContainer(container, peer, rendered.get(container.id) ?? "", { ...options, neighbours });
 		// Traefik labels can refer to other containers, so those references are tracked.
-		const usesTraefikLabels = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
-		const found = usesTraefikLabels && neighbourhood !== undefined ? neighbourhood.visit(container, mapContainer) : mapContainer();
+		const usesTraefikLabels =
+			options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
+		const found =
+			usesTraefikLabels && neighbourhood !== undefined ? neighbourhood.visit(container, mapContainer) : mapContainer();
 
 		const mapped = options.compat ? found : flagUnconnectedServices(found, peer ?? container, balancers);
 		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { parseCommandLine, ignoredOptionWarnings } from "../options.ts";
+import { ignoredOptionWarnings, parseCommandLine } from "../options.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";

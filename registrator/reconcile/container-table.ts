@@ -188,7 +188,8 @@ export class ContainerTable {
 		// During an inspection, only remember the latest exit. The result will show whether the container has restarted
 		// since.
 		if (record.phase !== "inspecting") this.#handleExit(containerId, record, keep);
-		else if (timeMs > (record.pendingExit?.timeMs ?? 0)) this.#put(containerId, { ...record, pendingExit: { timeMs, keep } });
+		else if (timeMs > (record.pendingExit?.timeMs ?? 0))
+			this.#put(containerId, { ...record, pendingExit: { timeMs, keep } });
 	}
 
 	destroyed(containerId: string): void {
@@ -235,7 +236,10 @@ export class ContainerTable {
 	): readonly Inspection[] {
 		this.#isListed = true;
 		const missing = this.#options.repair ? this.#dropMissing(listingGeneration, listed) : [];
-		return [...missing, ...listed.flatMap((container) => this.#compareWithListing(listingGeneration, container, missedEvents) ?? [])];
+		return [
+			...missing,
+			...listed.flatMap((container) => this.#compareWithListing(listingGeneration, container, missedEvents) ?? []),
+		];
 	}
 
 	/**
@@ -255,7 +259,11 @@ export class ContainerTable {
 	}
 
 	/** Compares a listed container with what is known about it, and returns an inspection if one is needed. */
-	#compareWithListing(listingGeneration: number, listed: ListedContainer, missedEvents: boolean): Inspection | undefined {
+	#compareWithListing(
+		listingGeneration: number,
+		listed: ListedContainer,
+		missedEvents: boolean,
+	): Inspection | undefined {
 		const { repair, generations } = this.#options;
 		const { id, name, digest } = listed;
 		const record = this.#containers.get(id);

@@ -27,8 +27,10 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		died: (containerId, timeMs, keep) => containers.died(containerId, timeMs, keep),
 		destroyed: (containerId) => containers.destroyed(containerId),
 		beginListing: generations.next,
-		dockerListed: (listingGeneration, listed, { missedEvents }) => containers.dockerListed(listingGeneration, listed, { missedEvents }),
-		registryListed: (listingGeneration, listed, draining) => entries.listed(listingGeneration, listed, containers.claims(), draining),
+		dockerListed: (listingGeneration, listed, { missedEvents }) =>
+			containers.dockerListed(listingGeneration, listed, { missedEvents }),
+		registryListed: (listingGeneration, listed, draining) =>
+			entries.listed(listingGeneration, listed, containers.claims(), draining),
 		removeDangling(listed) {
 			const hasService = containers.createServiceLookup();
 			const dangling = listed.filter((entry) => {

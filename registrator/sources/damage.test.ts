@@ -10,7 +10,7 @@ import { runOnce } from "../sync/once.ts";
 import { runSync, type SyncOptions } from "../sync/sync.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { createSourceReader, parseSource, createPolledSource } from "./index.ts";
+import { createPolledSource, createSourceReader, parseSource } from "./index.ts";
 
 // A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own
 // service.

@@ -12,8 +12,8 @@ type Fields = Readonly<Record<string, unknown>>;
  * Converts a service in Compose format to Docker's inspect response for its container, so that the rest of the code
  * handles both alike.
  *
- * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `bindingsByPort`, `expose`, `network_mode`, and
- * `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
+ * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `bindingsByPort`, `expose`, `network_mode`,
+ * and `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
  * `where` is the prefix for error messages. Error: `SOURCE_INVALID`, which names the field.
  */
 export function toInspectResponse(name: string, declared: unknown, where: string): Fields {

@@ -25,7 +25,9 @@ const lookalikeKeys = new Set(["links", "models"]);
  * no such key. Other unknown keys are ignored, because they come from newer versions of Compose or do not affect
  * registration.
  */
-export function findMistypedKey(keys: readonly string[]): { readonly key: string; readonly suggestion: string } | undefined {
+export function findMistypedKey(
+	keys: readonly string[],
+): { readonly key: string; readonly suggestion: string } | undefined {
 	for (const key of keys) {
 		if (relevantKeys.includes(key) || lookalikeKeys.has(key) || key.startsWith("x-")) continue;
 		const suggestion = nearest(key, relevantKeys);

@@ -8,7 +8,7 @@ import type { DockerEvent } from "../docker/docker.ts";
 import { servicesFromContainer } from "../mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { createSourceReader, type Declaration, parseSource, createPolledSource, type SourceOption } from "./index.ts";
+import { createPolledSource, createSourceReader, type Declaration, parseSource, type SourceOption } from "./index.ts";
 import { parseSystemdDeclarations } from "./systemd.ts";
 
 // Runs the same tests for every source: with Docker's response for a container, and with the same container declared in

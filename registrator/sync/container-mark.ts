@@ -31,7 +31,11 @@ export function withContainerMark(mapServices: ServiceSource, owner: string): Se
  * the entry's mark (`OWNER:CONTAINER`), which works even if the ID was set with `SERVICE_ID`. Without a mark, or with
  * `compat`, it is parsed from the ID.
  */
-export function findOwnedContainerName(owner: string, { id, mark = "" }: RegistryEntry, compat: boolean): string | undefined {
+export function findOwnedContainerName(
+	owner: string,
+	{ id, mark = "" }: RegistryEntry,
+	compat: boolean,
+): string | undefined {
 	const colonIndex = mark.lastIndexOf(":");
 	const hasOwnMark = !compat && colonIndex > 0 && mark.slice(0, colonIndex) === owner;
 	return hasOwnMark ? mark.slice(colonIndex + 1) : parseOwnContainerName(owner, id, compat);

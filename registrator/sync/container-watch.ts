@@ -262,7 +262,10 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		async run(signal) {
 			const backoff = new Backoff({ firstMs: reconnectDelayMsFirst, maxMs: reconnectDelayMsMax });
 			while (!signal.aborted) {
-				const streamClosedError = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} closed its event stream`);
+				const streamClosedError = new DiscoError(
+					"DOCKER_EVENTS_ENDED",
+					`Docker at ${docker.address} closed its event stream`,
+				);
 				const problem = await follow(signal, () => {
 					backoff.reset();
 					problemLog.report("stream", []);

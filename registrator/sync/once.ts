@@ -4,7 +4,7 @@ import type { Operation, Reconciler } from "../reconcile/types.ts";
 import { findOwnedContainerName } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
 import { createRegistryWriter } from "./registry-writer.ts";
-import { waitUntilRegistryResponds, type SyncOptions } from "./sync.ts";
+import { type SyncOptions, waitUntilRegistryResponds } from "./sync.ts";
 
 /**
  * Compares Docker with the registry once and corrects the differences (`-once`). Resolves with the number of services

@@ -170,7 +170,8 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	});
 
 	const startWriting = async () => {
-		if (embedding !== undefined) await embedding.registryReady.then(() => waitUntilRegistryResponds(options, stopSignal));
+		if (embedding !== undefined)
+			await embedding.registryReady.then(() => waitUntilRegistryResponds(options, stopSignal));
 		if (stopSignal.aborted) return;
 
 		options.status.registryReachable = true;

@@ -85,7 +85,12 @@ export async function balancerCommand(
 	args: readonly string[],
 	{ variables, print, render }: Dependencies,
 ): Promise<number> {
-	const { values: commandLineValues, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...balancerFlags });
+	const {
+		values: commandLineValues,
+		inOrder,
+		rest,
+		help: wantsHelp,
+	} = parseFlags(args, { ...optionSpecs, ...balancerFlags });
 	if (wantsHelp) {
 		print(helpText());
 		return 0;

@@ -1,6 +1,6 @@
 import type { RouteReport } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { type EdgeStart, waitForParentMessage, sendToParent } from "../../lib/process/edge-start.ts";
+import { type EdgeStart, sendToParent, waitForParentMessage } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../config/index.ts";
 import type { ComponentDependencies } from "./dependencies.ts";
 import { haproxyCommand } from "./proxy/built-in.ts";

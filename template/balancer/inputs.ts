@@ -46,7 +46,12 @@ export class Inputs {
 	#snapshot: Snapshot | undefined;
 
 	/** Creates the inputs without starting them. Error: `CONFIG_UNREADABLE`. */
-	constructor(config: RoutesConfig, proxy: ManagedProxy, baseDependencies: ComponentDependencies, onChange: () => void) {
+	constructor(
+		config: RoutesConfig,
+		proxy: ManagedProxy,
+		baseDependencies: ComponentDependencies,
+		onChange: () => void,
+	) {
 		const dependencies = { ...baseDependencies, onChange };
 		const { driver, files } = proxy;
 		this.#config = config;
@@ -149,7 +154,10 @@ export class Inputs {
 		const { records, instancesOf } = input;
 
 		const ejectedOf = (key: string) => this.traffic.ejected(key);
-		const snapshot = buildSnapshot({ table, users: records.users, instancesOf, ejectedOf, ...resources }, this.#snapshot);
+		const snapshot = buildSnapshot(
+			{ table, users: records.users, instancesOf, ejectedOf, ...resources },
+			this.#snapshot,
+		);
 		this.#snapshot = snapshot;
 
 		// The state to save on disk for the next start. It is saved only if it comes from the catalog (`isLive`), not from

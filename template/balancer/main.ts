@@ -160,7 +160,10 @@ export class Balancer {
 
 		// Without a quorum, the status cannot be reported to the cluster, so it is written to a local file instead.
 		const localStatus = () => (sources.lacksQuorum ? this.status() : undefined);
-		if (link) jobs.set("local status", (signal) => maintainLocalRoutesFile(config.dataDir, localStatus, jobDependencies(signal)));
+		if (link)
+			jobs.set("local status", (signal) =>
+				maintainLocalRoutesFile(config.dataDir, localStatus, jobDependencies(signal)),
+			);
 		if (edge) jobs.set("route log", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
 		jobs.set("DNS records", (signal) => this.#keepDnsRecords(signal));
 		if (config.namesOnly) return jobs;

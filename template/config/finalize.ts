@@ -364,7 +364,10 @@ function resolveOnFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: st
  * Returns what to do with data that is too old. `multiFileKind` is set for a group or a template that writes several
  * files. These cannot use `empty`, because the number of files also depends on the data.
  */
-function resolveOnStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, multiFileKind: string | undefined): OnStale {
+function resolveOnStale(
+	layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">,
+	multiFileKind: string | undefined,
+): OnStale {
 	const action = layer.onStale ?? "keep";
 	if (action !== "keep" && action !== "empty" && action !== "fail") {
 		throw new DiscoError("CONFIG_VALUE_INVALID", `on_stale: unknown value "${action}"; use "keep", "empty" or "fail"`);

@@ -302,7 +302,9 @@ function parseOptions(args: readonly string[]) {
  * Returns one layer for each `-template`. A `-check` or `-verify` belongs to the `-template` before it. Error:
  * `FLAG_MISPLACED`.
  */
-function parseTemplateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {
+function parseTemplateLayers(
+	flags: readonly { readonly name: string; readonly text: string }[],
+): readonly TemplateLayer[] {
 	const layers: TemplateLayer[] = [];
 	for (const { name, text } of flags) {
 		if (name === "template") layers.push(parseTemplateFlag(text));

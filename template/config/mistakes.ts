@@ -25,7 +25,11 @@ export function rejectOverwrittenSource(config: RuntimeConfig): void {
 /** Returns a warning for each mistake. */
 export function findMistakes(layer: ConfigLayer, config: RuntimeConfig): readonly string[] {
 	const templateLayers = [layer, ...(layer.groups ?? [])].flatMap(({ templates = [] }) => templates);
-	return [...sharedDestinationWarnings(config), ...templateLayers.flatMap(templateMistakes), ...unusedSettingWarnings(layer, config)];
+	return [
+		...sharedDestinationWarnings(config),
+		...templateLayers.flatMap(templateMistakes),
+		...unusedSettingWarnings(layer, config),
+	];
 }
 
 function allTemplates(config: RuntimeConfig): readonly TemplateConfig[] {

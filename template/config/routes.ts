@@ -4,7 +4,7 @@ import { field } from "../../lib/hcl/index.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/options/flags.ts";
 import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
-import { allCiphers, resolveCipherName, knownCiphers } from "../../lib/tls/index.ts";
+import { allCiphers, knownCiphers, resolveCipherName } from "../../lib/tls/index.ts";
 import { acmeConfig } from "./acme.ts";
 import { dnsRecordsConfig } from "./dns-records.ts";
 import { block, to } from "./rows.ts";

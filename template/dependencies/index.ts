@@ -3,7 +3,7 @@ export { datacentersDependency } from "./datacenters.ts";
 export { type DefaultProtection, defaultProtectionDependency, defaultSetKey } from "./default-protection.ts";
 export type { Dependency, Fetched, FetchOptions, NomadRead } from "./dependency.ts";
 export { fileDependency } from "./file.ts";
-export { hostAddressDependency, createHostAddressReader } from "./host-address.ts";
+export { createHostAddressReader, hostAddressDependency } from "./host-address.ts";
 export { keyDependency, optionalKeyDependency } from "./key.ts";
 export { descendants, directChildren, keyListDependency, safeKeyListDependency } from "./key-list.ts";
 export { nodeDependency } from "./node.ts";

@@ -2,7 +2,7 @@ import { kvBytes } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
 
 const grammar = buildGrammar(argumentSyntax.key, argumentSyntax.query, argumentSyntax.datacenter);
@@ -21,7 +21,9 @@ export function keyListDependency(text: string): Dependency {
  */
 export function safeKeyListDependency(text: string, part: "children" | "descendants"): Dependency {
 	const selectVisible = part === "children" ? directChildren : descendants;
-	return createKeyListDependency(`kv.list.${part}`, text, (pairs) => (selectVisible(pairs).length === 0 ? undefined : pairs));
+	return createKeyListDependency(`kv.list.${part}`, text, (pairs) =>
+		selectVisible(pairs).length === 0 ? undefined : pairs,
+	);
 }
 
 function createKeyListDependency(

@@ -2,7 +2,7 @@ import type { CatalogNode } from "../../client/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { toNodeRecord } from "./nodes.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { NodeDetailRecord } from "./records.ts";
 
 const grammar = buildGrammar("(?:", argumentSyntax.nodeName, argumentSyntax.query, argumentSyntax.datacenter, ")?");

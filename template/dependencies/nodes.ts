@@ -1,7 +1,7 @@
 import type { NodeRecord } from "../../lib/api/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { CatalogNodeRecord } from "./records.ts";
 
 const grammar = buildGrammar(argumentSyntax.query, argumentSyntax.datacenter, argumentSyntax.near);

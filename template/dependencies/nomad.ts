@@ -1,7 +1,7 @@
 import { encodePath } from "../../lib/secrets/connection.ts";
 import type { Dependency } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 
 const namespaceAndRegion = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
 const variableGrammar = buildGrammar("/?(?<path>[^@]+)", namespaceAndRegion);
@@ -96,10 +96,14 @@ export function variableListDependency(text: string, waitsUntilNonEmpty: boolean
 export function nomadServicesDependency(text: string): Dependency {
 	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
 	type Body = readonly { readonly Services: readonly Registration[] | null }[];
-	return nomadDependency<Body>(dependencyId("nomad.services", withPrefix("@", region)), "services", { region }, (namespaces) =>
-		(namespaces?.[0]?.Services ?? [])
-			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
-			.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
+	return nomadDependency<Body>(
+		dependencyId("nomad.services", withPrefix("@", region)),
+		"services",
+		{ region },
+		(namespaces) =>
+			(namespaces?.[0]?.Services ?? [])
+				.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
+				.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
 	);
 }
 

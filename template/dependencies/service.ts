@@ -4,7 +4,7 @@ import { compareUtf8 } from "../../lib/json/index.ts";
 import { toCheckRecord } from "./check.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { ServiceInstanceRecord, ServiceStatus } from "./records.ts";
 
 const grammar = buildGrammar(
@@ -40,7 +40,10 @@ export function connectDependency(text: string): Dependency {
  */
 export function namedServiceDependency(text: string): Dependency {
 	const separatorAt = text.indexOf("|");
-	return queryDependency("service", { name: text.slice(separatorAt + 1), statuses: parseFilter(text.slice(0, separatorAt), text) });
+	return queryDependency("service", {
+		name: text.slice(separatorAt + 1),
+		statuses: parseFilter(text.slice(0, separatorAt), text),
+	});
 }
 
 /** Returns whether the text has consul-template's form `[TAG.]NAME...`. */

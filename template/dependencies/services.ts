@@ -1,6 +1,6 @@
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { buildGrammar, dependencyId, matchArgument, argumentSyntax, withPrefix } from "./query-text.ts";
+import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { ServiceNameRecord } from "./records.ts";
 
 const grammar = buildGrammar(argumentSyntax.query, argumentSyntax.datacenter);

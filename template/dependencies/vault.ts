@@ -3,9 +3,9 @@ import { assert } from "../../lib/errors.ts";
 import {
 	type CertificateFile,
 	parseReadRequest,
+	parseSecretPath,
 	type SecretRequest,
 	secretMembers,
-	parseSecretPath,
 } from "../../lib/secrets/request.ts";
 import type { Dependency } from "./dependency.ts";
 

@@ -113,12 +113,16 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 		argument === "" ? placeholder : ((context.data(dependency(argument)) as T | undefined) ?? placeholder);
 
 	/** Like `read`, but for functions whose argument is optional, so it also reads if the argument is empty. */
-	const readWithOptionalArgument = <T>(parts: readonly string[], dependency: (text: string) => Dependency, placeholder: T): T =>
-		(context.data(dependency(parts.join(""))) as T | undefined) ?? placeholder;
+	const readWithOptionalArgument = <T>(
+		parts: readonly string[],
+		dependency: (text: string) => Dependency,
+		placeholder: T,
+	): T => (context.data(dependency(parts.join(""))) as T | undefined) ?? placeholder;
 
 	const fn = (signature: string, call: (...raw: never[]) => unknown) => goFunc(signature, call, recordTypes);
 	const noPairs: readonly KeyPairRecord[] = [];
-	const serviceByText = (text: string) => (context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context));
+	const serviceByText = (text: string) =>
+		context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context);
 	const noRecords: readonly unknown[] = [];
 
 	/**

@@ -5,11 +5,15 @@ import type { FunctionFamily } from "./context.ts";
 /** Functions that compute the base64 encoding or a checksum of a string's bytes. */
 export const encodingFunctions: FunctionFamily = {
 	base64Encode: goFunc("func(string) (string, error)", (text: string) => base64(text)),
-	base64Decode: goFunc("func(string) (string, error)", (text: string) => decodeWithErrorPrefix("base64Decode", standardAlphabet, text)),
+	base64Decode: goFunc("func(string) (string, error)", (text: string) =>
+		decodeWithErrorPrefix("base64Decode", standardAlphabet, text),
+	),
 	base64URLEncode: goFunc("func(string) (string, error)", (text: string) =>
 		base64(text).replaceAll("+", "-").replaceAll("/", "_"),
 	),
-	base64URLDecode: goFunc("func(string) (string, error)", (text: string) => decodeWithErrorPrefix("base64URLDecode", urlSafeAlphabet, text)),
+	base64URLDecode: goFunc("func(string) (string, error)", (text: string) =>
+		decodeWithErrorPrefix("base64URLDecode", urlSafeAlphabet, text),
+	),
 	md5sum: goFunc("func(string) (string, error)", (text: string) => hashHex("md5", text)),
 	sha256Hex: goFunc("func(string) (string, error)", (text: string) => hashHex("sha256", text)),
 	hmacSHA256Hex: goFunc("func(string, string) (string, error)", (message: string, key: string) =>

@@ -7,9 +7,9 @@ import {
 	kindOf,
 	rawOf,
 	Typed,
+	toWellFormed,
 	typeOf,
 	uint8Type,
-	toWellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { jsonMembers } from "./record-types.ts";
@@ -142,7 +142,13 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 /**
  * Joins the items of an array or object and encloses them in brackets. With indentation, each item gets its own line.
  */
-function formatContainer(open: string, close: string, items: readonly string[], style: JsonStyle, level: number): string {
+function formatContainer(
+	open: string,
+	close: string,
+	items: readonly string[],
+	style: JsonStyle,
+	level: number,
+): string {
 	if (style.indent === undefined || items.length === 0) return open + items.join(",") + close;
 	const outer = `\n${style.indent.repeat(level)}`;
 	return `${open}${outer}${style.indent}${items.join(`,${outer}${style.indent}`)}${outer}${close}`;

@@ -8,6 +8,7 @@ export function routeFunctions({ data, routes }: FunctionContext): FunctionFamil
 			throw new Error(`${name}: the configuration has no routes block`);
 		});
 	return (
-		routes?.(data) ?? Object.fromEntries(["routes", "certificates", "balancer"].map((name) => [name, unavailableFunction(name)]))
+		routes?.(data) ??
+		Object.fromEntries(["routes", "certificates", "balancer"].map((name) => [name, unavailableFunction(name)]))
 	);
 }

@@ -13,8 +13,8 @@ import {
 	kindOf,
 	normalizeInteger,
 	Typed,
-	uint64Type,
 	toWellFormed,
+	uint64Type,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { formatGoFloat, withoutJsonNumber } from "./number-text.ts";

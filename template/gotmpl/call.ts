@@ -21,7 +21,8 @@ export function checkArity(state: State, name: string, type: FuncType, count: nu
 		if (count < parameterCount - 1) {
 			fail(state, `wrong number of args for ${name}: want at least ${parameterCount - 1} got ${explicitCount}`);
 		}
-	} else if (count !== parameterCount) fail(state, `wrong number of args for ${name}: want ${parameterCount} got ${count}`);
+	} else if (count !== parameterCount)
+		fail(state, `wrong number of args for ${name}: want ${parameterCount} got ${count}`);
 }
 
 /** Calls a function or method with checked arguments. An error that it throws is reported at `node`. */

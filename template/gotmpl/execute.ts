@@ -23,7 +23,7 @@ import {
 	type Pipe,
 	type Statement,
 } from "./nodes.ts";
-import { type Binding, fail, findBinding, type State, chargeSteps, write } from "./state.ts";
+import { type Binding, chargeSteps, fail, findBinding, type State, write } from "./state.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";

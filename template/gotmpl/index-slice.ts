@@ -1,5 +1,5 @@
 /** Implements `index`, `slice` and `len`. */
-import { elementAt, elementType, indirect, isNilValue, sliceItems, keyType, goLength, mapElement } from "./access.ts";
+import { elementAt, elementType, goLength, indirect, isNilValue, keyType, mapElement, sliceItems } from "./access.ts";
 import { byteAt, sliceBytes } from "./bytes.ts";
 import { canBeNil, type GoType, isAssignable, isInteger, uint8Type } from "./types.ts";
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";

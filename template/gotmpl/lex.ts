@@ -229,7 +229,8 @@ function lexQuoted(scan: Scan): Step {
 		let character = scan.text[scan.at];
 		if (character === quoteMark) break;
 		if (character === "\\" && !isRaw) character = scan.text[++scan.at];
-		if (character === undefined || (character === "\n" && !isRaw)) return fail(scan, start, unterminated[quoteMark] ?? "");
+		if (character === undefined || (character === "\n" && !isRaw))
+			return fail(scan, start, unterminated[quoteMark] ?? "");
 	}
 
 	scan.at++;

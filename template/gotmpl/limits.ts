@@ -19,5 +19,10 @@ export type Budget = { stepsLeft: number; outputLeft: number; depthLeft: number;
 
 export function newBudget(limits: Partial<Limits> = {}): Budget {
 	const effectiveLimits = { ...defaultLimits, ...limits };
-	return { stepsLeft: effectiveLimits.steps, outputLeft: effectiveLimits.outputLength, depthLeft: effectiveLimits.depth, limits: effectiveLimits };
+	return {
+		stepsLeft: effectiveLimits.steps,
+		outputLeft: effectiveLimits.outputLength,
+		depthLeft: effectiveLimits.depth,
+		limits: effectiveLimits,
+	};
 }

@@ -83,7 +83,12 @@ export function newMemo(
 		// which are smaller, so less has to be executed again after a change.
 		const readsNoRecordedData = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
 		const isInnerLoopAllowed = (inner: Branch) => findCaptures(inner, definitions, readsNoRecordedData) !== undefined;
-		return findCaptures(loop, definitions, (name) => readsNoRecordedData(name) || reads.isRead(name), isInnerLoopAllowed);
+		return findCaptures(
+			loop,
+			definitions,
+			(name) => readsNoRecordedData(name) || reads.isRead(name),
+			isInnerLoopAllowed,
+		);
 	});
 
 	/** The inner maps are keyed by list, so that the cached output is freed together with the data. */

@@ -333,7 +333,8 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 	for (;;) {
 		const token = readNonSpace(parser);
 		if (token.type === end) break;
-		if (token.type !== "leftParen" && termReaders[token.type] === undefined) return failUnexpected(parser, token, context);
+		if (token.type !== "leftParen" && termReaders[token.type] === undefined)
+			return failUnexpected(parser, token, context);
 		parser.next--;
 		commands.push(parseCommand(parser));
 	}

@@ -56,6 +56,7 @@ function toRawArgument(value: GoValue, expectedType: GoType): unknown {
 function convert(value: GoValue, expectedType: GoType): unknown {
 	if (expectedType.kind === "string") return stringValue(value);
 	if (expectedType.kind === "map") return textMap(value);
-	if (expectedType.kind === "slice") return sliceElements(value)?.map((element) => toRawArgument(element, expectedType.elem));
+	if (expectedType.kind === "slice")
+		return sliceElements(value)?.map((element) => toRawArgument(element, expectedType.elem));
 	return isInteger(expectedType.kind) || expectedType.kind === "float64" ? numberValue(value) : undefined;
 }

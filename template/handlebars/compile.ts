@@ -109,7 +109,8 @@ export function partialNames(name: string, text: string): readonly string[] {
 	const used = new Set<string>();
 	const inline = new Set<string>();
 	const visitor = new Handlebars.Visitor();
-	const visitChildren = (node: hbs.AST.Node, defaultVisit: (node: never) => void) => defaultVisit.call(visitor, node as never);
+	const visitChildren = (node: hbs.AST.Node, defaultVisit: (node: never) => void) =>
+		defaultVisit.call(visitor, node as never);
 	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
 
 	visitor.PartialStatement = (node) => {

@@ -122,7 +122,9 @@ function withExecutionErrors<T>(name: string, run: () => T): T {
  * setting, or from `NAME.hbs` next to the template.
  */
 function collectPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
-	const configuredPartials = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
+	const configuredPartials = new Map(
+		readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]),
+	);
 	const found: Record<string, string> = {};
 
 	const pending = [text];

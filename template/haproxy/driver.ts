@@ -228,7 +228,15 @@ class BlockDriver implements Driver {
 	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
 		const { clock, log, onApplied } = this.#deps;
 		const sockets = this.#sockets.map(({ name }) => name);
-		const backend = new PublishedBackend({ config, dependency, owned: this.#writesServerLines, sockets, clock, log, onApplied });
+		const backend = new PublishedBackend({
+			config,
+			dependency,
+			owned: this.#writesServerLines,
+			sockets,
+			clock,
+			log,
+			onApplied,
+		});
 		this.#backends.set(config.name, backend);
 		return backend;
 	}

@@ -42,7 +42,13 @@ function executePlan(before: readonly ModelServer[], wanted: readonly Server[], 
 		const command = formatStepCommand("api", step, () => "check inter 2s");
 		expect([command, isSuccessReply(model.ask(command))]).toEqual([command, true]);
 	}
-	return { running: running(), missing, removable, activeServersMin: model.activeServersMin, again: plan(running(), goal).steps };
+	return {
+		running: running(),
+		missing,
+		removable,
+		activeServersMin: model.activeServersMin,
+		again: plan(running(), goal).steps,
+	};
 }
 
 describe("plan", () => {

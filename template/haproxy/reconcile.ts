@@ -139,7 +139,13 @@ function stepsAfterAdding(server: Server, goal: Goal): readonly Step[] {
  * Appends the steps that bring a running server to its desired state. Weights that cannot be set are appended to
  * `unsettableWeights`.
  */
-function planChanges(current: RunningServer, desired: Server, goal: Goal, steps: Step[], unsettableWeights: string[]): void {
+function planChanges(
+	current: RunningServer,
+	desired: Server,
+	goal: Goal,
+	steps: Step[],
+	unsettableWeights: string[],
+): void {
 	const { name, address, port, weight, state } = desired;
 	if (state === "maint") {
 		// Leave the address unchanged, because HAProxy may still retry current requests on this server.

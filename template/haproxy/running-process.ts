@@ -90,7 +90,10 @@ export class RunningProcess {
 		const command = `show servers state${backend === undefined ? "" : ` ${backend}`}`;
 		const all = parseServers(await this.#options.ask(command));
 		return new Map(
-			[...all].map(([name, servers]) => [name, servers.filter((server) => !this.#unmanagedServers.get(name)?.has(server.name))]),
+			[...all].map(([name, servers]) => [
+				name,
+				servers.filter((server) => !this.#unmanagedServers.get(name)?.has(server.name)),
+			]),
 		);
 	}
 

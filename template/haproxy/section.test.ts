@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
 	extractStructure,
+	findUnmanagedServers,
 	freeSlotAddress,
 	hasSections,
-	findUnmanagedServers,
 	parseSections,
 	type Section,
 	sectionText,

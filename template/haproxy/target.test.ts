@@ -156,7 +156,9 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		model.addRejection = "Backend must use a dynamic load balancing to support dynamic servers.";
 		await want([a]);
 		expect(told).toContain(`refused api: ${model.addRejection}`);
-		expect(lines).toEqual([`haproxy at s: rejected "add server api/a 10.0.0.1:80 weight 1 check": ${model.addRejection}`]);
+		expect(lines).toEqual([
+			`haproxy at s: rejected "add server api/a 10.0.0.1:80 weight 1 check": ${model.addRejection}`,
+		]);
 		expect(target.status().missingItems).toEqual(["api/a"]);
 		await target.close();
 	});

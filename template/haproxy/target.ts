@@ -211,7 +211,8 @@ class PolledTarget implements Target {
 
 		const missingItems = this.#missingItems();
 		// Do not report missing items while a reload is in progress, because the new process may have them.
-		if (isPollDue && missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onMissingItems?.(missingItems);
+		if (isPollDue && missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs)
+			onMissingItems?.(missingItems);
 
 		if (rejection === undefined) return;
 		this.#isAllDirty = true;
@@ -324,7 +325,9 @@ class PolledTarget implements Target {
 	}
 
 	#missingItems(): readonly string[] {
-		return [...this.#backends.values()].filter(({ missingItems }) => missingItems.length > 0).flatMap(({ missingItems }) => missingItems);
+		return [...this.#backends.values()]
+			.filter(({ missingItems }) => missingItems.length > 0)
+			.flatMap(({ missingItems }) => missingItems);
 	}
 
 	wake(backend?: string): void {

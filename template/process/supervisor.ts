@@ -5,7 +5,12 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
-import { findCommandProblem, exitAdvice, explainStartFailure, findStartProblem } from "../../lib/process/start-failure.ts";
+import {
+	exitAdvice,
+	explainStartFailure,
+	findCommandProblem,
+	findStartProblem,
+} from "../../lib/process/start-failure.ts";
 import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { logEvents } from "../../lib/tools/log-events.ts";
 import type { ExecConfig } from "../config/index.ts";
@@ -111,7 +116,8 @@ export function createSupervisor(
 		const commandText = formatCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
 			if (exit.advice !== "") log.error(`exec: "${commandText}" ${describeExit(exit)}`);
-			else if (explainsExit && !exit.requested && !hasForwardedStopSignal) log.warn(programExitMessage(commandText, exit));
+			else if (explainsExit && !exit.requested && !hasForwardedStopSignal)
+				log.warn(programExitMessage(commandText, exit));
 			onEnded(exit.status);
 			return undefined;
 		}
@@ -150,7 +156,10 @@ export function createSupervisor(
 		if (exec.mode === "reload-word") {
 			// Make the runner wait, as it does for a template's command, so that the next change does not interrupt a reload.
 			// The result is null if the child is still running when the wait is over.
-			const earlyOutcome = await Promise.race([outcome, pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null)]);
+			const earlyOutcome = await Promise.race([
+				outcome,
+				pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null),
+			]);
 			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
 			if (earlyOutcome !== null) return earlyOutcome;
 		}
@@ -187,7 +196,10 @@ export function createSupervisor(
 		const invocation = toInvocation(exec.command);
 		const obstacle = findCommandProblem(invocation, variablesFor(exec.environment)["PATH"], wasFile);
 		if (obstacle !== undefined) {
-			return new DiscoError("EXEC_FAILED", `exec "${invocation.displayText}": ${obstacle}; keeping the running program`);
+			return new DiscoError(
+				"EXEC_FAILED",
+				`exec "${invocation.displayText}": ${obstacle}; keeping the running program`,
+			);
 		}
 
 		await stopChild();

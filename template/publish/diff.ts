@@ -44,7 +44,8 @@ const excerptLengthMax = 65_536;
  */
 export function changeExcerpt(name: string, before: string | undefined, after: string, count: number): string {
 	const windowStart = lineAbove(before ?? "", commonPrefixLength(before ?? "", after), contextLines);
-	const textInWindow = (text: string) => dropPartialLastLine(text.slice(windowStart, windowStart + excerptLengthMax), text.length - windowStart);
+	const textInWindow = (text: string) =>
+		dropPartialLastLine(text.slice(windowStart, windowStart + excerptLengthMax), text.length - windowStart);
 	const skippedLines = (before ?? "").slice(0, windowStart).split("\n").length - 1;
 
 	const edits = editsBetween(splitLines(textInWindow(before ?? "")), splitLines(textInWindow(after)), excerptEditsMax);
@@ -59,7 +60,8 @@ function commonPrefixLength(left: string, right: string): number {
 	// Compare whole blocks first, because that is much faster than comparing single characters.
 	const blockLength = 4_096;
 	let at = 0;
-	while (at + blockLength <= left.length && left.slice(at, at + blockLength) === right.slice(at, at + blockLength)) at += blockLength;
+	while (at + blockLength <= left.length && left.slice(at, at + blockLength) === right.slice(at, at + blockLength))
+		at += blockLength;
 	while (at < left.length && left[at] === right[at]) at++;
 	return at;
 }
@@ -147,7 +149,11 @@ function formatHunks(edits: readonly Edit[], linesBefore = 0): string {
 		// touch.
 		const start = Math.max(position, firstChange - contextLines);
 		let end = firstChange;
-		for (let index = firstChange, unchangedLines = 0; index < edits.length && unchangedLines <= 2 * contextLines; index++) {
+		for (
+			let index = firstChange, unchangedLines = 0;
+			index < edits.length && unchangedLines <= 2 * contextLines;
+			index++
+		) {
 			unchangedLines = edits[index]?.kind === " " ? unchangedLines + 1 : 0;
 			if (unchangedLines === 0) end = index;
 		}

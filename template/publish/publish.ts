@@ -89,7 +89,9 @@ export async function publishFiles(
 		throw error;
 	}
 
-	await inParallel(withoutGaps(preparedByPosition), ({ file, published }) => addToCache(published, cache, file.isStream));
+	await inParallel(withoutGaps(preparedByPosition), ({ file, published }) =>
+		addToCache(published, cache, file.isStream),
+	);
 	return {
 		changed: replaced,
 		async rollBack() {

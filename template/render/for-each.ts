@@ -96,7 +96,8 @@ export async function forEachTemplate(
 				}
 
 				for (const path of tooLong) {
-					if (!previouslySkipped.has(path)) log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
+					if (!previouslySkipped.has(path))
+						log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
 				}
 				previouslySkipped = tooLong;
 

@@ -104,7 +104,8 @@ it("repeats an iteration only if a field that it reads has changed, or if it exe
 	const Items = [counted, { Name: "b" }];
 
 	const render = async (data: object) => {
-		const execute = () => template.render(go.goPointer(whole, data), { isSliceOver: () => false, startNextSlice: async () => {} });
+		const execute = () =>
+			template.render(go.goPointer(whole, data), { isSliceOver: () => false, startNextSlice: async () => {} });
 		return [(await template.recorder.render(() => undefined, execute)).result, reads];
 	};
 	expect(await render({ Mark: "-", Items })).toEqual([{ text: "--2" }, 1]);

@@ -19,7 +19,10 @@ export async function loadGoTemplate(
 	/** The partials that cannot be used, each with the reason. */
 	const brokenPartials = new Map<string, string>();
 	const isolatesPartials = deps.isolatesPartials === true;
-	const partials = readPartials(config, isolatesPartials ? (file, reason) => brokenPartials.set(file, reason) : undefined);
+	const partials = readPartials(
+		config,
+		isolatesPartials ? (file, reason) => brokenPartials.set(file, reason) : undefined,
+	);
 	const texts = [text, ...partials.map((partial) => partial.text), ...brokenPartials.values()];
 	await preloadFunctions(texts.join("\n"));
 

@@ -31,7 +31,8 @@ export function readPartials(
 ): readonly Partial[] {
 	const paths = [...new Set(partials.flatMap(expandGlob))].sort();
 	const pathsInLanguage = paths.filter((path) => handlebarsExtensions.has(extname(path)) === (engine === "handlebars"));
-	if (pathsInLanguage.length > filesMax) fail(`${partials.join(" ")}: ${pathsInLanguage.length} files match; the limit is ${filesMax}`);
+	if (pathsInLanguage.length > filesMax)
+		fail(`${partials.join(" ")}: ${pathsInLanguage.length} files match; the limit is ${filesMax}`);
 
 	const byName = new Map<string, string>();
 	return pathsInLanguage.flatMap((path) => {

@@ -107,7 +107,12 @@ export function createRecorder(
 
 		const received = lookup(dependency);
 		if (received === undefined) missing.set(id, dependency);
-		recordedReads?.push({ dependency, position: lastCallPosition, received: received !== undefined, value: received?.value });
+		recordedReads?.push({
+			dependency,
+			position: lastCallPosition,
+			received: received !== undefined,
+			value: received?.value,
+		});
 		return received?.value;
 	}
 
@@ -147,7 +152,8 @@ export function createRecorder(
 				warned.set(text, true);
 				deps.log.warn(text);
 			},
-			dataInUse: (dependency) => (uses.get(dependency.id)?.executionNumber === executionNumber ? data(dependency) : undefined),
+			dataInUse: (dependency) =>
+				uses.get(dependency.id)?.executionNumber === executionNumber ? data(dependency) : undefined,
 			// A write to Vault that has not returned yet does not count as missing data here.
 			hasMissingData: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			// Checks whether the text appears as a string literal in the template's source.
@@ -192,7 +198,8 @@ export function createRecorder(
 
 			const result = await tryExecute(execute);
 			// Forget the dependencies that this execution no longer used.
-			if (uses.size > used.length) for (const [id, use] of uses) if (use.executionNumber !== executionNumber) uses.delete(id);
+			if (uses.size > used.length)
+				for (const [id, use] of uses) if (use.executionNumber !== executionNumber) uses.delete(id);
 
 			return {
 				used,
@@ -201,7 +208,9 @@ export function createRecorder(
 				positionOf(id) {
 					const position = uses.get(id)?.position;
 					if (typeof position === "number") return positionAtOffset(options.text, position);
-					return position !== undefined && "source" in position ? positionAtOffset(position.source.text, position.offset) : position;
+					return position !== undefined && "source" in position
+						? positionAtOffset(position.source.text, position.offset)
+						: position;
 				},
 				sourceOf(id) {
 					const position = uses.get(id)?.position;

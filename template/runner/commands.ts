@@ -1,6 +1,6 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { explainExhaustedAttempts, classifyCommandError } from "../../lib/process/attempts.ts";
+import { classifyCommandError, explainExhaustedAttempts } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
 
 /**

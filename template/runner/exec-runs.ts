@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { CommandAttempts, explainExhaustedAttempts, classifyCommandError } from "../../lib/process/attempts.ts";
+import { CommandAttempts, classifyCommandError, explainExhaustedAttempts } from "../../lib/process/attempts.ts";
 import { lastAttemptError } from "./commands.ts";
 import { Retry } from "./retry.ts";
 import type { RunnerSettings } from "./types.ts";

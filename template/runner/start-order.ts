@@ -82,7 +82,9 @@ export function createStartOrder(clock: Clock): StartOrder {
 			timer ??= clock.after(longestWaitMs, releaseBatch);
 			return new Promise((resolve) => queuedBlockingReads.push(resolve));
 		},
-		isBusy: () => queuedInitialReads.length > 0 || (initialReadsInProgress > 0 && clock.monotonicMs() < lastBeganAtMs + lastBatchBusyMs),
+		isBusy: () =>
+			queuedInitialReads.length > 0 ||
+			(initialReadsInProgress > 0 && clock.monotonicMs() < lastBeganAtMs + lastBatchBusyMs),
 		close() {
 			closed = true;
 			timer?.cancel();

@@ -90,8 +90,7 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 			(location: string): ErrorFactory =>
 			(reason) =>
 				invalid(`${location}: ${reason}`);
-		const name =
-			parseString(member(node, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
+		const name = parseString(member(node, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
 		const invalidInCase = invalidAt(name);
 		rejectUnknownKeys(node.value, caseKeys, invalidInCase);
 

@@ -44,7 +44,8 @@ export async function testCommand(args: readonly string[], print: (text: string)
 			const { failure, text } = await runCase(spec);
 
 			const expectedFile = spec.expected.file;
-			const isUpdated = values.update === true && expectedFile !== undefined && text !== undefined && failure !== undefined;
+			const isUpdated =
+				values.update === true && expectedFile !== undefined && text !== undefined && failure !== undefined;
 			if (isUpdated) writeFileSync(expectedFile, bytesOfText(text));
 			outcomes.push({ file, name: spec.name, failure: isUpdated ? undefined : failure });
 

@@ -166,7 +166,9 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			try {
 				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
 				if (deps.dry)
-					return { changed: await printDryRun(files.map(toPublishedFile), destinations, ownerships, secretFiles, deps) };
+					return {
+						changed: await printDryRun(files.map(toPublishedFile), destinations, ownerships, secretFiles, deps),
+					};
 
 				const isPending = lastWrite === undefined && pendingMark?.exists() === true;
 				await claimFiles(ownerships, destinations);
@@ -175,7 +177,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				const publication = await publishFiles(files.map(toPublishedFile), checkFile, fileCache, async (changing) => {
 					// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
 					// anyway.
-					if (changing.some((file) => !file.isStream && comparisons.get(file.destination) !== "same")) await pendingMark?.set();
+					if (changing.some((file) => !file.isStream && comparisons.get(file.destination) !== "same"))
+						await pendingMark?.set();
 				});
 				logRendered(
 					deps.log,
@@ -216,7 +219,10 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				throw new DiscoError(code, `${template.name}: ${errorMessage(error)}`, { cause: error });
 			}
 		},
-		...(pendingMark && { markPath: pendingMark.path, recordFor: (text: string) => attemptRecord(pendingMark, actions, text) }),
+		...(pendingMark && {
+			markPath: pendingMark.path,
+			recordFor: (text: string) => attemptRecord(pendingMark, actions, text),
+		}),
 		runCommand: () => runAction("", command, actions.commandTimeoutMs),
 		async settled() {
 			if (!runsCommands) return;
@@ -257,7 +263,11 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
  * Returns the record of how often the command has been attempted for a text. Changing the command or its timeout resets
  * the count.
  */
-function attemptRecord(pendingMark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
+function attemptRecord(
+	pendingMark: PendingMark,
+	{ command, commandTimeoutMs }: ActionsConfig,
+	text: string,
+): AttemptRecord {
 	const record = pendingMark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
 
 	// Record attempts only if the marker exists. Streams have none, because they are written and their command is run at

@@ -3,12 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
 	compilePermissions,
 	explainNeed,
+	formatRule,
 	type Need,
 	nodeIdentityRules,
 	type Permissions,
 	type Policy,
 	parsePolicy,
-	formatRule,
 	serviceIdentityRules,
 	smallestPolicy,
 } from "../../agent/security/policy/index.ts";

@@ -2,7 +2,7 @@ import { deployProject } from "../../cli/commands/deploy/deploy-project.ts";
 import { deployError } from "../../cli/commands/deploy/errors.ts";
 import { Output, type Report } from "../../cli/commands/deploy/output.ts";
 import { rollBackProject } from "../../cli/commands/deploy/roll-back-project.ts";
-import type { UserOptions, Session } from "../../cli/commands/deploy/session.ts";
+import type { Session, UserOptions } from "../../cli/commands/deploy/session.ts";
 import { Journal } from "../../cli/commands/deploy/steps/journal.ts";
 import { pause } from "../../lib/env/index.ts";
 import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";

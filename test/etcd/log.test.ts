@@ -81,7 +81,11 @@ describe("a log in a real etcd", () => {
 		const pieces = new List();
 		pieces.items = ["old", value()];
 
-		const index = await first.log.restore({ pieces: pieces.snapshot(), newestIndex: 500, yieldToEventLoop: async () => {} });
+		const index = await first.log.restore({
+			pieces: pieces.snapshot(),
+			newestIndex: 500,
+			yieldToEventLoop: async () => {},
+		});
 		expect(index).toBe(501);
 		expect(first.machine.items).toEqual(pieces.items);
 

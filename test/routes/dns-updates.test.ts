@@ -122,7 +122,12 @@ describe.each([
 			resolveCname: async (name: string) => (/customer|plain/.test(name) ? ["step.example.org"] : []),
 		};
 		const find = (name: string) =>
-			findChallengeTarget(`_acme-challenge.${name}`, { provider: open(), resolver, clock: nodeClock, log: silentLogger });
+			findChallengeTarget(`_acme-challenge.${name}`, {
+				provider: open(),
+				resolver,
+				clock: nodeClock,
+				log: silentLogger,
+			});
 		for (const name of ["plain.example.org", "nas.home.example.org", "home.example.org"])
 			expect(await find(name)).toMatchObject({ name: `_acme-challenge.${name}`, zone: "example.org" });
 		for (const name of ["alias.example.org", "customer.example.com"])

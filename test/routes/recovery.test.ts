@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { parseBoundPorts, newPortProblem } from "../../template/balancer/proxy/new-ports.ts";
+import { newPortProblem, parseBoundPorts } from "../../template/balancer/proxy/new-ports.ts";
 import { listeningFailure } from "../../template/balancer/sources/listeners.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";

@@ -15,9 +15,9 @@ import {
 import type { CommitTimes } from "./commit-times.ts";
 import {
 	type ConsumerReport,
-	estimateClockOffset,
 	decodeReport,
 	encodeRenewal,
+	estimateClockOffset,
 	type SeenClient,
 	shiftChanges,
 } from "./report.ts";

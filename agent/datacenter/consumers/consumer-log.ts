@@ -102,7 +102,8 @@ export class ConsumerLog {
 		const key = `${request}\n${address}`;
 		const previous = this.#lookups.peek(key);
 		const nowMs = this.#clock.nowMs();
-		if (this.period.left <= 0 || (previous !== undefined && nowMs - previous.LastSeenMs < lookupUpdateIntervalMs)) return;
+		if (this.period.left <= 0 || (previous !== undefined && nowMs - previous.LastSeenMs < lookupUpdateIntervalMs))
+			return;
 
 		this.period.left--;
 		if (previous === undefined) this.#clientsVersion++;

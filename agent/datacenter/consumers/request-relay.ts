@@ -139,7 +139,9 @@ export class RequestRelay {
 		const withTraffic = replies.filter(({ log }) => log.Traffic !== undefined);
 		// A node is reported as silent if any of its balancers did not reply, even if another one did. A node can run two
 		// balancers, and the one that did not reply may have open requests.
-		const failed = [...queried].flatMap(([id, { node }]) => (withTraffic.some((result) => result.id === id) ? [] : node));
+		const failed = [...queried].flatMap(([id, { node }]) =>
+			withTraffic.some((result) => result.id === id) ? [] : node,
+		);
 		const missing = expected.filter((name) => !withTraffic.some(({ node }) => node === name));
 		return {
 			Balancers: withTraffic.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),

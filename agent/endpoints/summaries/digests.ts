@@ -27,7 +27,8 @@ export function createDigests<Source extends object, Digest extends object>(
 	 */
 	let last: { readonly list: readonly Source[]; readonly digests: readonly Digest[] } = { list: [], digests: [] };
 
-	const findCached = (source: Source, at: number) => (last.list[at] === source ? last.digests[at] : digestBySource.get(source));
+	const findCached = (source: Source, at: number) =>
+		last.list[at] === source ? last.digests[at] : digestBySource.get(source);
 
 	function* computeAndCache(source: Source, getChangedMs: GetChangedMs<Source> | undefined): Steps<Digest> {
 		const digestOrSteps = computeDigest(source, getChangedMs?.(source));

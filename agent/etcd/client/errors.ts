@@ -25,5 +25,8 @@ const retryableCodes: ReadonlySet<EtcdErrorCode> = new Set([
 ]);
 
 export function etcdError(code: EtcdErrorCode, message: string, cause?: unknown): DiscoError {
-	return new DiscoError(code, message, { retryable: retryableCodes.has(code), ...(cause === undefined ? {} : { cause }) });
+	return new DiscoError(code, message, {
+		retryable: retryableCodes.has(code),
+		...(cause === undefined ? {} : { cause }),
+	});
 }

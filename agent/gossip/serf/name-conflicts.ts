@@ -17,7 +17,10 @@ export class NameConflicts {
 	}
 
 	add(name: string, known: Address, other: Address): void {
-		this.#seen.set(name, { text: `${name} ${formatAddress(known)} ${formatAddress(other)}`, atMs: this.#clock.monotonicMs() });
+		this.#seen.set(name, {
+			text: `${name} ${formatAddress(known)} ${formatAddress(other)}`,
+			atMs: this.#clock.monotonicMs(),
+		});
 	}
 
 	/**

@@ -78,7 +78,12 @@ function decryptPacket(packet: Uint8Array, { keyring, label, verifyIncoming }: F
  * Recursively removes the checksum, compression and compound wrappers, and appends the inner messages to `messages`.
  * `budget` limits the total decompressed size of the whole packet.
  */
-function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { remainingBytes: number }): void {
+function unwrap(
+	message: Uint8Array,
+	messages: Uint8Array[],
+	nestingLeft: number,
+	budget: { remainingBytes: number },
+): void {
 	const type = message[0];
 	if (type === undefined) throw malformedGossip("empty message");
 

@@ -76,7 +76,12 @@ export const conflictResponse = struct({
 });
 
 export const keyRequest = struct({ Key: bytes });
-export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, listLengthMax), PrimaryKey: string });
+export const keyResponse = struct({
+	Result: bool,
+	Message: string,
+	Keys: list(string, listLengthMax),
+	PrimaryKey: string,
+});
 /** Precedes a query response that the receiver should forward to another member. */
 export const relayHeader = struct({ DestAddr: struct({ IP: bytes, Port: i64, Zone: string }), DestName: string });
 

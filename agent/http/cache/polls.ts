@@ -216,7 +216,8 @@ export class SharedPolls {
 		const { versions, clock, waitLimits } = this.#deps;
 		this.#polls.delete(poll.key);
 
-		const isShareable = versions.currentEpoch() === poll.epoch && clock.monotonicMs() - poll.startMs < waitLimits.waitMaxMs;
+		const isShareable =
+			versions.currentEpoch() === poll.epoch && clock.monotonicMs() - poll.startMs < waitLimits.waitMaxMs;
 		for (const client of poll.clients) {
 			this.#remove(client);
 			if (response === undefined || (isShareable && response.changes >= client.changes))

@@ -31,7 +31,8 @@ describe("cached responses", () => {
 			expect(await change()).toMatch(/^HTTP\/1.1 200 /);
 			for (const path of reads) {
 				const expected = await general.send(request(`GET ${path}`, unusual)).readResponse();
-				for (let time = 0; time < 3; time++) expect(await client.send(request(`GET ${path}`)).readResponse()).toBe(expected);
+				for (let time = 0; time < 3; time++)
+					expect(await client.send(request(`GET ${path}`)).readResponse()).toBe(expected);
 			}
 		}
 

@@ -82,7 +82,11 @@ export class ResponseCache {
 				// The body counts twice, because a frequently sent response also keeps a copy of its head and body in one
 				// buffer.
 				const sizeBytes = overheadBytes + rawRequest.length + 2 * (body?.byteLength ?? 0);
-				this.#cached.set(rawRequest, { stamp, head, body: body && { lastSent, ...body }, recordDuration, isUsed: true }, sizeBytes);
+				this.#cached.set(
+					rawRequest,
+					{ stamp, head, body: body && { lastSent, ...body }, recordDuration, isUsed: true },
+					sizeBytes,
+				);
 				this.#timer ??= clock.after(sweepIntervalMs, this.#evictUnused);
 			},
 		};

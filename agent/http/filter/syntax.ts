@@ -83,7 +83,8 @@ function readMatch(parser: Parser): Match {
 	const start = parser.at;
 	const value = readValue(parser);
 	const negated = consumeKeyword(parser, "not");
-	if (consumeKeyword(parser, "in")) return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
+	if (consumeKeyword(parser, "in"))
+		return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
 
 	parser.at = start;
 	return readOperation(parser, readSelector(parser));

@@ -27,7 +27,8 @@ export function createRestrictions({ blockEndpoints = [], allowWriteFrom = [] }:
 		checkPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blockedReply : undefined),
 		restrictsWrites: !allowedNetworks.isEmpty,
 		checkWrite(address, visitor = "") {
-			const isAllowed = allowedNetworks.isEmpty || [address, visitor].every((each) => each === "" || allowedNetworks.has(each));
+			const isAllowed =
+				allowedNetworks.isEmpty || [address, visitor].every((each) => each === "" || allowedNetworks.has(each));
 			return isAllowed ? undefined : restrictedReply;
 		},
 	};

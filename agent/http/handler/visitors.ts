@@ -11,7 +11,10 @@ import { plainText, type Reply } from "./reply.ts";
 // can send this header, so it must only ever reduce permissions.
 
 const tokenRequiredReply = plainText(403, "Permission denied: requests through the web UI's route require a token");
-const aclsRequiredReply = plainText(403, "Permission denied: the web UI's route requires an agent with access control enabled");
+const aclsRequiredReply = plainText(
+	403,
+	"Permission denied: the web UI's route requires an agent with access control enabled",
+);
 
 /**
  * Returns the visitor's IP address, or undefined if the request is not from a visitor. An invalid or loopback address
@@ -27,7 +30,10 @@ export function visitorAddress(headers: IncomingHttpHeaders): string | undefined
  * Returns a 403 reply unless ACLs are enabled and the visitor has sent a token other than the anonymous one. The
  * default and anonymous tokens are meant for local clients only. Fails with `ACL_NOT_FOUND` for an unknown token.
  */
-export async function checkVisitor(explicitToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
+export async function checkVisitor(
+	explicitToken: string,
+	{ permissions }: HttpServerOptions,
+): Promise<Reply | undefined> {
 	if (permissions === undefined) return aclsRequiredReply;
 	if (explicitToken === "") return tokenRequiredReply;
 

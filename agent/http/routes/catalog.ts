@@ -30,7 +30,9 @@ export const catalogRoutes: readonly Route[] = [
 		path: "/v1/catalog/register",
 		isQuick: true,
 		about: { PUT: { summary: "Register a node, with a service and checks" } },
-		methods: { PUT: { permission: "guarded", calls: ["catalog.register"], handle: register, body: registrationObject } },
+		methods: {
+			PUT: { permission: "guarded", calls: ["catalog.register"], handle: register, body: registrationObject },
+		},
 	},
 	{
 		path: "/v1/catalog/deregister",

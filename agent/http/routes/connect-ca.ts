@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { type CaRoots, type Result, parseRootDetails } from "../../endpoints/index.ts";
+import { type CaRoots, parseRootDetails, type Result } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { type ReadRequest, readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
@@ -55,7 +55,11 @@ async function readCaRoots(request: ApiRequest, { endpoints }: Context): Promise
 	const certificates = (result.value?.roots ?? []).map(({ certificate }) => certificate);
 
 	if (pem === "true" || pem === "1") {
-		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChainContentType } as const;
+		const body = {
+			kind: "bytes",
+			bytes: Buffer.from(certificates.join("")),
+			contentType: pemChainContentType,
+		} as const;
 		return { status: 200, headers, body };
 	}
 	return json(rootsJson(result), headers);

@@ -17,7 +17,9 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 		const requestedType = (query.first("type") || "A").toUpperCase();
 		const type = recordTypes.find((each) => each === requestedType);
 		if (type === undefined)
-			throw badRequest(`Invalid value for type: ${JSON.stringify(requestedType)}; expected one of ${recordTypes.join(", ")}`);
+			throw badRequest(
+				`Invalid value for type: ${JSON.stringify(requestedType)}; expected one of ${recordTypes.join(", ")}`,
+			);
 
 		if (lookUp === undefined) throw badRequest("this agent has no DNS server");
 		return json(responseJson(await lookUp(item, type, token)));

@@ -38,7 +38,13 @@ const namespacedPaths = [
 	"coordinate/update",
 ];
 /** These paths support partitions but not namespaces, because they deal with nodes. */
-const partitionOnlyPaths = ["agent/members", "agent/force-leave", "catalog/nodes", "coordinate/nodes", "coordinate/node"];
+const partitionOnlyPaths = [
+	"agent/members",
+	"agent/force-leave",
+	"catalog/nodes",
+	"coordinate/nodes",
+	"coordinate/node",
+];
 /** These paths are below one of the `namespacedPaths`, but ignore namespaces and partitions. */
 const exemptPaths = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
 

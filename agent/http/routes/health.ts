@@ -62,7 +62,9 @@ export const healthRoutes: readonly Route[] = [
 			},
 		},
 		isQuick: true,
-		methods: { GET: { permission: "guarded", calls: ["health.service", "coordinate.sortNear"], handle: listInstances } },
+		methods: {
+			GET: { permission: "guarded", calls: ["health.service", "coordinate.sortNear"], handle: listInstances },
+		},
 	},
 ];
 

@@ -38,7 +38,11 @@ export const internalUiRoutes: readonly Route[] = [
 			},
 		},
 		methods: {
-			GET: { permission: "guarded", calls: ["internal.serviceSummaries", "internal.serviceDump"], handle: listServices },
+			GET: {
+				permission: "guarded",
+				calls: ["internal.serviceSummaries", "internal.serviceDump"],
+				handle: listServices,
+			},
 		},
 	},
 	{

@@ -113,7 +113,10 @@ export const meshRoutes: readonly Route[] = [
 		}),
 	),
 	...Object.entries(unsupportedEndpoints).map(
-		([path, methods]): Route => ({ path, methods: { ...unsupportedMethods(path, methods), ...meshDetectionOperations[path] } }),
+		([path, methods]): Route => ({
+			path,
+			methods: { ...unsupportedMethods(path, methods), ...meshDetectionOperations[path] },
+		}),
 	),
 	...Object.entries(uiOperations).map(
 		([path, operation]): Route => ({

@@ -83,11 +83,13 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 
 	const results: SearchResults = {
 		Services: topMatches(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
-		Nodes: topMatches(nodes, ({ Node: name, Address: address }) => [name, address]).map(({ Node, Address, Status }) => ({
-			Node,
-			Address,
-			Status,
-		})),
+		Nodes: topMatches(nodes, ({ Node: name, Address: address }) => [name, address]).map(
+			({ Node, Address, Status }) => ({
+				Node,
+				Address,
+				Status,
+			}),
+		),
 		Instances: instances.slice(0, matchesMax).map(instanceJson),
 		Keys: keys,
 		Sessions: topMatches(sessions, ({ id, name }) => [id, name]).map(({ id, name, node }) => ({

@@ -111,7 +111,10 @@ function parseSessionRequest(body: JsonBody, agentNodeName: string): SessionRequ
  * fields take effect, and each defaults to `serfHealth`. If either is an empty list, the other is emptied too (as
  * observed in Consul).
  */
-function resolveNodeChecks({ Checks: legacy, NodeChecks: current }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
+function resolveNodeChecks({
+	Checks: legacy,
+	NodeChecks: current,
+}: Decoded<typeof sessionShape>): Partial<SessionRequest> {
 	if (legacy === undefined) return current === undefined ? {} : { nodeChecks: current };
 	if (legacy.length === 0 || current?.length === 0) return { nodeChecks: [] };
 	return {

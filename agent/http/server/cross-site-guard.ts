@@ -30,7 +30,12 @@ const localHostNames = [
 
 type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "dnsDomains" | "nodeName">;
 
-export function createCrossSiteGuard({ allowedHosts = [], compat, dnsDomains = [], nodeName }: Settings): CrossSiteGuard {
+export function createCrossSiteGuard({
+	allowedHosts = [],
+	compat,
+	dnsDomains = [],
+	nodeName,
+}: Settings): CrossSiteGuard {
 	if (compat || allowedHosts.includes("*")) return { check: () => undefined };
 
 	const isLocalName = createMatcher([...localHostNames, nodeName.toLowerCase()]);

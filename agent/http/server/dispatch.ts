@@ -19,8 +19,8 @@ import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { parseLargeBody, smallBodyBytesMax } from "../wire/large-body.ts";
 import type { RecentResponses } from "../wire/recent-responses.ts";
-import { acceptsEncoding, send } from "../wire/send.ts";
 import type { ResponseThrottle } from "../wire/response-throttle.ts";
+import { acceptsEncoding, send } from "../wire/send.ts";
 import { startAudit } from "./audit.ts";
 import type { CrossSiteGuard } from "./cross-site-guard.ts";
 import type { OpenRequests } from "./open-requests.ts";
@@ -126,7 +126,8 @@ async function produceReply(
 	const { method } = exchange;
 
 	const blocked =
-		restrictions.checkPath(incoming.path) ?? crossSiteGuard.check(method, exchange.headers, () => exchange.remoteAddress);
+		restrictions.checkPath(incoming.path) ??
+		crossSiteGuard.check(method, exchange.headers, () => exchange.remoteAddress);
 	if (blocked !== undefined) return blocked;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
@@ -197,8 +198,8 @@ const unrestrictedCaller: TokenPermissions = { accessorId: "", permissions: allo
 
 /**
  * Returns the permissions of the request's token, and fails with `ACL_NOT_FOUND` if it is unknown. Returns undefined
- * for `openRequests` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a call to
- * a server.
+ * for `openRequests` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a
+ * call to a server.
  */
 function resolveCaller(
 	token: string,
@@ -210,8 +211,8 @@ function resolveCaller(
 }
 
 /**
- * Checks the permission that an operation declares. Operations that are `openRequests`, `guarded` or `filtered` have none to
- * check here.
+ * Checks the permission that an operation declares. Operations that are `openRequests`, `guarded` or `filtered` have
+ * none to check here.
  */
 function authorizeOperation(request: ApiRequest, { permission }: Operation, context: Context): void {
 	if (typeof permission === "string") return;

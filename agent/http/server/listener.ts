@@ -14,10 +14,10 @@ import { createQuickRouteFinder } from "../quick/quick-routes.ts";
 import { createRoutes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
 import { createRecentResponses } from "../wire/recent-responses.ts";
-import { sendWithoutCommonHeaders } from "../wire/send.ts";
 import { createResponseThrottle } from "../wire/response-throttle.ts";
-import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";
+import { sendWithoutCommonHeaders } from "../wire/send.ts";
 import { createCrossSiteGuard } from "./cross-site-guard.ts";
+import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { createPathTable, type PathTable } from "./path-table.ts";
 
@@ -137,7 +137,8 @@ const noSchemas = (): never => {
 	throw new Error("the routes of the HTTP API have no schemas");
 };
 
-const sendUnknownPath: PathHandler = (path, _search, exchange) => sendWithoutCommonHeaders(exchange, unknownPathReply(path));
+const sendUnknownPath: PathHandler = (path, _search, exchange) =>
+	sendWithoutCommonHeaders(exchange, unknownPathReply(path));
 
 /** Creates the state that routes need. Requests through node:http and on quick connections share it. */
 export function createDispatcher(
@@ -213,12 +214,14 @@ function checkPathAndHandle(exchange: Exchange, handle: PathHandler, allowUnprin
 	if (result.kind === "refused") {
 		return sendWithoutCommonHeaders(exchange, result.why === "" ? empty(400) : plainText(400, result.why));
 	}
-	if (result.kind === "moved") return sendWithoutCommonHeaders(exchange, redirectReply(exchange, result.location, search, 307));
+	if (result.kind === "moved")
+		return sendWithoutCommonHeaders(exchange, redirectReply(exchange, result.location, search, 307));
 	return handle(result.path, search, exchange);
 }
 
 function redirectHandler(location: string, status: number): PathHandler {
-	return (_path, search, exchange) => sendWithoutCommonHeaders(exchange, redirectReply(exchange, location, search, status));
+	return (_path, search, exchange) =>
+		sendWithoutCommonHeaders(exchange, redirectReply(exchange, location, search, status));
 }
 
 function commonHeaders({ config }: HttpServerOptions): readonly string[] {

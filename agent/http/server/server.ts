@@ -16,12 +16,12 @@ import { checkDescriptorLimit } from "./descriptor-limit.ts";
 import type { Dispatcher } from "./dispatch.ts";
 import { explainForAgents } from "./explain-for-agents.ts";
 import { createDispatcher, createListener, createQuickDispatch, quickRoutes } from "./listener.ts";
+import { NodeRequestQueue } from "./node-request-queue.ts";
 import { createOpenRequests } from "./open-requests.ts";
 import { attachQuickConnections } from "./quick-server.ts";
 import { rejectMalformed } from "./reject-malformed.ts";
 import { createSecureServer, replaceTls } from "./secure-server.ts";
 import { resolveTimeLimits } from "./time-limits.ts";
-import { NodeRequestQueue } from "./node-request-queue.ts";
 
 /** Maximum size of the request line and headers together, in bytes. The request line contains the KV key. */
 const headerBytesMaxDefault = 128 * 1024;

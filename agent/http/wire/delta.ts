@@ -105,7 +105,8 @@ function computeDelta(before: Elements, after: Elements): string | undefined {
  */
 function changedInPlace(before: Elements, after: Elements): readonly Element[] | undefined {
 	const { getKey } = after;
-	if (getKey === undefined || before.getKey === undefined || before.items.length !== after.items.length) return undefined;
+	if (getKey === undefined || before.getKey === undefined || before.items.length !== after.items.length)
+		return undefined;
 
 	const changed: Element[] = [];
 	for (const [at, item] of after.items.entries()) {

@@ -95,7 +95,11 @@ interface StreamSource {
 }
 
 /** Yields the events of a stream: first what the client is missing, then one event for each change. */
-async function* generateEvents(first: Reply, lastEventId: string, source: StreamSource): AsyncGenerator<Uint8Array | string> {
+async function* generateEvents(
+	first: Reply,
+	lastEventId: string,
+	source: StreamSource,
+): AsyncGenerator<Uint8Array | string> {
 	const { signal, deps } = source;
 	yield `retry: ${retryMs}\n\n`;
 
@@ -216,7 +220,12 @@ function replyIndex({ headers }: Reply): string | undefined {
  * Runs the request as a blocking query that waits for a change after `index`. With an empty `index`, it returns the
  * current state immediately.
  */
-async function runBlockingQuery(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
+async function runBlockingQuery(
+	request: ApiRequest,
+	context: Context,
+	operation: Operation,
+	index: string,
+): Promise<Reply> {
 	const reply = await operation.handle(new RequestWithOverrides(request, { index, wait: `${heartbeatMs}ms` }), context);
 	if (index !== "" && reply.status !== 200 && reply.status !== 404) {
 		throw new DiscoError("STREAM_ENDED", reply.body.kind === "text" ? reply.body.text : `status ${reply.status}`);

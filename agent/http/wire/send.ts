@@ -52,7 +52,12 @@ const textType = "text/plain; charset=utf-8";
  * Adds the headers that describe the body, and sends the response. Sends 503 instead if other large responses already
  * use up the memory limit.
  */
-function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, commonHeaders: readonly string[]): void {
+function write(
+	exchange: Exchange,
+	reply: Reply,
+	body: EncodedBody | undefined,
+	commonHeaders: readonly string[],
+): void {
 	if (body !== undefined && !hasRoomFor(body)) {
 		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(tooMuchDataText, textType), commonHeaders);
 		return;

@@ -57,9 +57,12 @@ function upsertServer(servers: readonly Server[], server: Server): Server[] {
 /** Fails with `CONFIGURATION_INVALID` if an id or address is empty or used twice, or if there is no voter. */
 export function assertValidConfiguration({ servers }: Configuration): void {
 	for (const [at, { id, address }] of servers.entries()) {
-		if (id === "" || address === "") throw invalidConfiguration(`server ${at + 1} has an empty ${id === "" ? "id" : "address"}`);
-		if (servers.findIndex((each) => each.id === id) !== at) throw invalidConfiguration(`id ${JSON.stringify(id)} is used twice`);
-		if (servers.findIndex((each) => each.address === address) !== at) throw invalidConfiguration(`address ${address} is used twice`);
+		if (id === "" || address === "")
+			throw invalidConfiguration(`server ${at + 1} has an empty ${id === "" ? "id" : "address"}`);
+		if (servers.findIndex((each) => each.id === id) !== at)
+			throw invalidConfiguration(`id ${JSON.stringify(id)} is used twice`);
+		if (servers.findIndex((each) => each.address === address) !== at)
+			throw invalidConfiguration(`address ${address} is used twice`);
 	}
 	if (!servers.some(({ voter }) => voter)) throw invalidConfiguration("no voter would remain");
 }

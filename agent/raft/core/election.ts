@@ -4,6 +4,7 @@ import { isMajority } from "./rules.ts";
 import {
 	activeConfiguration,
 	becomeFollower,
+	buildResponse,
 	type CallContext,
 	hardStateChanged,
 	isOnlyVoter,
@@ -11,7 +12,6 @@ import {
 	otherServers,
 	type RaftState,
 	reply,
-	buildResponse,
 	send,
 	startElectionTimer,
 	voterCount,

@@ -3,12 +3,12 @@ import { checkCaughtUp } from "./catch-up.ts";
 import {
 	appendEntry,
 	becomeFollower,
+	buildResponse,
 	commitThrough,
 	hardStateChanged,
 	isOnlyVoter,
 	type RaftState,
 	reply,
-	buildResponse,
 	startElectionTimer,
 	truncateFrom,
 } from "./state.ts";

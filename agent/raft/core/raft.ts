@@ -31,6 +31,7 @@ import {
 	activeConfigurationIndex,
 	appendEntry,
 	becomeFollower,
+	buildResponse,
 	createState,
 	isOnlyVoter,
 	otherServers,
@@ -38,7 +39,6 @@ import {
 	type RaftState,
 	type Restored,
 	reply,
-	buildResponse,
 	startFirstElectionTimer,
 } from "./state.ts";
 import { startTransfer } from "./transfer.ts";

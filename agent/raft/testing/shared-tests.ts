@@ -129,17 +129,20 @@ export function testEngine({ name, make, ready, rejectedRestoreAdvancesIndex }: 
 		it.each([
 			{ newestIndex: 2, expected: 5 },
 			{ newestIndex: 900, expected: 901 },
-		])("replaces the state with a foreign snapshot of index $newestIndex and continues at $expected", async (testCase) => {
-			const machine = new List();
-			const log = await startLog(machine);
-			for (const command of ["a", "b", "c"]) await log.propose(bytes(command));
+		])(
+			"replaces the state with a foreign snapshot of index $newestIndex and continues at $expected",
+			async (testCase) => {
+				const machine = new List();
+				const log = await startLog(machine);
+				for (const command of ["a", "b", "c"]) await log.propose(bytes(command));
 
-			expect(await log.restore(foreignSnapshot('["x"]', testCase.newestIndex))).toBe(testCase.expected);
-			expect(machine.items).toEqual(["x"]);
+				expect(await log.restore(foreignSnapshot('["x"]', testCase.newestIndex))).toBe(testCase.expected);
+				expect(machine.items).toEqual(["x"]);
 
-			expect(await log.propose(bytes("d"))).toEqual({ index: testCase.expected + 1, result: 2 });
-			await log.close();
-		});
+				expect(await log.propose(bytes("d"))).toEqual({ index: testCase.expected + 1, result: 2 });
+				await log.close();
+			},
+		);
 
 		it("changes nothing if a foreign snapshot cannot be read, and continues", async () => {
 			const machine = new List();

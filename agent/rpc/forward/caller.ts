@@ -113,7 +113,8 @@ async function sendReadOnce<Argument extends ReadArgument, Reply extends QueryMe
 	const baseKey = JSON.stringify([method.name, cacheKey, fields, options.token]);
 	// Servers filter long lists, so each filter needs its own cache entry. Short lists arrive unfiltered, so all filters
 	// can share one entry.
-	const keyForReply = ({ length }: Uint8Array) => (length > shortListBytesMax ? baseKey + (options.filter ?? "") : baseKey);
+	const keyForReply = ({ length }: Uint8Array) =>
+		length > shortListBytesMax ? baseKey + (options.filter ?? "") : baseKey;
 
 	function* decode(encoded: Uint8Array): Steps<Result<Value>> {
 		return yield* toResult(request, yield* readReply(method.reply, encoded));
@@ -268,7 +269,9 @@ function* collectParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readon
 	}
 }
 
-const emptyQueryMeta = Object.fromEntries(Object.entries(queryMeta).map(([name, codec]) => [name, codec.zero])) as QueryMeta;
+const emptyQueryMeta = Object.fromEntries(
+	Object.entries(queryMeta).map(([name, codec]) => [name, codec.zero]),
+) as QueryMeta;
 
 export function toQueryMeta({
 	index,

@@ -14,7 +14,7 @@ import type { Endpoints, UserEvent, WriteOptions } from "../../endpoints/endpoin
 import { createDatacenterEndpoints } from "./datacenter-endpoints.ts";
 import type { WanServer } from "./datacenter-router.ts";
 import { routeToDatacenters } from "./route-datacenters.ts";
-import { createClientEndpoints, advanceUntilSettled, serve } from "./testing/server-pair.ts";
+import { advanceUntilSettled, createClientEndpoints, serve } from "./testing/server-pair.ts";
 
 const there = { ...read, datacenter: "dc2" };
 const writeThere = { ...write, datacenter: "dc2" };
@@ -73,7 +73,8 @@ async function startDatacenters() {
 	const first = await server("dc1", "10.1.0.1");
 	const second = await server("dc2", "10.2.0.1");
 	const client = createClientEndpoints({ network: network.host("10.1.0.4"), clock, servers: ["10.1.0.1:8300"] });
-	const settle = <Value>(promise: Promise<Value>) => advanceUntilSettled(clock, promise, { limitMs: 60_000, stepMs: 5 });
+	const settle = <Value>(promise: Promise<Value>) =>
+		advanceUntilSettled(clock, promise, { limitMs: 60_000, stepMs: 5 });
 	const replaceConnections = () => Promise.all(listeners.map((each) => each()));
 	return { replaceConnections, clock, network, pool, events, first, second, client, settle };
 }

@@ -6,7 +6,14 @@ import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import { createClientEndpoints, advanceUntilSettled, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
+import {
+	advanceUntilSettled,
+	createClientEndpoints,
+	serve,
+	serverAddress,
+	serverHost,
+	startPair,
+} from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
 const noLeader = { code: "NO_LEADER" };
@@ -145,7 +152,9 @@ describe("a client", () => {
 			servers: hosts.map((host) => `${host}:8300`),
 		});
 		cutOff = await advanceUntilSettled(clock, client.status.leader());
-		expect(await advanceUntilSettled(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({ knownLeader: true });
+		expect(await advanceUntilSettled(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({
+			knownLeader: true,
+		});
 		expect(hosts.filter((host) => host !== cutOff)).toContain(await advanceUntilSettled(clock, client.status.leader()));
 	});
 
@@ -226,7 +235,9 @@ describe("a client", () => {
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 
 		const writer = createClientEndpoints({ network: network.host("10.0.0.8"), clock, servers: ["10.0.0.3:8300"] });
-		await expect(advanceUntilSettled(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 })).rejects.toMatchObject({
+		await expect(
+			advanceUntilSettled(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 }),
+		).rejects.toMatchObject({
 			code: "CONNECTION_LOST",
 		});
 		expect(calls).toBe(1);
@@ -362,7 +373,8 @@ it("a client asks the leader for what is staler than it may be", async () => {
 
 	await serve(behind, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 	const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300"] });
-	const ask = (maxStaleMs: number) => advanceUntilSettled(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
+	const ask = (maxStaleMs: number) =>
+		advanceUntilSettled(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
 	expect(await ask(1_000)).toMatchObject({ lastContactMs: 900 });
 	expect(await ask(500)).toMatchObject({ lastContactMs: 0 });
 	expect(asked).toEqual(["stale", "stale", "default"]);

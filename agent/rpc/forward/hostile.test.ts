@@ -6,7 +6,7 @@ import { encode } from "../../../lib/msgpack/index.ts";
 import { bytes, read, registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { requestHeader, responseHeader } from "../wire/rpc.ts";
 import { encodeFrame, flags } from "../wire/yamux-frame.ts";
-import { createClientEndpoints, advanceUntilSettled, serve } from "./testing/server-pair.ts";
+import { advanceUntilSettled, createClientEndpoints, serve } from "./testing/server-pair.ts";
 
 // A peer may send anything. These tests send recorded requests and replies with changed, removed, duplicated and
 // replaced bytes, in chunks of any size. Nothing may throw, every connection must close, and nothing may leak.

@@ -3,7 +3,7 @@ import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { bytes, read, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { createClientEndpoints, advanceUntilSettled, serve } from "./testing/server-pair.ts";
+import { advanceUntilSettled, createClientEndpoints, serve } from "./testing/server-pair.ts";
 
 const set = (value: string) => ({ operation: "set", key: "a", value: bytes(value), flags: 0n }) as const;
 const blocking = { ...read, minIndex: 1_000, maxWaitMs: 60_000 };
@@ -48,9 +48,15 @@ it.each(["a client", "a follower", "the previous leader"])(
 	"%s repeats a blocking query only for the rest of its wait",
 	async (who) => {
 		const { clock, changed, parts, follower } = await startTwo(steppingDown);
-		const leader = { ownEndpoints: changed, leads: () => clock.monotonicMs() < 40_000, leaderAddress: () => `${next}:8300` };
+		const leader = {
+			ownEndpoints: changed,
+			leads: () => clock.monotonicMs() < 40_000,
+			leaderAddress: () => `${next}:8300`,
+		};
 		const { kv } = who === "a follower" ? follower : createClientEndpoints(parts, who === "a client" ? {} : leader);
-		expect(await advanceUntilSettled(clock, kv.get("a", blocking), limits)).toMatchObject({ value: { value: bytes("1") } });
+		expect(await advanceUntilSettled(clock, kv.get("a", blocking), limits)).toMatchObject({
+			value: { value: bytes("1") },
+		});
 		expect(clock.monotonicMs()).toBeGreaterThanOrEqual(60_000);
 	},
 );
@@ -76,7 +82,9 @@ it("a follower's blocking query moves to the new leader when the previous one ha
 	await clock.advanceAsync(3_000);
 	view.leader = next;
 	await advanceUntilSettled(clock, endpoints.kv.write(set("2"), write));
-	expect(await advanceUntilSettled(clock, reply, { limitMs: 2_000, stepMs: 10 })).toMatchObject({ value: { value: bytes("2") } });
+	expect(await advanceUntilSettled(clock, reply, { limitMs: 2_000, stepMs: 10 })).toMatchObject({
+		value: { value: bytes("2") },
+	});
 });
 
 it("a write on the previous leader is not abandoned along with the blocking queries", async () => {
@@ -90,5 +98,8 @@ it("a write on the previous leader is not abandoned along with the blocking quer
 	]);
 	await clock.advanceAsync(100);
 	view.leader = next;
-	expect(await advanceUntilSettled(clock, both, { limitMs: 5_000, stepMs: 10 })).toMatchObject([true, { index: index + 1 }]);
+	expect(await advanceUntilSettled(clock, both, { limitMs: 5_000, stepMs: 10 })).toMatchObject([
+		true,
+		{ index: index + 1 },
+	]);
 });

@@ -19,7 +19,8 @@ export function routeToDatacenters<Own extends Endpoints>(deps: {
 		...wrapMethods(ownEndpoints, (method, _, findSameMethod) => {
 			// This function is async so that an unknown datacenter rejects the promise like any other error, instead of
 			// throwing.
-			const callRemote = async (target: string, parameters: unknown[]) => findSameMethod(endpointsOf(target))?.(...parameters);
+			const callRemote = async (target: string, parameters: unknown[]) =>
+				findSameMethod(endpointsOf(target))?.(...parameters);
 			return (...parameters) => {
 				// The last parameter of every routed method is its options object.
 				const target = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";

@@ -11,7 +11,10 @@ import { createClientEndpoints } from "./testing/server-pair.ts";
 it.each([true, false])("a server sorts by distance itself, without delay (leader: %s)", async (isLeader) => {
 	const { endpoints: ownEndpoints, clock } = await startServer();
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
-	const { coordinate } = createClientEndpoints({ network, clock, servers: [] }, { ownEndpoints, leads: () => isLeader });
+	const { coordinate } = createClientEndpoints(
+		{ network, clock, servers: [] },
+		{ ownEndpoints, leads: () => isLeader },
+	);
 	const list = ["n2", "n1"];
 	expect(coordinate.sortNear("unknown", list, (node) => node, "")).toBe(list);
 });

@@ -77,7 +77,11 @@ function routeMethod(
 	 * Makes the call with retries. `startedAtMs` is when the call arrived. It is used only to shorten the wait of a
 	 * blocking query that is retried.
 	 */
-	function callWithRetries(parameters: unknown[], options: Partial<ReadOptions>, startedAtMs: number): Promise<unknown> {
+	function callWithRetries(
+		parameters: unknown[],
+		options: Partial<ReadOptions>,
+		startedAtMs: number,
+	): Promise<unknown> {
 		const remainingMs = () => remainingWaitMs(blockingWaitMs(options), clock.monotonicMs() - startedAtMs);
 		const attemptWithRemainingWait = () => {
 			if (blockingWaitMs(options) === 0) return attempt(parameters, options);

@@ -202,7 +202,8 @@ async function dispatch(
 		await onRaft(protocolConnection);
 	} else if (firstByte === firstBytes.snapshot) await onSnapshot?.(protocolConnection);
 	else if (firstByte === firstBytes.grpc) await onGrpc?.(protocolConnection);
-	else if (firstByte === firstBytes.rpc) await serveRpcStream(new ConnectionStream(protocolConnection), methods, { queue });
+	else if (firstByte === firstBytes.rpc)
+		await serveRpcStream(new ConnectionStream(protocolConnection), methods, { queue });
 	else if (firstByte === firstBytes.yamux) await sessions.serve(protocolConnection);
 	else if (firstByte === firstBytes.tls)
 		throw new DiscoError("TLS_REFUSED", "TLS is not enabled on this server, or the peer tried to start TLS within TLS");

@@ -59,7 +59,8 @@ export function argumentParser<Value>(codec: Readable<Value>): Parse<ParsedArgum
 		if (exceededLimit !== undefined) return { value: { refusal: tooLarge(exceededLimit) }, endOffset };
 
 		const reader = new Reader(buffer, offset);
-		const value = endFinder.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
+		const value =
+			endFinder.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
 		return { value, endOffset };
 	};
 }
@@ -71,7 +72,10 @@ function findExceededLimit(endFinder: ValueEndFinder): string | undefined {
 }
 
 function tooLarge(exceededLimit: string): DiscoError {
-	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${exceededLimit}; send less data in each request`);
+	return new DiscoError(
+		"MESSAGE_TOO_LARGE",
+		`the message has more than ${exceededLimit}; send less data in each request`,
+	);
 }
 
 /**

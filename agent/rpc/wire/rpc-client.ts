@@ -95,7 +95,8 @@ export class RpcClient {
 		for (const stream of this.#idleStreams.splice(0)) void stream.close();
 
 		const deadlineMs = this.#clock.monotonicMs() + replaceGraceMs;
-		while (oldSession.streamCount > 0 && oldSession.isOpen && this.#clock.monotonicMs() < deadlineMs) await pause(pollMs, this.#clock);
+		while (oldSession.streamCount > 0 && oldSession.isOpen && this.#clock.monotonicMs() < deadlineMs)
+			await pause(pollMs, this.#clock);
 
 		const reason = "the connection was replaced because this agent's certificate has changed";
 		await oldSession.close(new DiscoError("CONNECTION_REPLACED", reason, { retryable: true }));
@@ -124,7 +125,9 @@ export class RpcClient {
 	}
 
 	async #connect(): Promise<YamuxSession> {
-		const connection: Connection = await this.#network.connect(this.#serverAddress, { timeoutMs: this.#connectTimeoutMs });
+		const connection: Connection = await this.#network.connect(this.#serverAddress, {
+			timeoutMs: this.#connectTimeoutMs,
+		});
 		await connection.write(Uint8Array.of(firstBytes.yamux));
 
 		const session = new YamuxSession({ connection, clock: this.#clock, side: "client" });

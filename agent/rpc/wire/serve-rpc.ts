@@ -153,9 +153,13 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Runs a complete call immediately, or queues it if the server is busy. */
-	#admit({ header, method }: IncomingCall, parsed: Exclude<ParsedArgument<unknown>, { readonly steps: unknown }>): void {
+	#admit(
+		{ header, method }: IncomingCall,
+		parsed: Exclude<ParsedArgument<unknown>, { readonly steps: unknown }>,
+	): void {
 		const handler: Handler =
-			method && ((call) => ("refusal" in parsed ? Promise.reject(parsed.refusal) : method.handle(parsed.argument, call)));
+			method &&
+			((call) => ("refusal" in parsed ? Promise.reject(parsed.refusal) : method.handle(parsed.argument, call)));
 		this.#waiting = { header, handler };
 
 		// `#respond` ends the write when its reply has been sent.

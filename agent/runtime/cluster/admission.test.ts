@@ -94,13 +94,20 @@ describe("whom a cluster takes in", () => {
 	});
 
 	it("one that knows the ID of one of ours, wherever that server is now", async () => {
-		const { checkCandidates, mayJoin } = setUp({ "10.0.0.4:8300": ["10.0.0.99:8300"] }, { "10.0.0.4:8300": ["2", "4"] });
+		const { checkCandidates, mayJoin } = setUp(
+			{ "10.0.0.4:8300": ["10.0.0.99:8300"] },
+			{ "10.0.0.4:8300": ["2", "4"] },
+		);
 		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(true);
 	});
 
 	it("not the servers of a cluster whose first server has begun again with its ID and an empty log", async () => {
-		const { checkCandidates, mayJoin, lines } = setUp({ "10.0.0.4:8300": ["10.0.0.1:8300"] }, { "10.0.0.4:8300": ["1", "4"] }, 101);
+		const { checkCandidates, mayJoin, lines } = setUp(
+			{ "10.0.0.4:8300": ["10.0.0.1:8300"] },
+			{ "10.0.0.4:8300": ["1", "4"] },
+			101,
+		);
 		await checkCandidates([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 		expect(lines[0]).toMatch(/another cluster/);

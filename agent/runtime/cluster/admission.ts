@@ -49,7 +49,16 @@ export function createAdmission(parts: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): Admission {
-	const { clusterServers, fetchPeers, fetchPeerIds, fetchAppliedIndex, lastIndex, isRemoved = () => false, clock, logger } = parts;
+	const {
+		clusterServers,
+		fetchPeers,
+		fetchPeerIds,
+		fetchAppliedIndex,
+		lastIndex,
+		isRemoved = () => false,
+		clock,
+		logger,
+	} = parts;
 	const results = new Map<
 		string,
 		{ readonly address: string; readonly mayJoin: boolean; readonly checkedAtMs: number }

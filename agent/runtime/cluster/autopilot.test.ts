@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { autopilotDefaults } from "../../datacenter/operator.ts";
 import type { ServerHealth } from "../../endpoints/index.ts";
-import { type ClusterFacts, planDeadServerRemovals, nextMembershipStep } from "./autopilot.ts";
+import { type ClusterFacts, nextMembershipStep, planDeadServerRemovals } from "./autopilot.ts";
 import type { ServerMember } from "./server-member.ts";
 
 function member(id: string, change: Partial<ServerMember> = {}): [string, ServerMember] {
@@ -57,7 +57,10 @@ describe("servers that come and go", () => {
 
 	it("follows an address that has changed, and takes out the server that had it before", () => {
 		const moved = new Map([...facts().members, member("2", { address: "10.0.0.9:8300" })]);
-		expect(nextMembershipStep(facts({ members: moved }))).toMatchObject({ kind: "add-voter", address: "10.0.0.9:8300" });
+		expect(nextMembershipStep(facts({ members: moved }))).toMatchObject({
+			kind: "add-voter",
+			address: "10.0.0.9:8300",
+		});
 		const setUpAnew = new Map([member("1"), member("2"), member("7", { address: "10.0.0.3:8300" })]);
 		expect(nextMembershipStep(facts({ members: setUpAnew }))).toMatchObject({ kind: "remove", id: "3" });
 	});
@@ -97,9 +100,9 @@ describe("dead servers", () => {
 	it("keeps min_quorum voters, and everybody when it is switched off", () => {
 		const autopilot = (change: object) => ({ ...autopilotDefaults, ...change });
 		expect(planDeadServerRemovals(facts({ members: failed("3"), autopilot: autopilot({ minQuorum: 3 }) }))).toEqual([]);
-		expect(planDeadServerRemovals(facts({ members: failed("3"), autopilot: autopilot({ cleanupDeadServers: false }) }))).toEqual(
-			[],
-		);
+		expect(
+			planDeadServerRemovals(facts({ members: failed("3"), autopilot: autopilot({ cleanupDeadServers: false }) })),
+		).toEqual([]);
 	});
 
 	it("keeps three voters in a cluster of init, unless min_quorum is set", () => {

@@ -109,7 +109,8 @@ export function awaitExpectedServers(parts: {
 
 		const hasBootstrapped = begin({ servers: voters.map(({ id, address }) => ({ id, address, voter: true })) });
 		isDone = true;
-		if (hasBootstrapped) logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
+		if (hasBootstrapped)
+			logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
 	}
 
 	function attemptWithRetry(): void {

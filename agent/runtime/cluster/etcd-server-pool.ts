@@ -50,7 +50,13 @@ export function createEtcdServerPool(parts: {
 	/** Returns all servers that have not left, this one first. */
 	function currentServers(): readonly Pick<ServerMember, "id" | "name" | "address" | "status" | "version">[] {
 		const known = members();
-		const ownServer = { id: self.id, name: self.node, address: self.address, status: "alive", version: apiVersion } as const;
+		const ownServer = {
+			id: self.id,
+			name: self.node,
+			address: self.address,
+			status: "alive",
+			version: apiVersion,
+		} as const;
 		return [ownServer, ...[...known.values()].filter(({ id, status }) => id !== self.id && status !== "left")];
 	}
 

@@ -3,7 +3,7 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import { createRaftDuties } from "./raft-duties.ts";
-import { type ServerMember, parseServerMember } from "./server-member.ts";
+import { parseServerMember, type ServerMember } from "./server-member.ts";
 
 type Dependencies = Parameters<typeof createRaftDuties>[0];
 

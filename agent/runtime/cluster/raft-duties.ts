@@ -3,12 +3,12 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Admission } from "./admission.ts";
-import { type ClusterFacts, planDeadServerRemovals, nextMembershipStep, type ServerStep } from "./autopilot.ts";
+import { type ClusterFacts, nextMembershipStep, planDeadServerRemovals, type ServerStep } from "./autopilot.ts";
 import type { ReplicationDuties } from "./leader-duties.ts";
 import type { LostServers } from "./lost-servers.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import type { RaftServerPool } from "./raft-server-pool.ts";
-import { type ServerMember, parseServerMember } from "./server-member.ts";
+import { parseServerMember, type ServerMember } from "./server-member.ts";
 
 /**
  * The maximum number of configuration changes in one check. It only guards against an endless loop, because no cluster

@@ -18,7 +18,11 @@ export function serversById(
 	return byId;
 }
 
-function isPreferred(server: ServerMember, other: ServerMember, configuredAddress: (id: string) => string | undefined): boolean {
+function isPreferred(
+	server: ServerMember,
+	other: ServerMember,
+	configuredAddress: (id: string) => string | undefined,
+): boolean {
 	if (server.status !== other.status && (server.status === "alive" || other.status === "alive"))
 		return server.status === "alive";
 	return server.address === configuredAddress(server.id);

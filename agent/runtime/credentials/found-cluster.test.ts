@@ -3,7 +3,7 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput } from "../../endpoints/index.ts";
-import { createSigner, createFirstIdentity } from "../../security/identity/index.ts";
+import { createFirstIdentity, createSigner } from "../../security/identity/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 import { initializeClusterState } from "./found-cluster.ts";
 

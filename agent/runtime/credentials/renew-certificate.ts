@@ -11,12 +11,12 @@ import {
 	changeIdentity,
 	findSignerId,
 	type Identity,
-	signerFromIdentity,
 	readIdentity,
 	routesKeyId,
 	type Signer,
 	signAgentCertificate,
 	signerAccess,
+	signerFromIdentity,
 } from "../../security/identity/index.ts";
 
 const dayMs = 86_400_000;
@@ -108,7 +108,9 @@ export function renewCertificate(
 		const isCutOff = (needsReconnect || reachable.length === 0) && identity.servers.length > 0;
 		const hasOtherSigner = signerId !== undefined && signerId !== findSignerId(identity);
 		const hasOldKey =
-			requiredKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== requiredKeyId;
+			requiredKeyId !== undefined &&
+			identity.routesKey !== undefined &&
+			routesKeyId(identity.routesKey) !== requiredKeyId;
 		const isDue = hasOtherSigner || hasOldKey || clock.nowMs() >= renewalDueMs(identity) + jitterMs;
 
 		const addresses = [...(isCutOff ? identity.servers : reachable), ...self];
@@ -136,7 +138,8 @@ export function renewCertificate(
 	 */
 	async function refreshIdentityFile(identity: Identity, reachable: readonly string[]): Promise<void> {
 		const canDropFounding = identity.founding !== undefined && !isStarting && isClusterInitialized();
-		const areServersUnchanged = reachable.length === 0 || reachable.toSorted().join() === identity.servers.toSorted().join();
+		const areServersUnchanged =
+			reachable.length === 0 || reachable.toSorted().join() === identity.servers.toSorted().join();
 		if (areServersUnchanged && !canDropFounding) return;
 
 		const addresses = areServersUnchanged ? {} : { servers: reachable, join: join() };

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { type Logger, silentLogger } from "../../../lib/log/index.ts";
 import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { findCertificateProblems, fileRenewalAdvice, watchCertificates } from "./watch-certificates.ts";
+import { fileRenewalAdvice, findCertificateProblems, watchCertificates } from "./watch-certificates.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 0, 1);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { createMetrics, formatMetrics, buildZeroFamilies } from "../../../lib/metrics/index.ts";
+import { buildZeroFamilies, createMetrics, formatMetrics } from "../../../lib/metrics/index.ts";
 import type { Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { agentMetrics, countClientCalls, countMemberEvents } from "./index.ts";
 import { type RaftSources, watchRaft } from "./raft-events.ts";

@@ -2,7 +2,7 @@ export { metricFilter, registerGauges } from "./agent-gauges.ts";
 export { countClientCalls, countServedCalls } from "./count-calls.ts";
 export { dumpOnSignal } from "./dump.ts";
 export { countMemberEvents } from "./member-events.ts";
-export { registerServerGauges, createExpiryGauge, startRaftMetrics } from "./server-gauges.ts";
+export { createExpiryGauge, registerServerGauges, startRaftMetrics } from "./server-gauges.ts";
 export { type AgentMetricName, agentMetrics } from "./table.ts";
 export { traceChanges } from "./trace-changes.ts";
 export { timeWrites } from "./write-timer.ts";

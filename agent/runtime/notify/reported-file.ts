@@ -24,8 +24,9 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 
 	let lastSaved: readonly ReportedProblem[] = [];
 	try {
-		lastSaved = (JSON.parse(await readFile(path, "utf8")) as ReportedProblem[]).filter(({ Code, Subject, Text, Advice = "" }) =>
-			[Code, Subject.Name, Text, Advice].every((field) => typeof field === "string"),
+		lastSaved = (JSON.parse(await readFile(path, "utf8")) as ReportedProblem[]).filter(
+			({ Code, Subject, Text, Advice = "" }) =>
+				[Code, Subject.Name, Text, Advice].every((field) => typeof field === "string"),
 		);
 	} catch (error) {
 		if (errorCode(error) !== "ENOENT") warn("read", error);
@@ -34,7 +35,8 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 	return {
 		stored: lastSaved,
 		async save(problems) {
-			if (problems.length === lastSaved.length && problems.every((problem, index) => problem === lastSaved[index])) return;
+			if (problems.length === lastSaved.length && problems.every((problem, index) => problem === lastSaved[index]))
+				return;
 			lastSaved = problems;
 			await writeFileAtomic(path, JSON.stringify(problems), { mode: 0o600 }).catch((error) => warn("write", error));
 		},

@@ -99,7 +99,10 @@ function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overv
  * Returns how a problem ended. A balancer forgets a route ten minutes after its last instance is gone. That clears the
  * problem although the site is not back, so it is reported as `removed`.
  */
-export function classifyEnd({ Code, Subject }: ReportedProblem, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
+export function classifyEnd(
+	{ Code, Subject }: ReportedProblem,
+	{ Routes = [], Balancers = [] }: Verdict,
+): Change["Event"] {
 	if (Code !== "route-down" || Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0)) return "ended";
 	return Routes.some(({ Address }) => Address === Subject.Name) ? "ended" : "removed";
 }

@@ -6,6 +6,7 @@ import { type Claims, closedClaimsMax, openClaimsMax, type Peers, shortHash } fr
 import {
 	buildChange,
 	classifyEnd,
+	estimateUndetectedMs,
 	isAboutNode,
 	isAwaitingFirstCertificate,
 	isWorthReporting,
@@ -13,7 +14,6 @@ import {
 	problemKey,
 	type ReportedProblem,
 	subjectKey,
-	estimateUndetectedMs,
 } from "./rules.ts";
 
 /** A problem must last this long before it is reported. */
@@ -127,7 +127,10 @@ export class Tracker {
 
 			present.add(key);
 			if (known === undefined) {
-				const alreadyLastedMs = Math.max(this.#takeLastedMs(key, nowMs), estimateUndetectedMs(problem, verdict, unixMs));
+				const alreadyLastedMs = Math.max(
+					this.#takeLastedMs(key, nowMs),
+					estimateUndetectedMs(problem, verdict, unixMs),
+				);
 				const firstMs = nowMs - alreadyLastedMs;
 				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortHash(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;

@@ -39,7 +39,9 @@ export async function openKeyring(
 	const file = dataDir === "" || !config.persistsKeyring ? undefined : join(dataDir, "serf", `${name}.keyring`);
 	const configured = config.key === "" ? undefined : new Uint8Array(Buffer.from(config.key, "base64"));
 	const stored =
-		file === undefined ? undefined : await readKeyring(file, disk, { hasConfiguredKey: configured !== undefined, logger });
+		file === undefined
+			? undefined
+			: await readKeyring(file, disk, { hasConfiguredKey: configured !== undefined, logger });
 	const keyring = stored ?? (configured === undefined ? undefined : new Keyring(configured));
 
 	const save = async () => {

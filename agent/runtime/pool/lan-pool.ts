@@ -14,7 +14,7 @@ import {
 	type PoolDependencies,
 	swimSettings,
 } from "./gossip-pool.ts";
-import { type JoinFailure, diagnoseJoinFailure } from "./join-failure.ts";
+import { diagnoseJoinFailure, type JoinFailure } from "./join-failure.ts";
 import { createOwnTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";

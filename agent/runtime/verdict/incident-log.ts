@@ -91,7 +91,8 @@ export class IncidentLog {
 
 			// A stored incident is also over if the route now has a milder or different problem. That becomes a new incident.
 			const isOver =
-				stored !== undefined && (route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored));
+				stored !== undefined &&
+				(route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored));
 			const differs = stored === undefined || (isOver && !mayHideRoutes(verdict));
 			history.differsSinceMs = differs ? (history.differsSinceMs ?? nowMs) : undefined;
 			seen.add(history);
@@ -224,7 +225,8 @@ function reviseIncident(stored: Incident, observed: Incident, history: RouteHist
 
 	if (observed.State !== stored.State) return { incident: observed, note: incidentNote(observed) };
 
-	const hasNewCause = observed.Cause !== stored.Cause || observed.Ejected.some((name) => !stored.Ejected.includes(name));
+	const hasNewCause =
+		observed.Cause !== stored.Cause || observed.Ejected.some((name) => !stored.Ejected.includes(name));
 	if (!hasNewCause && isDeepStrictEqual(observed.Reporters, stored.Reporters)) return undefined;
 	if (nowMs - history.writtenMs < backoffMs(updateDelay, history.updates + 1)) return undefined;
 

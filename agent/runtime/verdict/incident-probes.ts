@@ -33,7 +33,12 @@ export async function findRecovered(
 	const batch = unconfirmed.slice(first, first + trafficSubjectsMax);
 
 	const addresses = batch.map(({ Address }) => Address);
-	const { Balancers } = await queryBalancers({ Routes: addresses, Services: [], View: "counts", Probe: `incident-${round}` });
+	const { Balancers } = await queryBalancers({
+		Routes: addresses,
+		Services: [],
+		View: "counts",
+		Probe: `incident-${round}`,
+	});
 	const details = Balancers.flatMap((balancer) => balancer.Routes);
 	const byKey = groupBy(details, incidentKey);
 	return batch.map(incidentKey).filter((key) => allInstancesWork(byKey.get(key) ?? []));

@@ -8,8 +8,8 @@ import {
 	incidentsMax,
 	orderingText,
 	parseIncident,
-	parseIncidentNote,
 	parseIncidentKey,
+	parseIncidentNote,
 } from "../../../lib/routes/incidents.ts";
 import { mergeRoutes } from "../../../lib/routes/index.ts";
 import { IncidentLog } from "./incident-log.ts";

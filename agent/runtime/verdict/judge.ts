@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
-import { emptyDoctorFacts, isOnEtcd, type SelfBody, extractSelfFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import { emptyDoctorFacts, extractSelfFacts, isOnEtcd, type SelfBody } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
@@ -174,7 +174,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			balancers,
 			routes: withIncidents(reported, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
 			notifyFailures: isAgentShown ? deps.notifyFailures() : [],
-			knowsAllTools: consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
+			knowsAllTools:
+				consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: datacenterFacts.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...datacenterFacts.unchecked],
 		};

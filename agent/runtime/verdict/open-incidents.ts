@@ -77,7 +77,11 @@ export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute):
  * Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. In the
  * result, `mayBeDown` means that visitors may still be affected.
  */
-function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers, isBalancerExpected, nowMs }: BalancerStatus) {
+function explainUnconfirmed(
+	route: MergedRoute,
+	incident: Incident,
+	{ balancers, isBalancerExpected, nowMs }: BalancerStatus,
+) {
 	const { Reporters, Cause, Since } = incident;
 	const nodes = Reporters.map(({ Node }) => Node);
 	const readyBalancers = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));

@@ -93,7 +93,9 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 
 	// Consul servers do not track tools, which is not an error.
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
-	const announcedTools = isUnsupported ? undefined : recordFailure(tools, "routes-unknown", "the tools and their routes");
+	const announcedTools = isUnsupported
+		? undefined
+		: recordFailure(tools, "routes-unknown", "the tools and their routes");
 
 	// A client agent's token may lack permission to read the incidents. That is not reported as a failure, because the
 	// leader maintains them regardless.
@@ -138,7 +140,9 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announcedTools !== undefined && announcedTools.filteredByAcls !== true,
-		isFiltered: [services, criticalChecks, warningChecks, announcedTools].some((response) => response?.filteredByAcls === true),
+		isFiltered: [services, criticalChecks, warningChecks, announcedTools].some(
+			(response) => response?.filteredByAcls === true,
+		),
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
 	} satisfies Partial<Facts> & { readonly incidents: unknown };

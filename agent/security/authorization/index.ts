@@ -1,7 +1,7 @@
 /** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
 
-export { generatePolicies } from "./acl/expanded.ts";
 export type { AclSettings, ResetFile } from "./acl/context.ts";
+export { generatePolicies } from "./acl/expanded.ts";
 export { withPolicyHashes } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
 export type { SelectorFilter } from "./acl/login/claims.ts";

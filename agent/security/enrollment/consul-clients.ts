@@ -123,7 +123,9 @@ export async function certifyConsul(
 function findConsulAdmission({ store }: Server, node: string): AdmissionRecord | undefined {
 	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
 	if (found === undefined || found.isConsul === true) return found;
-	throw joinRefusedError(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
+	throw joinRefusedError(
+		`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`,
+	);
 }
 
 /**

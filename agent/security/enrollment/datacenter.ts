@@ -6,9 +6,9 @@ import {
 	type Admission,
 	type Applicant,
 	datacenterEntry,
-	parseDatacenterEntry,
 	type IdentityTokens,
 	type PrimaryDatacenter,
+	parseDatacenterEntry,
 } from "../identity/index.ts";
 import { createAgentTokens } from "./agent-acl-tokens.ts";
 import { createToolTokens } from "./tool-tokens.ts";
@@ -68,7 +68,9 @@ export function validateNewDatacenter(
 	const node = datacenterEntry(name);
 
 	if (!/^[a-z0-9_-]{1,63}$/.test(name))
-		throw invalidTokenError(`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`);
+		throw invalidTokenError(
+			`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`,
+		);
 
 	if (primary !== undefined)
 		throw invalidTokenError(

@@ -39,7 +39,10 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		gossipKeyWithReference: (reference: Uint8Array) => (reference[0] === 1 ? Uint8Array.of(2) : undefined),
 		agents: () => [],
 		agentsWithoutGossipKey: async () => new Set<string>(),
-		datacenterLinks: { wanAddresses: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }), primary: () => primary },
+		datacenterLinks: {
+			wanAddresses: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
+			primary: () => primary,
+		},
 	};
 	const started = await startAclServer(aclTestSettings(), pool, {
 		enrollment: () => enrollment,

@@ -3,7 +3,13 @@ import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";
-import { type BoundJoinRequest, caId, clockHint, invalidNodeNameMessage, hasValidSignature } from "../identity/index.ts";
+import {
+	type BoundJoinRequest,
+	caId,
+	clockHint,
+	hasValidSignature,
+	invalidNodeNameMessage,
+} from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashJoinSecret } from "./join-tokens.ts";
@@ -31,7 +37,8 @@ export async function authorizeJoin(
 	// A known agent must present the key that it was admitted with. The exception is a datacenter that renews its CA,
 	// which creates a new key each time; its token has every permission anyway.
 	const isKeyAccepted =
-		admission?.keyHash === hashPublicKey(publicKey) || (admission?.kind === "datacenter" && applicant.agentToken !== "");
+		admission?.keyHash === hashPublicKey(publicKey) ||
+		(admission?.kind === "datacenter" && applicant.agentToken !== "");
 	const isSameAgent = admission !== undefined && !admission.isRemoved && isKeyAccepted;
 
 	// A renewal is authenticated with the agent's own ACL token.
@@ -55,7 +62,8 @@ export async function authorizeJoin(
 			`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`,
 		);
 	}
-	if (token.node !== "" && token.node !== node) throw joinRefusedError(`the join token is valid only for node "${token.node}"`);
+	if (token.node !== "" && token.node !== node)
+		throw joinRefusedError(`the join token is valid only for node "${token.node}"`);
 
 	if (!nodeIdPattern.test(nodeId)) throw joinRefusedError(`the node ID "${nodeId}" is not a UUID`);
 	// Do not validate the name of a datacenter, or of a node in a cluster that started without security (one with a
@@ -86,7 +94,11 @@ export async function authorizeJoin(
  * contain the token, so it does not prove an identity by itself. For a datacenter, any replication token is accepted,
  * because an operator may have replaced the original after a theft.
  */
-async function isTokenIssuedTo(token: string, admission: AdmissionRecord | undefined, acl: AclEndpoints): Promise<boolean> {
+async function isTokenIssuedTo(
+	token: string,
+	admission: AdmissionRecord | undefined,
+	acl: AclEndpoints,
+): Promise<boolean> {
 	const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const found = (await acl.ownToken(read)).value;
 	if (found === undefined || admission === undefined) return false;

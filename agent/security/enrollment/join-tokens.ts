@@ -40,7 +40,8 @@ export function joinTokenEndpoints(
 	return {
 		async createToken({ kind, ttlMs, uses, node: name, noBalancer }, options) {
 			const { settings, record } = await loadCluster(options);
-			if (!(ttlMs > 0 && ttlMs <= lifetimeMsMax)) throw invalidTokenError("a join token can be valid for at most 30 days");
+			if (!(ttlMs > 0 && ttlMs <= lifetimeMsMax))
+				throw invalidTokenError("a join token can be valid for at most 30 days");
 			if (!(uses >= 1 && uses <= usesMax)) throw invalidTokenError(`a join token can be used 1 to ${usesMax} times`);
 			if (noBalancer && kind !== "client")
 				throw invalidTokenError(

@@ -106,7 +106,11 @@ export function followPrimary(
 	}
 
 	/** Applies the primary datacenter's list of CAs, and renews this datacenter's CA if the primary has a new signer. */
-	async function applyPrimaryCas(record: EnrollmentRecord, result: FollowResult, connection: PrimaryConnection): Promise<void> {
+	async function applyPrimaryCas(
+		record: EnrollmentRecord,
+		result: FollowResult,
+		connection: PrimaryConnection,
+	): Promise<void> {
 		const { modifyIndex: index, createIndex: _, ...content } = record;
 		const { authorities, signerId } = result;
 

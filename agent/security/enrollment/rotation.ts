@@ -169,7 +169,8 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	scheduleCheck();
 
 	return {
-		shareSealKeys: (admission: AdmissionRecord, signer: SignerContent) => shareSealKeys(server, deps, admission, signer),
+		shareSealKeys: (admission: AdmissionRecord, signer: SignerContent) =>
+			shareSealKeys(server, deps, admission, signer),
 		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
 			if (await beginRotation(server, deps, record, isUrgent)) scheduleCheck();
 		},

@@ -23,7 +23,9 @@ export async function replaceRoutesKey(
 	const followersById = followers.all();
 	// An agent that runs an older version of disco cannot fetch the new key, so its balancer would stop working.
 	const outdated = admissions.find(
-		(each) => followersById.get(each.nodeId)?.report.trusts.includes(routesKeyCapability) === false && runsBalancer(each, server),
+		(each) =>
+			followersById.get(each.nodeId)?.report.trusts.includes(routesKeyCapability) === false &&
+			runsBalancer(each, server),
 	);
 	if (outdated !== undefined)
 		throw rotationRefusedError(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);

@@ -4,7 +4,7 @@ import { createCa } from "../../../lib/x509/index.ts";
 import { read, write } from "../../datacenter/testing/test-server.ts";
 import type { ServerPool } from "../../endpoints/server-pool.ts";
 import { aclTestSettings, startAclServer } from "../authorization/acl/testing/acl-server.ts";
-import { type AgentFacts, type PoolAgent, assessReadiness } from "./stages.ts";
+import { type AgentFacts, assessReadiness, type PoolAgent } from "./stages.ts";
 
 const agent = { nodeId: "id-1", node: "n1", address: "10.0.0.1", isServer: false, isDisco: true, isAlive: true };
 const server = { ...agent, isServer: true };

@@ -62,7 +62,10 @@ export function createFirstIdentity({ signer, addresses, nowMs, replication, ...
 }
 
 /** Returns a signer that uses an existing CA. Fails with `AUTHORITY_INVALID` if the CA cannot sign certificates. */
-export function signerFromExistingCa({ certificate: text, privateKey }: ExistingCa): Signer & { readonly sealKey: string } {
+export function signerFromExistingCa({
+	certificate: text,
+	privateKey,
+}: ExistingCa): Signer & { readonly sealKey: string } {
 	let certificate: X509Certificate;
 	let keyMatches: boolean;
 	try {

@@ -77,7 +77,8 @@ export function followIncarnations(
 		const hasOwnServers = alive.has(current.incarnation);
 		const others = [...alive.keys()].filter((each) => each !== current.incarnation);
 
-		const sinceMs = (incarnation: number) => (hasOwnServers === hadOwnServers ? aliveSinceMs.get(incarnation) : undefined) ?? nowMs;
+		const sinceMs = (incarnation: number) =>
+			(hasOwnServers === hadOwnServers ? aliveSinceMs.get(incarnation) : undefined) ?? nowMs;
 		aliveSinceMs = new Map(others.map((each) => [each, sinceMs(each)]));
 		hadOwnServers = hasOwnServers;
 
@@ -92,7 +93,9 @@ export function followIncarnations(
 			await applyChoice({ ...current, copies: [...current.copies, ...newer].slice(-copiesMax) });
 		} else {
 			await applyChoice({ ...current, incarnation: Math.max(...newer) });
-			logger.warn(`this agent's servers are gone; from now on it uses only ${describeIncarnation(current.incarnation)}`);
+			logger.warn(
+				`this agent's servers are gone; from now on it uses only ${describeIncarnation(current.incarnation)}`,
+			);
 		}
 
 		return others.length > 0;

@@ -9,15 +9,7 @@ export {
 	type TaggedMember,
 	withoutOtherIncarnations,
 } from "../../../lib/api/incarnation.ts";
-export {
-	type Applicant,
-	requestJoin,
-	askToRenew,
-	caHash,
-	clockHint,
-	createAgentKey,
-} from "./join-request.ts";
-export { type FirstServer, createFirstIdentity, type ExistingCa, signerFromExistingCa } from "./first-identity.ts";
+export { createFirstIdentity, type ExistingCa, type FirstServer, signerFromExistingCa } from "./first-identity.ts";
 export { followIncarnations, type IncarnationChoice, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
 	type CaKey,
@@ -35,6 +27,14 @@ export {
 	toolTokenPath,
 	writeIdentity,
 } from "./identity.ts";
+export {
+	type Applicant,
+	askToRenew,
+	caHash,
+	clockHint,
+	createAgentKey,
+	requestJoin,
+} from "./join-request.ts";
 export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";
 export { joinedIdentity } from "./joined-identity.ts";
 export { loginProofPath, loginTokenDescription } from "./login-proof.ts";
@@ -53,7 +53,7 @@ export {
 	provenAddresses,
 	requestBytesMax,
 } from "./messages.ts";
-export { datacenterEntry, parseDatacenterEntry, invalidNodeNameMessage } from "./names.ts";
+export { datacenterEntry, invalidNodeNameMessage, parseDatacenterEntry } from "./names.ts";
 export { forgetNewAgent, loadOrCreateNewAgent } from "./new-agent.ts";
 export { routesKeyCapability, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
@@ -63,13 +63,13 @@ export {
 	createSigner,
 	datacenterSigner,
 	findSignerId,
-	signerFromIdentity,
 	parseDatacenterId,
 	type Signer,
 	type SignerAccess,
 	signAgentCertificate,
 	signDatacenterCertificate,
 	signerAccess,
+	signerFromIdentity,
 	toCaKey,
 	unlockSealKey,
 	unsealSigner,

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { afterEach, expect, it } from "vitest";
 import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { requestJoin, caHash, createAgentKey } from "./join-request.ts";
+import { caHash, createAgentKey, requestJoin } from "./join-request.ts";
 import type { JoinToken } from "./join-token.ts";
 import { bindingBytes, bindingLabel, decodeJoinRequest, type JoinResponse, joinProtocol } from "./messages.ts";
 
@@ -88,7 +88,9 @@ it("asks the next server if one cannot decide, but not if it has refused", async
 	const leaderless = await startServer({ refusal: { error: "no leader", mayChange: true } });
 	expect((await requestJoin(tokenFor(leaderless.address, good.address), applicant())).kind).toBe("client");
 	const refusing = await startServer({ refusal: { error: "the join token was used already" } });
-	await expect(requestJoin(tokenFor(refusing.address, good.address), applicant())).rejects.toThrow(/^the join token was/);
+	await expect(requestJoin(tokenFor(refusing.address, good.address), applicant())).rejects.toThrow(
+		/^the join token was/,
+	);
 	expect(good.received).toHaveLength(1);
 });
 

@@ -52,11 +52,14 @@ export function decodeJoinToken(text: string): JoinToken {
 	const trimmed = text.trim();
 	if (!trimmed.startsWith("disco-join-"))
 		throw invalidTokenError("it does not begin with disco-join-; paste the whole token that a server printed");
-	if (!trimmed.startsWith(prefix)) throw invalidTokenError("a newer version of disco created it; upgrade disco on this machine");
+	if (!trimmed.startsWith(prefix))
+		throw invalidTokenError("a newer version of disco created it; upgrade disco on this machine");
 
 	const encoded = trimmed.slice(prefix.length);
 	if (trimmed.length > lengthMax || !/^[\w-]+$/.test(encoded))
-		throw invalidTokenError("it contains characters other than letters, digits, hyphens and underscores; copy it again");
+		throw invalidTokenError(
+			"it contains characters other than letters, digits, hyphens and underscores; copy it again",
+		);
 
 	const bytes = Buffer.from(encoded, "base64url");
 	const body = bytes.subarray(0, -sizes.checksum);

@@ -2,18 +2,18 @@ import { createPublicKey, X509Certificate } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { connect, createServer } from "node:tls";
 import { expect, it } from "vitest";
-import { createAgentKey } from "./join-request.ts";
 import type { Identity } from "./identity.ts";
+import { createAgentKey } from "./join-request.ts";
 import { sealFor, unsealWithPrivateKey } from "./seal.ts";
 import {
 	caId,
 	createSigner,
 	datacenterSigner,
-	signerFromIdentity,
 	type Signer,
 	type SignerAccess,
 	signAgentCertificate,
 	signDatacenterCertificate,
+	signerFromIdentity,
 } from "./signer.ts";
 
 const nowMs = Date.now();

@@ -1,8 +1,8 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Ca, createCa, createCertificate, signCa, signCertificate } from "../../../lib/x509/index.ts";
-import { caHash } from "./join-request.ts";
 import type { CaKey, Identity } from "./identity.ts";
+import { caHash } from "./join-request.ts";
 import { createSealKey, seal, sealFor, unseal, unsealWithPrivateKey } from "./seal.ts";
 
 /** Validity in days of an agent's certificate. Agents renew it after a third of this time. */
@@ -73,7 +73,8 @@ const sealKeyCache = new WeakMap<Signer, SignerAccess & { readonly unlocked: str
 /** Returns the seal key of a signer. Fails with `SEAL_BROKEN` if this server does not have it. */
 export function unlockSealKey(signer: Signer, { nodeId, privateKey, sealKey }: SignerAccess): string {
 	const cached = sealKeyCache.get(signer);
-	if (cached?.nodeId === nodeId && cached.privateKey === privateKey && cached.sealKey === sealKey) return cached.unlocked;
+	if (cached?.nodeId === nodeId && cached.privateKey === privateKey && cached.sealKey === sealKey)
+		return cached.unlocked;
 
 	const { sealedKey, sealKeys } = signer;
 	const encrypted = Object.hasOwn(sealKeys, nodeId) ? sealKeys[nodeId] : undefined;

@@ -1,6 +1,6 @@
 import type { DefaultPolicy } from "./permissions.ts";
 import { compilePermissions } from "./permissions.ts";
-import { namedResources, type Policy, type Rule, formatRule, unnamedResources } from "./rule.ts";
+import { formatRule, namedResources, type Policy, type Rule, unnamedResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 
 /** A permission that a request needs, together with its display name, such as `key:write`. */

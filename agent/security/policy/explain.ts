@@ -66,7 +66,13 @@ export function explainTree(permissions: Permissions, prefix: string): Explanati
 	// If the tree as a whole is writable, the first weaker rule inside it is what denies the request.
 	const [first] = weakerInside;
 	const { decidingRule, overruled } = splitDecision(isCovered && first !== undefined ? first : base);
-	return { allowed: permissions.allowsTree(prefix), decidingRule, overruled, ...findRemedy(needed), tooNarrow: undefined };
+	return {
+		allowed: permissions.allowsTree(prefix),
+		decidingRule,
+		overruled,
+		...findRemedy(needed),
+		tooNarrow: undefined,
+	};
 }
 
 /** Returns the deciding rule, and the other rules that match the same name. */
@@ -79,7 +85,8 @@ function splitDecision(decision: Decision | undefined): Pick<Explanation, "decid
 		because: rule.level === decidingRule.level ? "it grants the same access" : `${decidingRule.level} takes precedence`,
 	}));
 
-	const because = decidingRule.match === "exact" ? "the exact name takes precedence" : "a longer prefix takes precedence";
+	const because =
+		decidingRule.match === "exact" ? "the exact name takes precedence" : "a longer prefix takes precedence";
 	for (let { parent } = decision; parent !== undefined; parent = parent.parent) {
 		overruled.push(...parent.rules.map((rule) => ({ rule, because })));
 	}

@@ -14,7 +14,7 @@ export {
 } from "./builtin.ts";
 export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
-export { explainNeeds, isNamedPermission, type NamedNeed, formatPermission, permissionNames } from "./explain-needs.ts";
+export { explainNeeds, formatPermission, isNamedPermission, type NamedNeed, permissionNames } from "./explain-needs.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
 export { createPermissionsObserver } from "./observed-permissions.ts";
 export { parsePolicy, parsePolicyInSteps } from "./parse-policy.ts";
@@ -23,12 +23,12 @@ export { PermissionsCache } from "./permissions-cache.ts";
 export type { PermissionsSource, TokenPermissions } from "./permissions-source.ts";
 export { permissionDenied, requireEvery, requirePermission } from "./require-permission.ts";
 export {
+	formatRule,
 	type Level,
 	namedResources,
 	type Policy,
 	type Rule,
 	type RuleContent,
-	formatRule,
 	unnamedResources,
 } from "./rule.ts";
 export { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";

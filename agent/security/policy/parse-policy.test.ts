@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parsePolicy, formatRule } from "./index.ts";
+import { formatRule, parsePolicy } from "./index.ts";
 import { quoteHcl } from "./rule.ts";
 
 function rulesOf(text: string): string[] {

@@ -100,8 +100,11 @@ it("notes only what the default policy alone allows, for each token", () => {
 
 it("remembers a limited number of names", () => {
 	const log = new UseLog();
-	for (let at = 0; at < 2_000; at++) log.record("1", { permission: { resource: "key", access: "read" }, name: `k${at}` });
+	for (let at = 0; at < 2_000; at++)
+		log.record("1", { permission: { resource: "key", access: "read" }, name: `k${at}` });
 	const [use] = log.list()[0]?.uses ?? [];
 	expect([use?.names.length, use?.names.at(-1), use?.hasMore]).toEqual([1_000, "k1999", true]);
-	expect(suggestedPolicy(use === undefined ? [] : [use]).map(formatRule)).toEqual(['key_prefix "" { policy = "read" }']);
+	expect(suggestedPolicy(use === undefined ? [] : [use]).map(formatRule)).toEqual([
+		'key_prefix "" { policy = "read" }',
+	]);
 });

@@ -1,4 +1,4 @@
-import { type RuleContent, formatRule } from "./rule.ts";
+import { formatRule, type RuleContent } from "./rule.ts";
 
 /** Rules that many tokens need, with at most one variable: the name of a service or node. */
 export interface PolicyTemplate {
@@ -39,7 +39,11 @@ export function nodeIdentityRules(node: string): string {
 
 /** All templates, sorted by name. */
 export const policyTemplates: readonly PolicyTemplate[] = [
-	fixedTemplate("builtin/dns", "Answer DNS queries", [ruleForAll("node", "read"), ruleForAll("service", "read"), ruleForAll("query", "read")]),
+	fixedTemplate("builtin/dns", "Answer DNS queries", [
+		ruleForAll("node", "read"),
+		ruleForAll("service", "read"),
+		ruleForAll("query", "read"),
+	]),
 	{ name: "builtin/node", about: "Run an agent on a node", needsName: true, rules: nodeIdentityRules },
 	fixedTemplate("builtin/nomad-client", "Run a Nomad client", [
 		ruleForAll("agent", "read"),

@@ -17,6 +17,12 @@ export function usesWithoutRule(uses: readonly PermissionUse[], permissions: Per
 			(at) => !explainNeed(permissions, { permission, name: use.names[at] ?? "" }).allowed,
 		);
 		if (deniedPositions.length === 0) return [];
-		return [{ ...use, names: deniedPositions.map((at) => use.names[at] ?? ""), ages: deniedPositions.map((at) => use.ages[at] ?? 0) }];
+		return [
+			{
+				...use,
+				names: deniedPositions.map((at) => use.names[at] ?? ""),
+				ages: deniedPositions.map((at) => use.ages[at] ?? 0),
+			},
+		];
 	});
 }

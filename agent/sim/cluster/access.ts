@@ -185,7 +185,8 @@ class AccessWorkload implements Workload {
 		const tables = [...this.#stores.values()].map(({ acl }) =>
 			toCanonicalJson([acl.tokens.list().value, acl.policies.list().value, acl.roles.list().value]),
 		);
-		if (new Set(tables).size > 1) invariants.reportViolation("access: the servers have different policies, roles or tokens");
+		if (new Set(tables).size > 1)
+			invariants.reportViolation("access: the servers have different policies, roles or tokens");
 
 		// Now that the faults are over, every change must take effect immediately for every kind of request.
 		const client = new Client(this.#world, "judge");
@@ -208,7 +209,8 @@ class AccessWorkload implements Workload {
 				}
 			}
 
-			if (!account.history.wereAllUsesPermitted()) invariants.reportViolation(`access: ${account.name} was allowed without permission`);
+			if (!account.history.wereAllUsesPermitted())
+				invariants.reportViolation(`access: ${account.name} was allowed without permission`);
 		}
 	};
 
@@ -293,7 +295,8 @@ class AccessWorkload implements Workload {
 		try {
 			const rejection = await client.send(async () => changePermission(this.#endpointsFor(client), account, state));
 			this.#world.trace(`${account.name} ${state}${rejection === undefined ? "" : `: ${rejection}`}`);
-			if (rejection === undefined) account.history.recordChange(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
+			if (rejection === undefined)
+				account.history.recordChange(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
 			// "already in use" means that the token already exists, so the permission is granted, as requested.
 			return rejection === undefined || rejection.includes("already in use");
 		} catch {

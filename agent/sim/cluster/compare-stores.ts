@@ -9,7 +9,8 @@ export function checkStoresEqual(
 	const keyLists = world.servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
 	const sessions = world.servers.map(({ store }) => toCanonicalJson(store?.sessions().value));
 	for (const serialized of [keyLists, sessions])
-		if (new Set(serialized).size > 1) world.invariants.reportViolation("state machines differ after everything was applied");
+		if (new Set(serialized).size > 1)
+			world.invariants.reportViolation("state machines differ after everything was applied");
 }
 
 /** Serializes records so that equal records produce the same text, regardless of field order. */

@@ -1,6 +1,6 @@
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { GuardedEndpoints } from "../../endpoints/index.ts";
-import { createReadCache, type ReadCache, type QuickRequestHandler, Versions } from "../../http/cache/index.ts";
+import { createReadCache, type QuickRequestHandler, type ReadCache, Versions } from "../../http/cache/index.ts";
 import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
 import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-connection.ts";
 import { createDispatcher, createQuickDispatch } from "../../http/server/listener.ts";

@@ -155,7 +155,8 @@ async function checkStatesAndLogs(world: Cluster): Promise<void> {
 	for (let index = last; index > 0; index--) {
 		const terms = world.servers.map(({ log }) => log?.termAt(index)).filter((term) => term !== undefined);
 		if (terms.length === 0) break;
-		if (new Set(terms).size > 1) world.invariants.reportViolation(`log matching: entry ${index} has terms ${terms.join(" ")}`);
+		if (new Set(terms).size > 1)
+			world.invariants.reportViolation(`log matching: entry ${index} has terms ${terms.join(" ")}`);
 	}
 }
 

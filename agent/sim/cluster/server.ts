@@ -260,7 +260,8 @@ export class SimulatedServer implements NetworkNode {
 			const { code } = error as DiscoError;
 			const wasDamaged = hasDamage || this.#damageCount > damageCount;
 			const isExpectedDamage = wasDamaged && damageCodes.has(code);
-			if (code.startsWith("LOG_") && !isExpectedDamage) world.invariants.reportViolation(`${this.id} does not start: ${error}`);
+			if (code.startsWith("LOG_") && !isExpectedDamage)
+				world.invariants.reportViolation(`${this.id} does not start: ${error}`);
 			return;
 		}
 		// Stop if the server has been restarted in the meantime.
@@ -295,7 +296,8 @@ export class SimulatedServer implements NetworkNode {
 	#onFailure(error: DiscoError): void {
 		this.failedWith = error;
 		// Disk errors are expected to stop a server, but a failed internal assertion is a bug.
-		if (error.message.includes("invariant broken")) this.#world.invariants.reportViolation(`${this.id}: ${error.message}`);
+		if (error.message.includes("invariant broken"))
+			this.#world.invariants.reportViolation(`${this.id}: ${error.message}`);
 		this.#world.trace(`${this.id} stops: ${error.message}`);
 	}
 

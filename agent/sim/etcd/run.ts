@@ -75,7 +75,9 @@ export async function runOnEtcd({
 
 	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked; waitedMs += 500) await world.run(500);
 	if (!isChecked)
-		world.invariants.reportViolation(`liveness: the servers did not converge after the last fault: ${describeServers(world)}`);
+		world.invariants.reportViolation(
+			`liveness: the servers did not converge after the last fault: ${describeServers(world)}`,
+		);
 
 	for (const [key, history] of histories.entries())
 		if (!isLinearizable(history)) world.invariants.reportViolation(`linearizability: ${key}`);

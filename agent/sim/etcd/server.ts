@@ -186,7 +186,8 @@ export class EtcdServer implements TargetServer {
 				const value = writtenValue(command);
 				if (value !== undefined) {
 					const first = written.get(value) ?? index;
-					if (first !== index) invariants.reportViolation(`exactly once: ${value} was written at ${first} and at ${index}`);
+					if (first !== index)
+						invariants.reportViolation(`exactly once: ${value} was written at ${first} and at ${index}`);
 					written.set(value, index);
 				}
 

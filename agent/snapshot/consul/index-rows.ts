@@ -89,7 +89,8 @@ function rowsForRecord(
 	record: SnapshotRecord,
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): readonly (readonly [string, number])[] {
-	if (record.kind === "service-index") return withAndWithoutPeerPrefix(`service.${record.value.service}`, record.value.index);
+	if (record.kind === "service-index")
+		return withAndWithoutPeerPrefix(`service.${record.value.service}`, record.value.index);
 	if (record.kind === "node-indexes") {
 		const { node, services, checks } = record.value;
 		return withAndWithoutPeerPrefix(`node.${nodes.get(node)?.node ?? node}`, Math.max(services, checks));

@@ -87,11 +87,16 @@ function assertNameFree(
 }
 
 /** Fails if a check refers to a service that is neither part of the registration nor already on the node. */
-function assertServicesKnown(tables: CatalogTables, registration: Registration, nodeToRename: NodeRecord | undefined): void {
+function assertServicesKnown(
+	tables: CatalogTables,
+	registration: Registration,
+	nodeToRename: NodeRecord | undefined,
+): void {
 	// Unlike elsewhere, the service ID is case-sensitive here, as it is in Consul.
 	const hasService = (node: string, id: string) => tables.service(node, id)?.id === id;
 	for (const { serviceId, checkId } of registration.checks) {
-		if (serviceId === "" || serviceId === registration.service?.id || hasService(registration.node, serviceId)) continue;
+		if (serviceId === "" || serviceId === registration.service?.id || hasService(registration.node, serviceId))
+			continue;
 		if (nodeToRename !== undefined && hasService(nodeToRename.node, serviceId)) continue;
 		throw new DiscoError("SERVICE_UNKNOWN", `Unknown service ID '${serviceId}' for check ID '${checkId}'`);
 	}
@@ -180,7 +185,13 @@ export function ensureCheck(tables: CatalogTables, index: number, node: string, 
 		sameContent(content, existing, ignoredInCheck);
 	if (isUnchanged) return;
 
-	const recordFields = { node, serviceName, serviceTags, createIndex: existing?.createIndex ?? index, modifyIndex: index };
+	const recordFields = {
+		node,
+		serviceName,
+		serviceTags,
+		createIndex: existing?.createIndex ?? index,
+		modifyIndex: index,
+	};
 	tables.putCheck(index, Object.assign({}, content, recordFields));
 }
 

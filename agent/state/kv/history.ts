@@ -5,8 +5,8 @@ import { OrderedMap } from "../ordered-map.ts";
 import { PrefixMap } from "../prefix-map.ts";
 import type { KvHistoryRule, KvRecord, KvRevision } from "../records.ts";
 import { textBytes } from "../sizes.ts";
-import { RevisionAges } from "./revision-ages.ts";
 import { PendingRevisions } from "./pending-revisions.ts";
+import { RevisionAges } from "./revision-ages.ts";
 
 /**
  * Limits on the revisions of all keys together: their number, and the total size of their values. When either is

@@ -44,7 +44,8 @@ export class RevisionAges {
 		this.#sort();
 		const last = this.#revisions.at(-1);
 		const index = addedAtIndex(revision);
-		if (last !== undefined && addedAtIndex(last) === index && compareByKey(last, revision) > 0) this.#unordered.add(index);
+		if (last !== undefined && addedAtIndex(last) === index && compareByKey(last, revision) > 0)
+			this.#unordered.add(index);
 		this.#revisions.push(revision);
 		if (this.#journal.recording) this.#journal.onRollback(() => this.forget(revision));
 	}

@@ -12,9 +12,9 @@ import { lockChange } from "../timeline-changes.ts";
 import { markIndexAsShared, type WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import type { KvHistory } from "./history.ts";
+import { deletionRevision } from "./pending-revisions.ts";
 import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
 import { KvViews, type PrefixIndexes } from "./views.ts";
-import { deletionRevision } from "./pending-revisions.ts";
 
 /** The part of the session table that the KV table needs. */
 export interface SessionLookup {
@@ -425,7 +425,9 @@ export class KvTable {
 	#indexesOfPrefix(prefix: string): PrefixIndexes {
 		// A pending delete does not have all of its tombstones yet, but it is newer than any existing tombstone.
 		const deleted =
-			this.#pendingDelete?.hasKeyWithPrefix(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestIndexUnder(prefix);
+			this.#pendingDelete?.hasKeyWithPrefix(prefix) === true
+				? this.#pendingDelete.index
+				: this.#tombstones.newestIndexUnder(prefix);
 		return {
 			deleted,
 			floor: this.#tombstones.floor,

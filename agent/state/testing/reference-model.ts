@@ -468,7 +468,9 @@ export class ReferenceModel {
 		return this.services
 			.filter((row) => equalsIgnoreCase(row.service, name))
 			.sort(
-				(a, b) => compareBytes(a.node.toLowerCase(), b.node.toLowerCase()) || compareBytes(a.id.toLowerCase(), b.id.toLowerCase()),
+				(a, b) =>
+					compareBytes(a.node.toLowerCase(), b.node.toLowerCase()) ||
+					compareBytes(a.id.toLowerCase(), b.id.toLowerCase()),
 			)
 			.map((service) => ({
 				node: this.nodes.find((row) => equalsIgnoreCase(row.node, service.node)),

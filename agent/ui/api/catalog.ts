@@ -67,7 +67,11 @@ export function useFullChecks(
 
 	const fullById = new Map(full?.value.map((check) => [check.CheckID, check]));
 	// The brief checks are more recent, so their fields win. The exception is the output, which they truncate.
-	return brief.map((check) => ({ ...fullById.get(check.CheckID), ...check, ...pickOutput(fullById.get(check.CheckID)) }));
+	return brief.map((check) => ({
+		...fullById.get(check.CheckID),
+		...check,
+		...pickOutput(fullById.get(check.CheckID)),
+	}));
 }
 
 function pickOutput(check: HealthCheck | undefined): Partial<HealthCheck> {

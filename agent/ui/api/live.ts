@@ -133,7 +133,11 @@ interface FollowCallbacks<T> {
 }
 
 /** Calls `follow` until the signal is aborted, retrying after each failure. */
-async function keepFollowing<T>(follow: Follow<T>, { show, fail }: FollowCallbacks<T>, signal: AbortSignal): Promise<void> {
+async function keepFollowing<T>(
+	follow: Follow<T>,
+	{ show, fail }: FollowCallbacks<T>,
+	signal: AbortSignal,
+): Promise<void> {
 	while (!signal.aborted) {
 		const attempt = new AbortController();
 		try {

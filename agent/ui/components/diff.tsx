@@ -1,6 +1,11 @@
 import { type ChangedLine, changedLines } from "./changed-lines.ts";
 
-const linePrefixes: Readonly<Record<ChangedLine["kind"], string>> = { same: "  ", added: "+ ", removed: "- ", gap: "…" };
+const linePrefixes: Readonly<Record<ChangedLine["kind"], string>> = {
+	same: "  ",
+	added: "+ ",
+	removed: "- ",
+	gap: "…",
+};
 
 /** Shows the changed lines of a text. */
 export function Diff({ before, after }: { readonly before: string; readonly after: string }) {

@@ -62,7 +62,12 @@ export function Form({ fields, verb, shortcut, denial, run, children }: FormProp
 
 function FormField({ name, label, kind = "text", initial = "", hint, suggestions, isRequired = false }: Field) {
 	const id = useId();
-	const inputAttributes = { name, required: isRequired, "aria-describedby": hint && `${id}h`, autocomplete: "off" } as const;
+	const inputAttributes = {
+		name,
+		required: isRequired,
+		"aria-describedby": hint && `${id}h`,
+		autocomplete: "off",
+	} as const;
 	const hintElement = hint !== undefined && (
 		<small id={`${id}h`} class="quiet">
 			{hint}

@@ -13,8 +13,8 @@ export interface Column<Row> {
 	readonly width?: number | string;
 	/**
 	 * The CSS classes of the cells. `end` aligns a cell to the right. On a phone, each row has two lines, and a cell is
-	 * hidden unless it has one of these classes: `beside` (next to the name), `expandedContent` (under the name), or `after` (next
-	 * to the `expandedContent` cell).
+	 * hidden unless it has one of these classes: `beside` (next to the name), `expandedContent` (under the name), or
+	 * `after` (next to the `expandedContent` cell).
 	 */
 	readonly class?: string;
 	readonly cell: (row: Row) => ComponentChildren;
@@ -98,7 +98,11 @@ export function Table<Row>(props: TableProps<Row>) {
 
 						return (
 							<>
-								<tr {...attributes} class={isSelected ? "selected" : expandedContent ? "open" : undefined} onClick={openRow}>
+								<tr
+									{...attributes}
+									class={isSelected ? "selected" : expandedContent ? "open" : undefined}
+									onClick={openRow}
+								>
 									{actions && (
 										<td class="pick">
 											<input

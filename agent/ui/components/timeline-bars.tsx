@@ -67,7 +67,10 @@ function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeli
 	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
 	// since the agent began to record changes.
 	const coveredSince = next === undefined ? since : entries.at(-1)?.Time;
-	const knownFromMs = Math.max(readAtMs - minutes * minuteMs, coveredSince === undefined ? readAtMs : Date.parse(coveredSince));
+	const knownFromMs = Math.max(
+		readAtMs - minutes * minuteMs,
+		coveredSince === undefined ? readAtMs : Date.parse(coveredSince),
+	);
 	return { entries, readAtMs, knownFromMs };
 }
 
@@ -84,7 +87,10 @@ export function spansForChecks(checks: Checks, isRelevant: (entry: TimelineEntry
 	const history = loadedHistory.value;
 	if (history === undefined) return [];
 	const { fromMs, toMs } = timeRange(history);
-	return buildSpans(checks, history.entries.filter(isRelevant), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+	return buildSpans(checks, history.entries.filter(isRelevant), {
+		fromMs: Math.max(fromMs, history.knownFromMs),
+		toMs,
+	});
 }
 
 const cellCount = 30;

@@ -33,7 +33,9 @@ export function findVisibleRange(blocks: Iterable<Block>, top: number, bottom: n
 		end = Math.max(end, at + Math.min(count, Math.ceil((bottom - start) / rowHeight)));
 	}
 
-	return end === 0 ? undefined : { first: Math.floor(first / rowsPerStep) * rowsPerStep, end: Math.ceil(end / rowsPerStep) * rowsPerStep };
+	return end === 0
+		? undefined
+		: { first: Math.floor(first / rowsPerStep) * rowsPerStep, end: Math.ceil(end / rowsPerStep) * rowsPerStep };
 }
 
 /** A row to render, or a gap in place of `count` rows. `at` is the index of the first row. */

@@ -103,13 +103,7 @@ function Locks({ locks }: { readonly locks: readonly Lock[] }) {
 function ReleaseButton({ name, session }: Lock) {
 	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
-		<Button
-			isSmall
-			denial={denial}
-			shortcut="r"
-			label={`Release ${name}`}
-			onClick={() => askToRelease(name, session)}
-		>
+		<Button isSmall denial={denial} shortcut="r" label={`Release ${name}`} onClick={() => askToRelease(name, session)}>
 			Release…
 		</Button>
 	);

@@ -14,7 +14,13 @@ To see which ones, use a token with acl:read and -accessor-id=00000000-0000-0000
  * wrapped, so that they can be pasted into a policy.
  */
 export function formatExplanation(explanation: AclExplanation, width: number): string {
-	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallestPolicy } = explanation;
+	const {
+		Needs: needs,
+		Lists: lists = [],
+		Token: token,
+		OtherError: otherError,
+		Smallest: smallestPolicy,
+	} = explanation;
 	const parts = needs.map((need) => formatNeed(need, explanation.DefaultPolicy, width));
 	parts.push(...lists.map(formatList));
 	if (parts.length === 0 && otherError === undefined)
@@ -48,7 +54,8 @@ function formatList({
 	HiddenNames: names = [],
 }: AclExplainedList): string {
 	const permission = permissionNames.get(name);
-	if (permission !== undefined && !isNamedPermission(permission)) return `Parts of the response are hidden without ${name}\n`;
+	if (permission !== undefined && !isNamedPermission(permission))
+		return `Parts of the response are hidden without ${name}\n`;
 
 	const title = names.length < hidden ? "Some of the hidden entries" : "Hidden";
 	const hiddenText = names.length === 0 ? "" : `\n${title}\n${names.map((each) => `  ${quoteText(each)}\n`).join("")}`;

@@ -8,7 +8,11 @@ const idLength = 36;
  * Expands a unique prefix to the full ID, so that users need to type only the first characters. A full ID is returned
  * without a lookup.
  */
-async function resolveIdPrefix(idArgument: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
+async function resolveIdPrefix(
+	idArgument: string,
+	kind: string,
+	list: () => Promise<readonly string[]>,
+): Promise<string> {
 	if (idArgument.length === idLength) return idArgument;
 
 	const [match, another] = (await list()).filter((id) => id.startsWith(idArgument));
@@ -44,7 +48,9 @@ export function resolveRoleId({ acl }: Client, idArgument: string): Promise<stri
 }
 
 export function resolveBindingRuleId({ acl }: Client, idArgument: string): Promise<string> {
-	return resolveIdPrefix(idArgument, "binding rule", async () => (await acl.bindingRules()).value.map(({ ID: id }) => id));
+	return resolveIdPrefix(idArgument, "binding rule", async () =>
+		(await acl.bindingRules()).value.map(({ ID: id }) => id),
+	);
 }
 
 /** Returns the error for an object that does not exist. */

@@ -82,7 +82,8 @@ function parseServiceIdentity(text: string): AclServiceIdentity {
 
 function parseNodeIdentity(text: string): AclNodeIdentity {
 	const [name = "", datacenter = "", ...extraParts] = text.split(":");
-	if (name === "" || datacenter === "" || extraParts.length > 0) throw malformedOptionError("node-identity", text, "NAME:DATACENTER");
+	if (name === "" || datacenter === "" || extraParts.length > 0)
+		throw malformedOptionError("node-identity", text, "NAME:DATACENTER");
 	return { NodeName: name, Datacenter: datacenter };
 }
 

@@ -18,7 +18,10 @@ export type GrantKind = (typeof kinds)[number];
 export function updateGrants(
 	current: Grants,
 	{ specified, appended }: { readonly specified: Grants; readonly appended: Grants },
-	{ shouldMerge, keepsUnmentioned }: { readonly shouldMerge: (kind: GrantKind) => boolean; readonly keepsUnmentioned: boolean },
+	{
+		shouldMerge,
+		keepsUnmentioned,
+	}: { readonly shouldMerge: (kind: GrantKind) => boolean; readonly keepsUnmentioned: boolean },
 ): Grants {
 	const keepsCurrent = (kind: GrantKind) => {
 		if (shouldMerge(kind)) return true;

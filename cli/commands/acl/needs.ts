@@ -45,7 +45,9 @@ function unknownPermissionError(word: string, preceding: NamedNeed | undefined):
 	const suggestion = nearest(word, permissionNames.keys());
 	const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
 	const position =
-		preceding === undefined ? "" : ` (after ${preceding.permissionName}${isNamedPermission(preceding.permission) ? " and its name" : ""})`;
+		preceding === undefined
+			? ""
+			: ` (after ${preceding.permissionName}${isNamedPermission(preceding.permission) ? " and its name" : ""})`;
 	return new DiscoError(
 		"ARGUMENT_INVALID",
 		`"${word}"${position} is not a permission such as key:write, service:read or operator:read${advice}`,

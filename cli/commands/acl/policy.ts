@@ -41,7 +41,12 @@ const create = simpleCommand({
 		requireArguments(rest, 0, 0, "options only");
 		const Name = requireOption(values.name, "-name");
 		const policy = { Name, ...(await readPolicyFields(values, io)) };
-		return printAclObject(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyFormats);
+		return printAclObject(
+			await withClient(values, io, ({ acl }) => acl.createPolicy(policy)),
+			values,
+			io,
+			policyFormats,
+		);
 	},
 });
 

@@ -23,7 +23,8 @@ function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
  * false.
  */
 export const tokenListFormats = {
-	text: (tokens: readonly AclToken[], showsMeta: boolean) => tokens.map((token) => formatListEntry(token, showsMeta)).join("\n"),
+	text: (tokens: readonly AclToken[], showsMeta: boolean) =>
+		tokens.map((token) => formatListEntry(token, showsMeta)).join("\n"),
 	json: (tokens: readonly AclToken[]) => tokens.map((token) => ({ ...tokenJson(token), Legacy: false })),
 };
 
@@ -96,10 +97,14 @@ function formatGrantRules(grants: AclToken | AclRole, policies: ReadonlyMap<stri
 			({ NodeName: name, Datacenter: datacenter }) =>
 				`Name: ${name} (Datacenter: ${datacenter})\n${formatRules(nodeIdentityRules(name))}`,
 		),
-		formatSection("Templated Policies", grants.TemplatedPolicies, ({ TemplateName: name, TemplateVariables: variables }) => {
-			const template = policyTemplates.find((each) => each.name === name);
-			return `Name: ${name}\n${formatRules(template?.rules(variables?.Name ?? "") ?? "")}`;
-		}),
+		formatSection(
+			"Templated Policies",
+			grants.TemplatedPolicies,
+			({ TemplateName: name, TemplateVariables: variables }) => {
+				const template = policyTemplates.find((each) => each.name === name);
+				return `Name: ${name}\n${formatRules(template?.rules(variables?.Name ?? "") ?? "")}`;
+			},
+		),
 	].join("");
 }
 

@@ -8,7 +8,7 @@ import { readOrFail, requireOption, resolveAccessorId } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
 import { type GrantKind, updateGrants } from "./merge-grants.ts";
 import { aclOutputFlags, printAclObject } from "./print.ts";
-import { resolveAppendedGrants, appendFlags, resolveTokenGrants, tokenGrantsFlags } from "./token-grants.ts";
+import { appendFlags, resolveAppendedGrants, resolveTokenGrants, tokenGrantsFlags } from "./token-grants.ts";
 import { expandedTokenFormats, tokenFormats, tokenListFormats } from "./token-text.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
@@ -140,7 +140,10 @@ them. Everything else stays as it is.`,
 				token,
 				{
 					specified: await resolveTokenGrants(client, appendsTemplate ? valuesWithoutVar : values),
-					appended: await resolveAppendedGrants(client, { ...valuesWithoutVar, ...(variables === undefined ? {} : { var: variables }) }),
+					appended: await resolveAppendedGrants(client, {
+						...valuesWithoutVar,
+						...(variables === undefined ? {} : { var: variables }),
+					}),
 				},
 				{
 					shouldMerge: (kind) => {

@@ -46,7 +46,10 @@ export const catalogNodes = simpleCommand({
 		}
 
 		if (json) io.stdout(jsonText(nodes));
-		else io.stdout(values.detailed === true ? formatDetailedTable(nodes, io.columns) : formatBriefTable(nodes, io.columns));
+		else
+			io.stdout(
+				values.detailed === true ? formatDetailedTable(nodes, io.columns) : formatBriefTable(nodes, io.columns),
+			);
 		return 0;
 	},
 });

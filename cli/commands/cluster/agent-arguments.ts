@@ -47,7 +47,9 @@ export function agentArguments(
 	commandFlags: FlagSpecs,
 	io: CommandIo,
 ): { readonly args: readonly string[]; readonly config: RuntimeConfig } {
-	const args = inOrder.filter(({ name }) => !Object.hasOwn(commandFlags, name)).map(({ name, text }) => `-${name}=${text}`);
+	const args = inOrder
+		.filter(({ name }) => !Object.hasOwn(commandFlags, name))
+		.map(({ name, text }) => `-${name}=${text}`);
 
 	// A configuration file may set the data directory, so try without the default first.
 	try {

@@ -17,8 +17,8 @@ import {
 	type PreviousCluster,
 	readBackup,
 	readPreviousCluster,
-	requireUnusedNodeName,
 	requireLostServers,
+	requireUnusedNodeName,
 } from "./previous-cluster.ts";
 
 /** The options for starting a cluster from the data of another one. */
@@ -89,7 +89,10 @@ function newCluster(
 	// `servers` is dropped, because it lists the servers of the lost cluster.
 	const { join, servers: _, ...clusterKeys } = previous ?? generateClusterKeys(config);
 	const managementToken = uuid(nodeRandom);
-	return { ...createFirstServerIdentity(config, { ...routes, ...clusterKeys, founding: { managementToken, ...founding } }), join };
+	return {
+		...createFirstServerIdentity(config, { ...routes, ...clusterKeys, founding: { managementToken, ...founding } }),
+		join,
+	};
 }
 
 /** Generates a new CA and gossip key. The result has the same shape as the data that a lost cluster provides. */

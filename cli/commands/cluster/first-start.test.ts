@@ -11,5 +11,7 @@ it("prints lines that work on both additional servers, and on several clients", 
 		"To add 2 servers, within 1 hour:   disco cluster join server-2",
 		"To add 10 clients, within 1 hour:  disco cluster join client-10",
 	]);
-	expect((await formatJoinInstructions(client, false)).join("\n")).toMatch(/create -uses=2 server\n.*create -uses=10 client/);
+	expect((await formatJoinInstructions(client, false)).join("\n")).toMatch(
+		/create -uses=2 server\n.*create -uses=10 client/,
+	);
 });

@@ -98,7 +98,9 @@ async function finishInit(
 		// A single-machine disco-edge needs no join instructions, but a token that is shown only once must be printed.
 		const isSingleMachine = io.env[edgeQuietVariable] === "single";
 		if (!isSingleMachine || showsToken)
-			io.stdout(`\n${[headline, line, ...formatMachineInfo(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
+			io.stdout(
+				`\n${[headline, line, ...formatMachineInfo(running, config), ...lines, addServersAdvice].join("\n")}\n\n`,
+			);
 
 		// This comes last, so that the tokens are printed again if the command is killed before this point.
 		await changeIdentity(config.dataDir, ({ founding: _, ...founded }) => founded);

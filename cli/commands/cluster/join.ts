@@ -1,11 +1,11 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import {
-	requestJoin,
 	decodeJoinToken,
 	forgetNewAgent,
 	type Identity,
 	joinedIdentity,
 	loadOrCreateNewAgent,
+	requestJoin,
 	writeIdentity,
 } from "../../../agent/security/identity/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";

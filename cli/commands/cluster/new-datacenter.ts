@@ -2,7 +2,6 @@ import { X509Certificate } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import {
-	requestJoin,
 	changeIdentity,
 	datacenterEntry,
 	datacenterSigner,
@@ -10,6 +9,7 @@ import {
 	type JoinToken,
 	loadOrCreateNewAgent,
 	readIdentity,
+	requestJoin,
 } from "../../../agent/security/identity/index.ts";
 import { createClient } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";

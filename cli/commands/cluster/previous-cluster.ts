@@ -9,10 +9,10 @@ import {
 import {
 	caId,
 	type Identity,
-	signerFromIdentity,
 	parseIdentity,
 	type Signer,
 	signerAccess,
+	signerFromIdentity,
 	toCaKey,
 	unlockSealKey,
 	unsealRoutesKey,
@@ -85,7 +85,8 @@ export async function readPreviousCluster(
 
 	// The CA may have been rotated between the writing of the two files. Use the snapshot's CA if the identity file can
 	// decrypt its key, and otherwise the identity file's CA.
-	const signer = membership?.signer !== undefined && canUnseal(membership.signer, access) ? membership.signer : fileSigner;
+	const signer =
+		membership?.signer !== undefined && canUnseal(membership.signer, access) ? membership.signer : fileSigner;
 	const { sealKey } = toCaKey(signer, access);
 
 	const { datacenter, domain, gossipKey } = identity;

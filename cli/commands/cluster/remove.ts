@@ -107,7 +107,8 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 		if (token === undefined) return;
 
 		const { value: self } = await acl.selfToken();
-		if (self.AccessorID === token.AccessorID) warn("you are logged in with it; run disco login on another server first");
+		if (self.AccessorID === token.AccessorID)
+			warn("you are logged in with it; run disco login on another server first");
 		else await acl.deleteToken(token.AccessorID);
 	} catch (error) {
 		warn(errorMessage(error));
@@ -154,7 +155,9 @@ async function warnAboutCa({ membership }: Client, node: string, io: CommandIo):
  * Warns if the node's join token is still usable, because a stolen machine may have the join command in a unit file.
  */
 async function warnAboutJoinToken({ membership }: Client, node: string, io: CommandIo): Promise<void> {
-	const usedTokenIds = new Set((await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken));
+	const usedTokenIds = new Set(
+		(await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken),
+	);
 	for (const { ID: id, UsesLeft: usesLeft, Expires: expires } of await membership.joinTokens()) {
 		if (!usedTokenIds.has(id) || usesLeft === 0 || Date.parse(expires) < nodeClock.nowMs()) continue;
 		io.stderr(

@@ -130,5 +130,8 @@ async function waitForAllAgents(
 
 /** Returns whether a key from a keyring equals `keyOrReference`, which is either a key or a reference to one. */
 function isSameKey(listed: string, keyOrReference: string): boolean {
-	return listed === keyOrReference || Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === keyOrReference;
+	return (
+		listed === keyOrReference ||
+		Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === keyOrReference
+	);
 }

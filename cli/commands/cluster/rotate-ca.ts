@@ -38,7 +38,9 @@ link to the old one, offline agents have to join again, and all join tokens are 
 		});
 
 		io.stdout(
-			finalStatus.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : formatCaProgress(finalStatus),
+			finalStatus.Step === "none"
+				? "Every agent uses the new CA. The old one has been removed.\n"
+				: formatCaProgress(finalStatus),
 		);
 		if (isUrgent)
 			io.stdout(

@@ -48,7 +48,9 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 			}),
 		);
 
-		const otherMachinesNote = isManagedByAgent ? "Offline machines fetch it when they return." : "Copy the file to all other balancers.";
+		const otherMachinesNote = isManagedByAgent
+			? "Offline machines fetch it when they return."
+			: "Copy the file to all other balancers.";
 		io.stdout(`Replaced the secret in ${keyFile}. ${otherMachinesNote}\n${formatSummary(rotation)}`);
 		return 0;
 	},

@@ -46,7 +46,10 @@ Consul client agents cannot join with a token. With -consul, the command prints 
 		const [kindArgument, name] = rest;
 		const kind = kinds.find((each) => each === kindArgument);
 		if (kind === undefined)
-			throw new DiscoError("ARGUMENT_INVALID", `invalid token kind "${kindArgument}"; expected server, client or datacenter`);
+			throw new DiscoError(
+				"ARGUMENT_INVALID",
+				`invalid token kind "${kindArgument}"; expected server, client or datacenter`,
+			);
 		if (kind === "datacenter" && name === undefined)
 			throw new DiscoError("ARGUMENT_INVALID", "the name of the new datacenter is missing; use datacenter NAME");
 		if (kind !== "datacenter") requireArguments(rest, 1, 1, kind);

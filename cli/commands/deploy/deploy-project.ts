@@ -8,7 +8,7 @@ import { onAllHosts, type Session } from "./session.ts";
 import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
-import { planProject, cleanUpRecreations } from "./steps/survey.ts";
+import { cleanUpRecreations, planProject } from "./steps/survey.ts";
 
 /** Brings the project's containers in line with its Compose file. */
 export async function deployProject(session: Session): Promise<Report> {

@@ -1,7 +1,13 @@
 import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { uninterrupted } from "./context.ts";
-import { describeContainers, describeOutages, describeRollback, createServiceReport, summarizeTargets } from "./describe.ts";
+import {
+	createServiceReport,
+	describeContainers,
+	describeOutages,
+	describeRollback,
+	summarizeTargets,
+} from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
 import { formatSeconds, type Report, type ServiceReport } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
@@ -59,7 +65,9 @@ export class Deployment {
 
 	async #succeed(startMs: number): Promise<Report> {
 		const { routes, output, clock } = this.#run;
-		const toleratedFailure = this.#sequence.startedRollouts.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
+		const toleratedFailure = this.#sequence.startedRollouts.find(
+			({ ignoredFailure }) => ignoredFailure,
+		)?.ignoredFailure;
 
 		const { outages, failingProbes, removedRoutes } = await routes.findOutages(settleMs, this.#run);
 		for (const route of removedRoutes) output.line(`Warning: no container serves ${route} any more`);
@@ -91,7 +99,9 @@ export class Deployment {
 		const cause = isSafeToStore ? error.message : "a host or a balancer failed";
 		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
 
-		const failedRollouts = startedRollouts.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
+		const failedRollouts = startedRollouts.filter(
+			({ target }) => error instanceof BadVersion && target.service.name === error.service,
+		);
 		const mustPause = failedRollouts.some(({ target }) => target.service.failureAction === "pause");
 		routes.forgetNewVersion();
 		await this.#tryStep(() =>
@@ -109,7 +119,8 @@ export class Deployment {
 
 		// Check for a failed version that was not rolled back, although a previous version exists that the user could
 		// return to.
-		const hasStoppedPrevious = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
+		const hasStoppedPrevious = (rollout: Rollout) =>
+			rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
 		const notRolledBack = failedRollouts
 			.filter(({ target }) => target.key in journal.pending)
 			.find((rollout) => hasStoppedPrevious(rollout) || this.#plan.unreleased?.includes(rollout.target.key));

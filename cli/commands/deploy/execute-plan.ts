@@ -1,12 +1,12 @@
 import { Deployment } from "./deployment.ts";
-import { describeOutages, describeTarget, createServiceReport } from "./describe.ts";
+import { createServiceReport, describeOutages, describeTarget } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import type { Session } from "./session.ts";
 import { readBaseline } from "./steps/baseline.ts";
-import { rejectUnsafePlan, requireStandby } from "./steps/safety-checks.ts";
 import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
+import { rejectUnsafePlan, requireStandby } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
 
 /**

@@ -62,7 +62,8 @@ export class Output {
 	 * commands.
 	 */
 	details(texts: readonly string[]): void {
-		for (const line of texts.flatMap((text) => this.#sanitize(text))) this.line(`    | ${line.slice(0, detailLengthMax)}`);
+		for (const line of texts.flatMap((text) => this.#sanitize(text)))
+			this.line(`    | ${line.slice(0, detailLengthMax)}`);
 	}
 
 	warn(text: string): void {

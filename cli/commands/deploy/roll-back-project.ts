@@ -9,7 +9,7 @@ import { differsFromRelease, type Release, type ReleasedImages, undoReleases } f
 import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
-import { planProject, cleanUpRecreations } from "./steps/survey.ts";
+import { cleanUpRecreations, planProject } from "./steps/survey.ts";
 
 /**
  * Deploys the images of the newest release that differs from what is running now. The settings still come from the

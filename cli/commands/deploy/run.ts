@@ -14,7 +14,7 @@ import { Output } from "./output.ts";
 import type { Project } from "./plan/project.ts";
 import { listReleases, rollBackProject } from "./roll-back-project.ts";
 import { readSecretFiles } from "./secret-files.ts";
-import type { UserOptions, Session } from "./session.ts";
+import type { Session, UserOptions } from "./session.ts";
 import { Journal } from "./steps/journal.ts";
 
 const tasks = { deploy: deployProject, rollback: rollBackProject, list: listReleases };

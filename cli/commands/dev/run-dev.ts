@@ -51,7 +51,12 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 }
 
 /** Starts the agent, the sample instances and the balancer. Each step adds its cleanup function to `closers`. */
-async function startPrograms(options: DevOptions, io: CommandIo, closers: Closer[], stopped: AbortSignal): Promise<void> {
+async function startPrograms(
+	options: DevOptions,
+	io: CommandIo,
+	closers: Closer[],
+	stopped: AbortSignal,
+): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
 

@@ -47,7 +47,9 @@ export async function readCatalog(
 				return gaps.recordFailure("services-unknown", "the checks of the datacenter", undefined)(error);
 			},
 		),
-		client.summaries.briefServices(read).catch(gaps.recordFailure("services-unknown", "the list of services", undefined)),
+		client.summaries
+			.briefServices(read)
+			.catch(gaps.recordFailure("services-unknown", "the list of services", undefined)),
 		readTools(client, read).catch((error: unknown) => {
 			// A 404 leaves nothing unchecked: it comes from Consul or from an agent that runs with `-compat`, and those have
 			// no balancers.

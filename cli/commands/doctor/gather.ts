@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
-import { isOnEtcd, extractSelfFacts, listTlsServers, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
+import { extractSelfFacts, isOnEtcd, listTlsServers, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import {
@@ -20,9 +20,9 @@ import { Gaps, readCatalog } from "./catalog.ts";
 import { measureClockSkew, readServerClocks } from "./clocks.ts";
 import { isPortOpen } from "./is-port-open.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
+import { findPortConflict } from "./port-conflict.ts";
 import { queryDns } from "./query-dns.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
-import { findPortConflict } from "./port-conflict.ts";
 
 export interface GatherOptions {
 	readonly nowMs: () => number;
@@ -173,7 +173,8 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
  */
 function readKeyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
 	return gatherKeyrings(client, { timeoutMs: requestTimeoutMs }).catch((error: unknown) => {
-		if (!isHttpStatus(error, 403)) return gaps.recordFailure("gossip-keys-unknown", "the gossip keys of the members", [])(error);
+		if (!isHttpStatus(error, 403))
+			return gaps.recordFailure("gossip-keys-unknown", "the gossip keys of the members", [])(error);
 		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
 		return [];
 	});

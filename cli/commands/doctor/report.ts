@@ -24,7 +24,8 @@ export function formatFindings(findings: readonly Finding[], width: number): str
 			const next = findings[index + 1];
 			const nextSharesAdvice = next?.code === code && next.advice === advice && count < shownPerCodeMax;
 			isNewBlock = !nextSharesAdvice;
-			if (!nextSharesAdvice) text += wrapText(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
+			if (!nextSharesAdvice)
+				text += wrapText(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
 		}
 	}
 

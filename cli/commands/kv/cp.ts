@@ -15,7 +15,9 @@ const flags = {
 	...clientFlags,
 } as const;
 
-export const kvCp = createCopyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", { move: false });
+export const kvCp = createCopyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", {
+	move: false,
+});
 export const kvMv = createCopyCommand(
 	"mv",
 	"Rename a key, or everything below a prefix. A single key is renamed atomically.",
@@ -47,7 +49,9 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
 				if (pairs.length === 0) {
 					const hasKeysWithPrefix = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
-					const hint = hasKeysWithPrefix ? `; use -recurse to ${move ? "rename" : "copy"} the keys with this prefix` : "";
+					const hint = hasKeysWithPrefix
+						? `; use -recurse to ${move ? "rename" : "copy"} the keys with this prefix`
+						: "";
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 

@@ -23,7 +23,8 @@ matches "app-old/". It is not an error if no key matches.`,
 		requireArguments(rest, values.recurse === true ? 0 : 1, 1, "one KEY or PREFIX");
 
 		const index = values["modify-index"] ?? 0;
-		if (values.cas === true && values.recurse === true) throw argumentError("-cas and -recurse cannot be used together");
+		if (values.cas === true && values.recurse === true)
+			throw argumentError("-cas and -recurse cannot be used together");
 		if (values.cas === true && index <= 0) throw argumentError("-cas needs a -modify-index greater than 0");
 		if (values.cas !== true && index !== 0) throw argumentError("-modify-index works only with -cas; add -cas");
 

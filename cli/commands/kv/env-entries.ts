@@ -66,7 +66,11 @@ function inheritValue(value: string | undefined): ResolvedValue {
 }
 
 /** Replaces the variables in a value. Fails if part of the value would be lost. */
-function expandValue({ name, line, isLiteral, hasTrailingText }: Assignment, rawValue: string, lookUp: Lookup): ResolvedValue {
+function expandValue(
+	{ name, line, isLiteral, hasTrailingText }: Assignment,
+	rawValue: string,
+	lookUp: Lookup,
+): ResolvedValue {
 	const invalidValue = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
 	if (hasTrailingText)

@@ -53,7 +53,9 @@ export const kvGet = simpleCommand({
 			const found = (await client.kv.get(key, read)).value;
 			if (found === undefined) {
 				const hasKeysWithPrefix = (await client.kv.keys(key, { ...read, separator: "/" })).value.length > 0;
-				io.stderr(`Error: no key ${key} exists${hasKeysWithPrefix ? "; use -recurse to print the keys with this prefix" : ""}\n`);
+				io.stderr(
+					`Error: no key ${key} exists${hasKeysWithPrefix ? "; use -recurse to print the keys with this prefix" : ""}\n`,
+				);
 				return 1;
 			}
 

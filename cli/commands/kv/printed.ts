@@ -60,7 +60,11 @@ function parseDetailed(text: string, { name, encoding }: ParseOptions): readonly
 			);
 
 		const first = (lines[valueLineIndex] ?? "").slice(valueColumn(lines[0] ?? ""));
-		return { key, flags: BigInt(flags), value: Buffer.from([first, ...lines.slice(valueLineIndex + 1)].join("\n"), encoding) };
+		return {
+			key,
+			flags: BigInt(flags),
+			value: Buffer.from([first, ...lines.slice(valueLineIndex + 1)].join("\n"), encoding),
+		};
 	});
 }
 

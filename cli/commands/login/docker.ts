@@ -5,7 +5,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { writeProfile } from "../profile.ts";
-import { reportLogin, requireReplaceableProfile, fetchTokenKind } from "./profiles.ts";
+import { fetchTokenKind, reportLogin, requireReplaceableProfile } from "./profiles.ts";
 
 /** The value of XDG_CONFIG_HOME in the disco-edge image. */
 const configDir = "/data/agent/config";

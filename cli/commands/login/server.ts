@@ -8,7 +8,7 @@ import type { CommandIo } from "../../command.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
-import { reportLogin, requireReplaceableProfile, fetchTokenKind } from "./profiles.ts";
+import { fetchTokenKind, reportLogin, requireReplaceableProfile } from "./profiles.ts";
 
 /** The agent's data directory in a disco-edge container. */
 const edgeDataDir = "/data/agent";

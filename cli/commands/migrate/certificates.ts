@@ -58,7 +58,9 @@ export function* findTrustProblems(
 			"issue the new servers' certificates from the old CA, or add -trusts-both if every agent's ca_file contains both CAs",
 		);
 
-	const missing = oldCertificate.names.filter((name) => /^DNS:server\./.test(name) && !newCertificate.names.includes(name));
+	const missing = oldCertificate.names.filter(
+		(name) => /^DNS:server\./.test(name) && !newCertificate.names.includes(name),
+	);
 	if (missing.length > 0)
 		yield critical(
 			"CERTIFICATE_NAME_MISSING",

@@ -158,7 +158,9 @@ export function* unreachableServerWarnings(
 }
 
 function* contentObstacles(from: Side, to: Side, omitted: OmittedRecords): Generator<Finding> {
-	const lostRecords = [...omitted].filter(([kind]) => !harmlessKinds.has(kind)).map(([kind, count]) => `${kind}=${count}`);
+	const lostRecords = [...omitted]
+		.filter(([kind]) => !harmlessKinds.has(kind))
+		.map(([kind, count]) => `${kind}=${count}`);
 	if (lostRecords.length === 0) return;
 	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lostRecords.join(", ")}`;
 	yield warning(

@@ -56,7 +56,10 @@ export async function forgetOldLeader({ from, movedClient, print }: Migration): 
  * Consul's servers does not include agent health, so these agents would otherwise count as healthy forever. Once they
  * are marked, Consul removes them after a minute.
  */
-export async function markMissingAgentsFailed({ from, to, movedClient }: Migration, names: readonly string[]): Promise<void> {
+export async function markMissingAgentsFailed(
+	{ from, to, movedClient }: Migration,
+	names: readonly string[],
+): Promise<void> {
 	if (!to.isConsul || from.isConsul) return;
 
 	const addresses = new Map(from.clients.map(({ Name, Addr }) => [Name, Addr]));

@@ -86,7 +86,9 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		servers,
 		leaderAddress: leaderAddress ?? "",
 		joinAddresses: serverMembers.map(gossipAddress),
-		remoteServers: wanMembers.filter(({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === aliveStatus),
+		remoteServers: wanMembers.filter(
+			({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === aliveStatus,
+		),
 		hasData: keyNames.value.length > 0 || Object.keys(services.value).some((name) => name !== "consul"),
 		members: members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name),
 		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === aliveStatus),

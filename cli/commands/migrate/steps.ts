@@ -7,8 +7,8 @@ import {
 	assertSameLeader,
 	findReachableServers,
 	leaderChangedError,
-	readLogEnd,
 	planStopOrder,
+	readLogEnd,
 	waitUntilFrozen,
 	waitUntilStopped,
 } from "./freeze.ts";
@@ -164,7 +164,11 @@ async function isOldLeaderStopped({ fromClient }: Migration): Promise<boolean> {
  * loaded and compiled.
  */
 async function makeTrialCopy(migration: Migration): Promise<void> {
-	await restoreSnapshot(migration, [migration.toClient, migration.movedClient], (await saveSnapshot(migration)).snapshot);
+	await restoreSnapshot(
+		migration,
+		[migration.toClient, migration.movedClient],
+		(await saveSnapshot(migration)).snapshot,
+	);
 	// Wait until the agent accepts the migrated token. It may be a follower, which receives the tokens later than the
 	// leader.
 	await withRetries(migration, () => migration.movedClient.agent.members());
@@ -238,14 +242,18 @@ async function joinAgents(migration: Migration): Promise<void> {
 	const { from, to, print } = migration;
 	const failed: string[] = [];
 	const joinAll = (members: Side["clients"], pool: { readonly wan: boolean }) =>
-		Promise.all(members.map((each) => joinAddress(migration, gossipAddress(each), pool).catch(() => failed.push(each.Name))));
+		Promise.all(
+			members.map((each) => joinAddress(migration, gossipAddress(each), pool).catch(() => failed.push(each.Name))),
+		);
 
 	await joinAll(from.clients, { wan: false });
 	if (failed.length === from.clients.length && failed.length > 0)
 		throw new DiscoError("AGENTS_UNREACHABLE", "the new servers cannot reach any of the agents");
 	print(`The new servers accept writes. Agents that still use ${from.node} will wait until it is stopped.\n`);
 
-	await Promise.all(to.joinAddresses.map((address) => joinAddress(migration, address, { wan: false }).catch(() => undefined)));
+	await Promise.all(
+		to.joinAddresses.map((address) => joinAddress(migration, address, { wan: false }).catch(() => undefined)),
+	);
 	await joinAll(from.remoteServers, { wan: true });
 	if (failed.length > 0)
 		print(`These agents did not respond, and will learn about the new servers through gossip: ${failed.join(", ")}\n`);
@@ -296,7 +304,8 @@ async function waitForAgents(migration: Migration): Promise<void> {
 async function waitUntil(description: string, { clock }: Migration, isTrue: () => Promise<boolean>): Promise<void> {
 	const deadlineMs = clock.monotonicMs() + manualStopTimeoutMs;
 	while (!(await isTrue())) {
-		if (clock.monotonicMs() > deadlineMs) throw new DiscoError("MIGRATION_TIMEOUT", `waited too long for ${description}`);
+		if (clock.monotonicMs() > deadlineMs)
+			throw new DiscoError("MIGRATION_TIMEOUT", `waited too long for ${description}`);
 		await pause(pollMs, clock);
 	}
 }

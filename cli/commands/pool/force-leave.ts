@@ -55,7 +55,8 @@ async function leavePool(
  */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
 	const timeout = { timeoutMs: requestTimeoutMs };
-	const readIfLeaderExists = async () => ((await client.status.leader(timeout)) === "" ? [] : readLostServers(client, timeout));
+	const readIfLeaderExists = async () =>
+		(await client.status.leader(timeout)) === "" ? [] : readLostServers(client, timeout);
 	const lostServers = await readIfLeaderExists().catch((error: unknown) => {
 		// Only warn, because members can be removed from the gossip pool even when no server responds.
 		if (!isCompatible(io))

@@ -44,9 +44,12 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 		if (values.verbose === true)
 			io.stdout(formatMembers(Members.filter(({ AckMs }) => AckMs !== null).sort(compareAckTimes)));
 		io.stdout(`${liveMembers.length - aliveButSilent.length} of ${liveMembers.length} live members acknowledged.\n`);
-		if (aliveButSilent.length > 0) io.stdout(`\nNo acknowledgement from:\n${formatMembers(aliveButSilent)}${silentExplanation}`);
+		if (aliveButSilent.length > 0)
+			io.stdout(`\nNo acknowledgement from:\n${formatMembers(aliveButSilent)}${silentExplanation}`);
 		if (deadButResponding.length > 0)
-			io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(deadButResponding)}${deadButRespondingExplanation}`);
+			io.stdout(
+				`\nAcknowledged, but marked as failed or left:\n${formatMembers(deadButResponding)}${deadButRespondingExplanation}`,
+			);
 		if (Unknown.length > 0)
 			io.stdout(
 				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownExplanation}`,

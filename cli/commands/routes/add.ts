@@ -4,7 +4,7 @@ import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } 
 import { findOption, parseOptions, placeName, readAssignments } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { readExternalInstances, externalRouteOperations, withStaleInstancesRemoved } from "./external.ts";
+import { externalRouteOperations, readExternalInstances, withStaleInstancesRemoved } from "./external.ts";
 import { projectFlag, removeVacantRoute } from "./owners.ts";
 
 type Meta = Readonly<Record<string, string>>;
@@ -40,7 +40,8 @@ export const routesAdd = simpleCommand({
 		// Reject a target without a dot or colon. If the user typed `allow lan` instead of `allow=lan`, both words would
 		// otherwise become targets, and the route would be unprotected.
 		const bareWord = urls.find((url) => !/[.:]/.test(url));
-		if (bareWord !== undefined) throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
+		if (bareWord !== undefined)
+			throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
 
 		const address = parseRouteAddress(addressText);
 		const options = readAssignments(rest.filter(isOption));

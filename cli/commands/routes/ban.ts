@@ -1,7 +1,7 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { parseBannedNetwork, networksOverlap, parseCidr } from "../../../lib/routes/index.ts";
+import { networksOverlap, parseBannedNetwork, parseCidr } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";

@@ -19,13 +19,15 @@ const defaultPorts: Readonly<Record<string, string>> = { http: "80", h2c: "80", 
 export function externalRouteOperations({ name, urls, meta }: ExternalRoute): readonly TxnOperation[] {
 	const targets = urls.map(parseTarget);
 	const [scheme, secondScheme] = new Set(targets.map((target) => target.scheme));
-	if (secondScheme !== undefined) throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${secondScheme})`);
+	if (secondScheme !== undefined)
+		throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${secondScheme})`);
 
 	// If the targets use HTTPS or h2c, every HTTP route needs a `protocol` option that says so.
 	const httpRouteKeys = Object.keys(meta).filter(
 		(key) => /^route(?:_\d+)?$/.test(key) && !/^(?:tcp|tls):/i.test(meta[key] ?? ""),
 	);
-	const protocols = scheme === "https" || scheme === "h2c" ? httpRouteKeys.map((key) => [`${key}_protocol`, scheme]) : [];
+	const protocols =
+		scheme === "https" || scheme === "h2c" ? httpRouteKeys.map((key) => [`${key}_protocol`, scheme]) : [];
 	const Meta = { ...Object.fromEntries(protocols), ...meta };
 
 	for (const [key, value] of Object.entries(meta))

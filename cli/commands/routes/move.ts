@@ -2,7 +2,7 @@ import type { Client } from "../../../client/index.ts";
 import type { MergedRoute } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { toPrimary, ownerKey, placeName } from "../../../template/balancer/index.ts";
+import { ownerKey, placeName, toPrimary } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { projectFlag, readRoutesAt } from "./owners.ts";
@@ -26,7 +26,11 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 
 		await withClient(values, io, async (client) => {
 			const routes = await readRoutesAt(client, address, values.project);
-			const { route, primary, title, obstacle } = selectInstance(await readCandidates(client, routes), instanceName, text);
+			const { route, primary, title, obstacle } = selectInstance(
+				await readCandidates(client, routes),
+				instanceName,
+				text,
+			);
 			if (obstacle !== undefined) throw new DiscoError("ROUTE_REFUSED", `cannot move ${text} to ${title}: ${obstacle}`);
 
 			// The balancers send connections to the instance that the address's owner record names as `Primary`.

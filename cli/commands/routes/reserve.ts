@@ -21,7 +21,8 @@ export const routesReserve = simpleCommand({
 			const { value: registeredServices } = await client.catalog.services();
 			await client.kv.put(routeKeys.reserved + host, `${services.join("\n")}\n`);
 			for (const service of services) {
-				if (!Object.hasOwn(registeredServices, service)) io.stderr(`Warning: the service ${service} has no instances\n`);
+				if (!Object.hasOwn(registeredServices, service))
+					io.stderr(`Warning: the service ${service} has no instances\n`);
 			}
 		});
 

@@ -47,7 +47,11 @@ export async function buildCheck(
 	return tcp === undefined ? undefined : { TCP: await resolveTcpTarget(tcp, getHost), ...timing };
 }
 
-async function resolveHttpUrl(target: string, port: number | undefined, getHost: () => Promise<string>): Promise<string> {
+async function resolveHttpUrl(
+	target: string,
+	port: number | undefined,
+	getHost: () => Promise<string>,
+): Promise<string> {
 	if (/^https?:\/\//i.test(target) && URL.canParse(target)) return target;
 	if (!target.startsWith("/"))
 		throw invalidArgument(

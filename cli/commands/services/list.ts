@@ -62,7 +62,9 @@ function formatAddress(address: string, port: number): string {
 }
 
 function worstStatus(checks: readonly AgentCheck[]): string {
-	return statusesBestToWorst[Math.max(0, ...checks.map(({ Status }) => statusesBestToWorst.indexOf(Status)))] ?? "passing";
+	return (
+		statusesBestToWorst[Math.max(0, ...checks.map(({ Status }) => statusesBestToWorst.indexOf(Status)))] ?? "passing"
+	);
 }
 
 function compare(a: string, b: string): number {

@@ -41,11 +41,16 @@ export const snapshotInspect = simpleCommand({
 		const depth = values.kvdepth ?? kvDepthDefault;
 		for (const { name, sizeBytes, key } of readRecords(state, values.kvdetails === true)) {
 			addToSum(totalsByType, name, sizeBytes);
-			if (key?.startsWith(values.kvfilter ?? "")) addToSum(totalsByPrefix, key.split("/").slice(0, depth).join("/"), sizeBytes);
+			if (key?.startsWith(values.kvfilter ?? ""))
+				addToSum(totalsByPrefix, key.split("/").slice(0, depth).join("/"), sizeBytes);
 		}
 
 		const details = values.kvdetails === true ? sortBySize(totalsByPrefix) : undefined;
-		io.stdout(asJson ? formatJson(meta, sortBySize(totalsByType), details) : formatPretty(meta, sortBySize(totalsByType), details));
+		io.stdout(
+			asJson
+				? formatJson(meta, sortBySize(totalsByType), details)
+				: formatPretty(meta, sortBySize(totalsByType), details),
+		);
 		return 0;
 	},
 });
@@ -85,7 +90,11 @@ function totalSize(sums: readonly Sum[]): number {
 	return sums.reduce((sum, each) => sum + each.Sum, 0);
 }
 
-function formatJson(meta: SnapshotMeta, totalsByType: readonly Sum[], totalsByPrefix: readonly Sum[] | undefined): string {
+function formatJson(
+	meta: SnapshotMeta,
+	totalsByType: readonly Sum[],
+	totalsByPrefix: readonly Sum[] | undefined,
+): string {
 	const { ID, Size, Index, Term, Version } = meta;
 	const body = {
 		Meta: { ID, Size, Index, Term, Version },
@@ -97,7 +106,11 @@ function formatJson(meta: SnapshotMeta, totalsByType: readonly Sum[], totalsByPr
 	return `${JSON.stringify(body, null, "   ")}\n`;
 }
 
-function formatPretty(meta: SnapshotMeta, totalsByType: readonly Sum[], totalsByPrefix: readonly Sum[] | undefined): string {
+function formatPretty(
+	meta: SnapshotMeta,
+	totalsByType: readonly Sum[],
+	totalsByPrefix: readonly Sum[] | undefined,
+): string {
 	const head = (["ID", "Size", "Index", "Term", "Version"] as const).map(
 		(name) => ` ${name.padEnd(12)} ${meta[name]}\n`,
 	);

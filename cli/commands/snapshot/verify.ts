@@ -40,7 +40,10 @@ export const snapshotVerify = simpleCommand({
 		}
 
 		const rows = [
-			["Saved", savedAt === null ? "unknown" : `${savedAt}, ${describeDuration(Math.max(0, Date.now() - savedAtMs))} ago`],
+			[
+				"Saved",
+				savedAt === null ? "unknown" : `${savedAt}, ${describeDuration(Math.max(0, Date.now() - savedAtMs))} ago`,
+			],
 			["Index", String(meta.Index)],
 			["Servers", summary.Servers.map(({ Node, Address }) => `${Node} (${Address})`).join(", ") || "none"],
 			["Nodes", String(summary.Nodes)],

@@ -42,7 +42,11 @@ export function formatLostServers(
  * Returns a line for each lost server that lists the services that it degrades: those that lost an instance, but whose
  * remaining instances are all healthy. Their problems are marked `IsDetail`, so they get no row in the service table.
  */
-export function formatDegradedByLoss(lost: readonly LostServer[], serviceProblems: readonly Problem[], width: number): string {
+export function formatDegradedByLoss(
+	lost: readonly LostServer[],
+	serviceProblems: readonly Problem[],
+	width: number,
+): string {
 	const hasTable = serviceProblems.some(({ IsDetail }) => !IsDetail);
 	return lost
 		.map(({ Name, Services }) => {

@@ -32,7 +32,9 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 	const { width } = screen;
 
 	// Omit the problems that another problem already covers (`IsDetail`), unless there are no others.
-	const mainProblems = allProblems.some(({ IsDetail }) => !IsDetail) ? allProblems.filter(({ IsDetail }) => !IsDetail) : allProblems;
+	const mainProblems = allProblems.some(({ IsDetail }) => !IsDetail)
+		? allProblems.filter(({ IsDetail }) => !IsDetail)
+		: allProblems;
 	const withCodes = (codes: readonly ProblemCode[]) => mainProblems.filter(({ Code }) => codes.includes(Code));
 
 	// The verdict lists only a limited number of problems, but `Counts` includes all of them.
@@ -55,7 +57,9 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 		formatRouteProblems(withCodes(routeCodes), countUnlisted(routeCodes), screen),
 		overview === undefined
 			? ""
-			: formatTotals(overview, verdict.Unchecked, width) + formatCodes(mainProblems, width) + formatNextStep(overview, mainProblems),
+			: formatTotals(overview, verdict.Unchecked, width) +
+				formatCodes(mainProblems, width) +
+				formatNextStep(overview, mainProblems),
 	];
 	return blocks.filter((block) => block !== "").join("\n");
 }

@@ -37,7 +37,12 @@ export interface SelfBody {
 }
 
 /** Extracts the facts about an agent from its `/v1/agent/self` response. */
-export function extractSelfFacts({ Config: config, Member: member, Stats: stats = {}, DebugConfig: debug = {} }: SelfBody) {
+export function extractSelfFacts({
+	Config: config,
+	Member: member,
+	Stats: stats = {},
+	DebugConfig: debug = {},
+}: SelfBody) {
 	return {
 		datacenter: config.Datacenter,
 		revision: config.Revision,

@@ -57,7 +57,8 @@ export function buildHeadline(
 	const counts = new Map<ProblemKind | undefined, number>();
 	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
 	for (const { Code, Severity } of mainProblems) addToCount(findKind(Code, Severity), 1);
-	for (const [code, leftOutCount] of Object.entries(leftOut)) addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
+	for (const [code, leftOutCount] of Object.entries(leftOut))
+		addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
 
 	const sentence = kinds
 		.filter((kind) => counts.has(kind))

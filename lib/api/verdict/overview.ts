@@ -23,7 +23,9 @@ export function buildOverview(
 
 	const canWrite = (name: string) =>
 		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
-	const workingServers = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+	const workingServers = servers.filter(
+		({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name),
+	);
 
 	// Lost servers still count towards the totals. An empty list of servers means that it could not be read.
 	const serverCount = servers.length === 0 ? 0 : servers.length + lostNames.length;

@@ -126,7 +126,12 @@ export class FakeNetwork {
 					const accept = peer.listeners.get(to.port);
 					if (accept === undefined) return reject(connectionRefused(to));
 
-					const [clientEnd, serverEnd] = this.#createConnectionPair(host, peer, { host: from, port: host.nextPort++ }, to);
+					const [clientEnd, serverEnd] = this.#createConnectionPair(
+						host,
+						peer,
+						{ host: from, port: host.nextPort++ },
+						to,
+					);
 					accept(serverEnd);
 					resolve(clientEnd);
 				});
@@ -266,7 +271,8 @@ function allocateAddress(
 	}
 
 	const port = requested.port === 0 ? host.nextPort++ : requested.port;
-	if (taken.has(port)) throw new DiscoError("ADDRESS_IN_USE", `cannot listen on ${requested.host}:${port}: it is in use`);
+	if (taken.has(port))
+		throw new DiscoError("ADDRESS_IN_USE", `cannot listen on ${requested.host}:${port}: it is in use`);
 	return { host: requested.host, port };
 }
 

@@ -12,7 +12,8 @@ import { isTrue, type Options, type Settings, splitList } from "./translation.ts
  */
 export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const prefixes = splitList(value).map((prefix) => prefix.replace(/\/$/, ""));
-	const isFullyStripped = (path: string) => prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
+	const isFullyStripped = (path: string) =>
+		prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
 	if (paths?.every(isFullyStripped)) return { rewrite: "/" };
 	return prefixes.length > 0 && prefixes.every(isPlainPath) ? { strip: prefixes.join(",") } : undefined;
 }

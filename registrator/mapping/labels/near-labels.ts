@@ -42,7 +42,8 @@ const knownOptions = [
  * Matches a route label, including common misspellings of "route", after its separators have been removed. The groups
  * capture the prefix, the port, the route number and the option.
  */
-const squashedNamePattern = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
+const squashedNamePattern =
+	/^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
 const addressPattern = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
 
 export function findNearLabels(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
@@ -79,7 +80,8 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 		const looksLikeProtection =
 			protectingOptions.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
 		const looksLikeRouteLabel = isAddress || option !== undefined || (number !== "" && rest === "");
-		const isMeantAsRouteLabel = stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
+		const isMeantAsRouteLabel =
+			stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
 		if (!isMeantAsRouteLabel) return [];
 
 		const suggestion = [port, "route", number, option].filter((part) => part).join("_");

@@ -103,7 +103,10 @@ function resolveRedirectRouter(router: TranslatedRouter, secure: readonly Transl
 		matches: router.matches.map((match) => ({ ...match, isClaimed: false })),
 		// The redirect counts as a protection, because it keeps clients off plain HTTP.
 		protections: [...router.protections, "redirect"],
-		mayUseBothSchemes: router.mayUseBothSchemes && router.protections.length > 0 && !secure.some((other) => isHttpsCounterpart(router, other)),
+		mayUseBothSchemes:
+			router.mayUseBothSchemes &&
+			router.protections.length > 0 &&
+			!secure.some((other) => isHttpsCounterpart(router, other)),
 		isFullyTranslated: false,
 		problem: undefined,
 		warnings: mayServe ? [warning] : [],

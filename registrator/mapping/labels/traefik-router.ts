@@ -64,7 +64,9 @@ export function translateRouter(
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
 
-	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map((each) => entryPointAliases?.get(each) ?? each);
+	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map(
+		(each) => entryPointAliases?.get(each) ?? each,
+	);
 	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
 	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
 	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
@@ -110,8 +112,10 @@ export function translateRouter(
 		// no other router bypasses this router's protections.
 		priority: isPriorityValid ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
 		scheme: isSecure ? "https" : "http",
-		mayUseBothSchemes: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
-		isFullyTranslated: reason === undefined && unservedReasons.length === 0 && !rule.matches.some(({ isExactPath }) => isExactPath),
+		mayUseBothSchemes:
+			!hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
+		isFullyTranslated:
+			reason === undefined && unservedReasons.length === 0 && !rule.matches.some(({ isExactPath }) => isExactPath),
 		protections: hashProtections(options, protectionProblem && withRouterName(protectionProblem)),
 		matches: matches.flatMap(({ match }) => match ?? []),
 		port: service.port,

@@ -35,7 +35,9 @@ export function translateServices(
 
 	return (reference) => {
 		if (!reference)
-			return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : onlyService;
+			return services.size > 1
+				? { ...defaultService, problem: "it does not specify which service it uses" }
+				: onlyService;
 
 		const label = reference.split("@", 2).map(displayName).join("@");
 		const problem = `the service ${label} is not defined on this container`;

@@ -51,7 +51,9 @@ function parseRouters(text: string): TraefikSettings["routers"] {
 		throw invalidError("a label's value is not a string");
 	};
 
-	return new Map(objectEntries(JSON.parse(text)).map(([name, labels]) => [name, new Map(objectEntries(labels).map(parseLabel))]));
+	return new Map(
+		objectEntries(JSON.parse(text)).map(([name, labels]) => [name, new Map(objectEntries(labels).map(parseLabel))]),
+	);
 }
 
 /**
@@ -63,7 +65,10 @@ export function withForwardAuthNames(container: Container, settings: TraefikSett
 	if (forwardAuthServices.length === 0) return container;
 	return {
 		...container,
-		environment: [...forwardAuthServices.map(({ service, port }) => `SERVICE_${port}_NAME=${service}`), ...container.environment],
+		environment: [
+			...forwardAuthServices.map(({ service, port }) => `SERVICE_${port}_NAME=${service}`),
+			...container.environment,
+		],
 		exposedPorts: [...new Set([...container.exposedPorts, ...forwardAuthServices.map(({ port }) => `${port}/tcp`)])],
 	};
 }

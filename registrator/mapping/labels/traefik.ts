@@ -99,9 +99,16 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	const findFileService = translateServices(groupSections(imported, "services"), defaultPort, context);
 	for (const [name, settings] of fileRouters) {
 		const ruleBytes = Buffer.byteLength(settings.get("rule") ?? "");
-		const routerLabels = { name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`, settings, ruleBytes, strayLabelProblem: undefined };
+		const routerLabels = {
+			name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`,
+			settings,
+			ruleBytes,
+			strayLabelProblem: undefined,
+		};
 		const reference = settings.get("service");
-		const service = reference?.endsWith("@docker") ? findService(reference.replace(/@docker$/, "")) : findFileService(reference);
+		const service = reference?.endsWith("@docker")
+			? findService(reference.replace(/@docker$/, ""))
+			: findFileService(reference);
 		translated.push(translateRouter(routerLabels, service, groupSections(imported, "middlewares"), routerContext));
 	}
 	if (translated.flatMap(({ matches }) => matches).length > matchesMax) {

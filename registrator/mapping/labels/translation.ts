@@ -1,4 +1,4 @@
-import { orderMetaKey, type Router, encodeRoutersMeta } from "../../../lib/routes/translated-routers.ts";
+import { encodeRoutersMeta, orderMetaKey, type Router } from "../../../lib/routes/translated-routers.ts";
 import type { Container } from "../../docker/container.ts";
 import { problemOption, problemText, type RouteMeta } from "../route-keys.ts";
 

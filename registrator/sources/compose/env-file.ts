@@ -70,7 +70,12 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 
 		const { end, ...value } = hasValue
 			? readValue(text, lineStartPattern.lastIndex, fail)
-			: { text: undefined, isLiteral: false, hasTrailingText: false, end: endOfLine(text, lineStartPattern.lastIndex) + 1 };
+			: {
+					text: undefined,
+					isLiteral: false,
+					hasTrailingText: false,
+					end: endOfLine(text, lineStartPattern.lastIndex) + 1,
+				};
 		if (name !== "") yield { name, line, ...value };
 
 		line += text.slice(position, end).split("\n").length - 1;

@@ -99,6 +99,7 @@ function parseRawPairs(text: string): [string, string][] {
 
 function formatPairs(pairs: ReadonlyMap<string, string | undefined>): string[] {
 	const length = [...pairs.values()].reduce((sum, value) => sum + (value?.length ?? 0), 0);
-	if (length > environmentCharsMax) throw invalid(`the variables or labels exceed ${environmentCharsMax} characters in total`);
+	if (length > environmentCharsMax)
+		throw invalid(`the variables or labels exceed ${environmentCharsMax} characters in total`);
 	return [...pairs].flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
 }

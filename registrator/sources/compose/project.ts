@@ -131,7 +131,11 @@ async function collectServices(
 }
 
 /** Returns the services that a document defines itself, as opposed to those that it includes. */
-async function readDirectServices(path: string, document: Fields, context: FileContext): Promise<Map<string, ProjectService>> {
+async function readDirectServices(
+	path: string,
+	document: Fields,
+	context: FileContext,
+): Promise<Map<string, ProjectService>> {
 	const services = serviceMap(path, document);
 	const servicesByName = new Map<string, ProjectService>();
 	for (const [key, declared] of Object.entries(services)) {
@@ -186,7 +190,8 @@ async function resolveService(
 		throw invalid(declared === undefined ? `extends: ${path} has no service "${name}"` : "must be a map");
 
 	const link = `${path}: ${name}`;
-	if (chain.includes(link) || chain.length >= chainLengthMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
+	if (chain.includes(link) || chain.length >= chainLengthMax)
+		throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
 
 	const { extends: extension, ...directFields } = interpolateDeep(declared, context.lookup) as Fields;
 	const service = withAbsolutePaths(directFields, context.dir);
@@ -223,7 +228,8 @@ async function readIncludedServices(
 		const paths = toList(entry["path"]).map((part) => resolve(context.dir, String(part)));
 		const [main] = paths;
 		if (main === undefined) throw invalid(`${path}: include: path is missing`);
-		if (includeChain.includes(main) || includeChain.length >= chainLengthMax) throw invalid(`${path}: include: ${main} includes itself`);
+		if (includeChain.includes(main) || includeChain.length >= chainLengthMax)
+			throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 
 		const directory = entry["project_directory"];
@@ -281,7 +287,9 @@ function isStarted(fields: Fields, activeProfiles: ReadonlySet<string>): boolean
 	const replicas = isMap(deploy) ? deploy["replicas"] : undefined;
 	if (String(scale ?? replicas) === "0") return false;
 	const profiles = toList(fields["profiles"]);
-	return profiles.length === 0 || activeProfiles.has("*") || profiles.some((profile) => activeProfiles.has(String(profile)));
+	return (
+		profiles.length === 0 || activeProfiles.has("*") || profiles.some((profile) => activeProfiles.has(String(profile)))
+	);
 }
 
 /** Returns the project's name: `COMPOSE_PROJECT_NAME`, else the name in the files, else the name of the directory. */

@@ -10,7 +10,7 @@ import { quoteShort } from "../../../lib/text/index.ts";
 import { commandRefusedError } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";
-import { type BanList, type BanPart, diffBans, createBanPart, networksIn, withoutExpiredBans } from "./ban-list.ts";
+import { type BanList, type BanPart, createBanPart, diffBans, networksIn, withoutExpiredBans } from "./ban-list.ts";
 
 const pollIntervals = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;

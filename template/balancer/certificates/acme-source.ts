@@ -124,7 +124,14 @@ export class AcmeSource implements CertificateSource {
 		if (this.#ordering === undefined && hasWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
-			const orderingDependencies = { settings, sharing, runtime, copies, authority: this.#caHash, hosts: this.#subjects };
+			const orderingDependencies = {
+				settings,
+				sharing,
+				runtime,
+				copies,
+				authority: this.#caHash,
+				hosts: this.#subjects,
+			};
 			this.#ordering = { sharing, orderer: startOrderer(orderingDependencies) };
 		}
 		this.#ordering?.orderer.wake();

@@ -91,7 +91,12 @@ class BalancerCertificates implements Certificates {
 	}
 
 	async start(): Promise<void> {
-		await Promise.all([this.#sharedKeyCopies.load(), this.#orderedCopies.load(), this.#imported.load(), this.#userDir?.scan()]);
+		await Promise.all([
+			this.#sharedKeyCopies.load(),
+			this.#orderedCopies.load(),
+			this.#imported.load(),
+			this.#userDir?.scan(),
+		]);
 		await this.#local.load();
 		this.#isStarted = true;
 		this.#publish();
@@ -298,7 +303,11 @@ class BalancerCertificates implements Certificates {
  * Picks a certificate for a host that has no valid one, because an expired certificate is better than none. The
  * returned problem says why that certificate is invalid.
  */
-function chooseFallback(fromSource: CertificateLookup, userPair: UserPair | undefined, nowMs: number): CertificateLookup {
+function chooseFallback(
+	fromSource: CertificateLookup,
+	userPair: UserPair | undefined,
+	nowMs: number,
+): CertificateLookup {
 	const certificate = fromSource.certificate ?? userPair?.certificate;
 	const name = certificate === userPair?.certificate ? userPair?.path : "its certificate";
 

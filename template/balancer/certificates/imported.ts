@@ -86,7 +86,8 @@ export class ImportedCertificates {
 
 		const list = this.#store.get(storeKeys.imports);
 		const hasListChanged = list !== this.#processedList;
-		const isDeletionCheckDue = this.#byName.size > 0 && Math.abs(nowMs - this.#lastCheckAtMs) >= deletionCheckIntervalMs;
+		const isDeletionCheckDue =
+			this.#byName.size > 0 && Math.abs(nowMs - this.#lastCheckAtMs) >= deletionCheckIntervalMs;
 		if (!hasListChanged && !isDeletionCheckDue) return false;
 
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));

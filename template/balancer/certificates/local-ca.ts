@@ -22,7 +22,8 @@ export function localCaKind(clock: Clock): KeyKind {
 		key: storeKeys.localAuthority,
 		publishedAt: routeKeys.localAuthority,
 		// Replace the CA as soon as a newly issued certificate would outlive it.
-		isExpired: (certificate) => Date.parse(new X509Certificate(certificate).validTo) < clock.nowMs() + certificateLifetimeDays * dayMs,
+		isExpired: (certificate) =>
+			Date.parse(new X509Certificate(certificate).validTo) < clock.nowMs() + certificateLifetimeDays * dayMs,
 		create() {
 			const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 			const content = {

@@ -5,7 +5,7 @@
  */
 import { getDomain } from "tldts";
 import { asNumber } from "../../../lib/json/json-object.ts";
-import type { HostRecord, AccountLimits } from "./order-records.ts";
+import type { AccountLimits, HostRecord } from "./order-records.ts";
 
 export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;

@@ -4,7 +4,7 @@ import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { shortHash } from "./copies.ts";
 import { type CommandDependencies, commandStore } from "./renewal-requests.ts";
-import { readKey, Secret, loadSharedSecret } from "./secret.ts";
+import { loadSharedSecret, readKey, Secret } from "./secret.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";

@@ -123,7 +123,8 @@ function recordsToCreate({ host, add, remove }: HostChange): readonly object[] {
 	return add.map((record) => {
 		const proxied = isAddress(record) && wasProxied;
 		const predecessor =
-			recordsWithNotes.find(({ type }) => type === record.type) ?? recordsWithNotes.find(({ name }) => name === record.name);
+			recordsWithNotes.find(({ type }) => type === record.type) ??
+			recordsWithNotes.find(({ name }) => name === record.name);
 
 		return {
 			...predecessor?.notes,
@@ -160,7 +161,10 @@ interface Call {
 	readonly ignoredCodes?: readonly unknown[];
 }
 
-async function callApi({ method, path, body, ignoredCodes = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
+async function callApi(
+	{ method, path, body, ignoredCodes = [] }: Call,
+	deps: ProviderDependencies,
+): Promise<JsonObject> {
 	const { variables, clock } = deps;
 	const base = variables.get("CLOUDFLARE_BASE_URL", "CF_BASE_URL") ?? "https://api.cloudflare.com/client/v4";
 	const isZoneListing = path.startsWith("/zones?");

@@ -132,7 +132,11 @@ export function splitIntoBatches(changes: readonly HostChange[]): (readonly Host
 	for (const change of changes) {
 		const recordCount = change.remove.length + change.add.length;
 		const valueCount = 2 * change.host.records.length + change.add.length;
-		if (batches.length === 0 || batchRecords + recordCount > changedRecordsMax || batchValues + valueCount > valuesMax) {
+		if (
+			batches.length === 0 ||
+			batchRecords + recordCount > changedRecordsMax ||
+			batchValues + valueCount > valuesMax
+		) {
 			batches.push([]);
 			[batchRecords, batchValues] = [0, 0];
 		}

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { exchange, type ExchangeResponse } from "../../../lib/fetch/exchange.ts";
+import { type ExchangeResponse, exchange } from "../../../lib/fetch/exchange.ts";
 import type { SendOptions } from "../../../lib/fetch/send-request.ts";
 import { DnsError, outageError, type ProviderDependencies } from "./provider.ts";
 

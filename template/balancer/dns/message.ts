@@ -28,7 +28,8 @@ const updateFlags = 5 << 11;
 const classNone = 254;
 const typeAny = 255;
 /** The names of the response codes, indexed by their number. */
-const responseCodeNames = "NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE".split(" ");
+const responseCodeNames =
+	"NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE".split(" ");
 
 /** Returns a name in lower case and without a trailing dot. */
 export function normalizeDnsName(name: string): string {

@@ -1,6 +1,13 @@
 import { errorMessage } from "../../../lib/errors.ts";
 import { type AddressSources, resolveHostAddresses } from "./host-addresses.ts";
-import { type DnsReply, decodeReply, encodeQuestion, isConclusive, normalizeDnsName, type RecordType } from "./message.ts";
+import {
+	type DnsReply,
+	decodeReply,
+	encodeQuestion,
+	isConclusive,
+	normalizeDnsName,
+	type RecordType,
+} from "./message.ts";
 import { isWithin, type NameServer, type Zone } from "./provider.ts";
 import { sendOverUdp } from "./transport.ts";
 
@@ -11,7 +18,11 @@ export const serversMax = 14;
  * Returns a client for an authoritative name server. `knownAddresses` saves the lookup of the server's name. All its
  * addresses are queried at the same time and the first reply wins, because this machine may lack IPv6.
  */
-export function publicNameServer(name: string, sources: AddressSources, knownAddresses: readonly string[] = []): NameServer {
+export function publicNameServer(
+	name: string,
+	sources: AddressSources,
+	knownAddresses: readonly string[] = [],
+): NameServer {
 	return {
 		name,
 		async query(queryName, type) {

@@ -2,7 +2,7 @@ import { isIPv6 } from "node:net";
 import { normalizeDnsName } from "./message.ts";
 import { DnsError } from "./provider.ts";
 import type { TsigKey } from "./tsig.ts";
-import { type ProviderVariables, decodeBase64Secret } from "./variables.ts";
+import { decodeBase64Secret, type ProviderVariables } from "./variables.ts";
 
 /**
  * Returns both environment variable names for a setting. They are the same as in the ACME client lego, whose newer

@@ -39,7 +39,13 @@ export function signMessage(
 
 	const messageId = unsigned.subarray(0, 2);
 	const data = Buffer.concat([encodeName(key.algorithm), times, withLengthPrefix(mac), messageId, noError]);
-	const message = Buffer.concat([unsigned, encodeName(key.name), encodeInteger(tsigType), classAndTtl, withLengthPrefix(data)]);
+	const message = Buffer.concat([
+		unsigned,
+		encodeName(key.name),
+		encodeInteger(tsigType),
+		classAndTtl,
+		withLengthPrefix(data),
+	]);
 	message.writeUInt16BE(unsigned.readUInt16BE(additionalCountAt) + 1, additionalCountAt);
 	return { message, mac };
 }

@@ -23,7 +23,9 @@ export function computeAccess(scopedRoutes: readonly Route[], callers: readonly 
 	const conflicts = new Map<string, string>();
 	const routesByCaller = new Map<Caller, readonly Route[]>();
 	for (const caller of callers) {
-		const routes = new Set(callerNames(caller).flatMap((name) => grantsByCallerName.get(name)?.map(({ route }) => route) ?? []));
+		const routes = new Set(
+			callerNames(caller).flatMap((name) => grantsByCallerName.get(name)?.map(({ route }) => route) ?? []),
+		);
 		const chosen = [...groupBy(routes, visibleAddress).values()].flatMap((sameAddress) => {
 			// A route without instances is a rival only while it still holds requests for a replacement instance. Its callers
 			// must not be sent to the other route in the meantime, which may have different data.

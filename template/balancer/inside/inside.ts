@@ -63,7 +63,9 @@ export class InternalNames {
 		this.#listeners = [...requiredPorts].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
 		if (scopedRoutes.length === 0) return undefined;
 
-		const ports = this.#ports.free.flatMap(({ host, port }) => (host === gateway && requiredPorts.has(port) ? port : []));
+		const ports = this.#ports.free.flatMap(({ host, port }) =>
+			host === gateway && requiredPorts.has(port) ? port : [],
+		);
 		// A port that is neither free nor known to have a problem has not been tested yet.
 		const withoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.problemOf(frontend));
 		const isPending = ports.length < withoutProblem.length;

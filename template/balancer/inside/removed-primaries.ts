@@ -64,7 +64,11 @@ function isRemoved({ Primary: primary }: Owner, local: LocalView | undefined): b
 }
 
 /** Removes the primary from an owner record, after checking the current record again. */
-async function releasePrimary(ownedAddressKey: string, hasRoute: boolean, { client, local, log, signal }: Dependencies): Promise<void> {
+async function releasePrimary(
+	ownedAddressKey: string,
+	hasRoute: boolean,
+	{ client, local, log, signal }: Dependencies,
+): Promise<void> {
 	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === ownedAddressKey);
 	if (record === undefined || !isRemoved(record.owner, local())) return;
 

@@ -59,7 +59,9 @@ async function closeInOldWorkers(master: string, { address, port }: Peer, timeou
 	for (const sendCommand of workers) {
 		// Each stream's entry begins with its ID, such as `0x55d0c8:`.
 		const streams = (await sendCommand("show sess all")).split(/^(?=0x)/m);
-		const peerStreams = streams.filter((stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`);
+		const peerStreams = streams.filter(
+			(stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`,
+		);
 
 		for (const stream of peerStreams) await sendCommand(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);
 		if (peerStreams.length > 0) isConfirmed = false;

@@ -48,7 +48,10 @@ export function withLinkAddress(instance: RouteInstance): RouteInstance {
  * Returns the HAProxy options for an instance's server, and a suffix for the server's name. The suffix changes with the
  * options, because a running server cannot change its options and must be replaced under a new name.
  */
-export function linkServerOptions(instance: RouteInstance, protocol: LinkProtocol): { nameSuffix: string; options?: string } {
+export function linkServerOptions(
+	instance: RouteInstance,
+	protocol: LinkProtocol,
+): { nameSuffix: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
 	if (link === undefined) return { nameSuffix: "" };
 

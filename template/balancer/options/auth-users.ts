@@ -92,7 +92,8 @@ function hashProblem(hash: string): string | undefined {
 	const [found, rounds, cost] = hashPattern.exec(hash) ?? [];
 	if (found === undefined) return 'has no SHA-512 or bcrypt hash; create one with "openssl passwd -6"';
 
-	const [parameter, value, { min, max }] = cost === undefined ? ["rounds", rounds, shaRounds] : ["cost", cost, bcryptCost];
+	const [parameter, value, { min, max }] =
+		cost === undefined ? ["rounds", rounds, shaRounds] : ["cost", cost, bcryptCost];
 	const isUsable = value === undefined || (Number(value) >= min && Number(value) <= max);
 	return isUsable ? undefined : `has a hash whose ${parameter} must be between ${min} and ${max}`;
 }

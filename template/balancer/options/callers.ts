@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { parseList, invalidValue } from "./values.ts";
+import { invalidValue, parseList } from "./values.ts";
 
 export const callers: RouteOption<readonly string[]> = {
 	label: "CALLERS",

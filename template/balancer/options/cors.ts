@@ -1,6 +1,6 @@
 import template from "./cors.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseList, invalidValue } from "./values.ts";
+import { invalidValue, parseList } from "./values.ts";
 
 export const cors: RouteOption<readonly string[]> = {
 	label: "CORS",

@@ -1,6 +1,6 @@
 import template from "./exact.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { plainPathPattern, invalidValue } from "./values.ts";
+import { invalidValue, plainPathPattern } from "./values.ts";
 
 export const exact: RouteOption<string> = {
 	label: "EXACT",

@@ -1,6 +1,6 @@
 import template from "./except.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseList, plainPathPattern, union, invalidValue } from "./values.ts";
+import { invalidValue, parseList, plainPathPattern, union } from "./values.ts";
 
 export const except: RouteOption<readonly string[]> = {
 	label: "EXCEPT",

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { framingHeaders, invalidOption, parseList, union, invalidValue } from "./values.ts";
+import { framingHeaders, invalidOption, invalidValue, parseList, union } from "./values.ts";
 
 const headersMax = 50;
 /** The balancer sets these headers on every request, so the forward auth service must not override them. */

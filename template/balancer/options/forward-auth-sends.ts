@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { parseList, invalidValue } from "./values.ts";
+import { invalidValue, parseList } from "./values.ts";
 
 export const forwardAuthSends: RouteOption<readonly string[]> = {
 	label: "FORWARD_AUTH_SENDS",

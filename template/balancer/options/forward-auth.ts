@@ -1,6 +1,6 @@
 import template from "./forward-auth.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { namedValues, plainPathPattern, union, invalidValue } from "./values.ts";
+import { invalidValue, namedValues, plainPathPattern, union } from "./values.ts";
 
 interface AuthEndpoint {
 	readonly service: string;
@@ -25,7 +25,9 @@ export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 		if (service === undefined) throw invalidValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		if (without === undefined) return [{ service, path }];
 
-		const arePrefixesValid = without.split(",").every((prefix) => plainPathPattern.test(prefix) && !prefix.endsWith("/"));
+		const arePrefixesValid = without
+			.split(",")
+			.every((prefix) => plainPathPattern.test(prefix) && !prefix.endsWith("/"));
 		if (arePrefixesValid) return [{ service, path, without }];
 		throw invalidValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
 	},

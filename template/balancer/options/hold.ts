@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import template from "./hold.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { parseSeconds, invalidValue } from "./values.ts";
+import { invalidValue, parseSeconds } from "./values.ts";
 
 export const holdSecondsDefault = 15;
 

@@ -1,6 +1,6 @@
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
 import type { RouteOption } from "./option.ts";
-import { parseList, invalidValue } from "./values.ts";
+import { invalidValue, parseList } from "./values.ts";
 
 export const redirectFrom: RouteOption<readonly string[]> = {
 	label: "REDIRECT_FROM",

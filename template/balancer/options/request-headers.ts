@@ -1,4 +1,4 @@
-import { mergeHeaders, type HeaderList, readHeader } from "./headers.ts";
+import { type HeaderList, mergeHeaders, readHeader } from "./headers.ts";
 import type { RouteOption } from "./option.ts";
 import template from "./request-headers.ctmpl";
 import { namedValues } from "./values.ts";

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./rewrite.ctmpl";
-import { plainPathPattern, invalidValue } from "./values.ts";
+import { invalidValue, plainPathPattern } from "./values.ts";
 
 export const rewrite: RouteOption<string> = {
 	label: "REWRITE",

@@ -72,7 +72,8 @@ export function parseSet(text: string): OptionSet {
 			return showInvisible(value) || `${name} is set`;
 		});
 
-		if (labels.has("redirect_from")) throw invalidOption("redirect_from applies to a single route, so it cannot be in a set");
+		if (labels.has("redirect_from"))
+			throw invalidOption("redirect_from applies to a single route, so it cannot be in a set");
 		return { options: parseOptions({ options: labels, prefix: "" }), problem, warning };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;

@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./strip.ctmpl";
-import { parseList, plainPathPattern, invalidValue } from "./values.ts";
+import { invalidValue, parseList, plainPathPattern } from "./values.ts";
 
 export const strip: RouteOption<readonly string[]> = {
 	label: "STRIP",

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import type { RouteOption } from "./option.ts";
 import template from "./timeout.ctmpl";
-import { parseSeconds, invalidValue } from "./values.ts";
+import { invalidValue, parseSeconds } from "./values.ts";
 
 export const timeout: RouteOption<number> = {
 	label: "TIMEOUT",

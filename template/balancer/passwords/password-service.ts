@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type Clock, pause, untilNextTickMs } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { runOneShotThread, findThreadScript } from "../../../lib/node/one-shot-thread.ts";
+import { findThreadScript, runOneShotThread } from "../../../lib/node/one-shot-thread.ts";
 import { isSlowHash } from "../options/auth-users.ts";
 import { type Login, PasswordVerifier } from "./verifier.ts";
 

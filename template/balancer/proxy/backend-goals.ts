@@ -76,7 +76,9 @@ export class BackendGoals {
 				options: served?.serverLine ? parseServerOptions(served.serverLine) : noOptions,
 				mayAdd: true,
 				hasCookies: areRulesLoaded ? Boolean(route?.options.sticky) : previousGoal?.hasCookies === true,
-				holdsRequests: areRulesLoaded ? route !== undefined && route.options.hold !== 0 : previousGoal?.holdsRequests === true,
+				holdsRequests: areRulesLoaded
+					? route !== undefined && route.options.hold !== 0
+					: previousGoal?.holdsRequests === true,
 				generation: (previousGoal?.generation ?? 0) + 1,
 			});
 			changed.push(name);

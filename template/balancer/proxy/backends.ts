@@ -72,7 +72,8 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	// Find the options that the running process applies, by the access checksum in the backend's name.
 	const loadedChecksum = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
-	const matchesLoadedRules = (options: RouteOptions) => rulesChecksum("access", route, options, context) === loadedChecksum;
+	const matchesLoadedRules = (options: RouteOptions) =>
+		rulesChecksum("access", route, options, context) === loadedChecksum;
 	const loadedOptions = [...route.previousOptions, route.options].find(matchesLoadedRules);
 	const isCompatible = (claim: Claim) =>
 		matchesLoadedRules(claim.options) || (loadedOptions !== undefined && canServeWith(claim, loadedOptions));
@@ -95,7 +96,12 @@ export function previousBackend(name: string, route: Route, context: OptionConte
  * Returns a checksum suffix for a backend's name, or an empty string if the route has no rules of this kind. `access`
  * rules (suffix `_a`) control who can reach an instance and how. `other` rules (suffix `_o`) are all the rest.
  */
-function rulesChecksum(kind: "access" | "other", { address }: Route, options: RouteOptions, context: OptionContext): string {
+function rulesChecksum(
+	kind: "access" | "other",
+	{ address }: Route,
+	options: RouteOptions,
+	context: OptionContext,
+): string {
 	const rules = optionsIn(options)
 		.filter(({ changesAccess }) => kind === (changesAccess ? "access" : "other"))
 		.flatMap(({ key, fields }) => fields?.(options[key], context) ?? []);

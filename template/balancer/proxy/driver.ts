@@ -164,10 +164,12 @@ export class RouteDriver {
 		// A held request needs a server that HAProxy already has and that is not about to leave, so check both the applied
 		// and the desired snapshot.
 		const snapshots = () => [...new Set([this.#served, this.#desired])];
-		const hasWaited = await waitForHeldRequests(snapshots, sendCommand, clock, this.#closing.signal).catch((error: unknown) => {
-			log.warn(`reloading even though requests may be waiting: ${errorMessage(error)}`);
-			return true;
-		});
+		const hasWaited = await waitForHeldRequests(snapshots, sendCommand, clock, this.#closing.signal).catch(
+			(error: unknown) => {
+				log.warn(`reloading even though requests may be waiting: ${errorMessage(error)}`);
+				return true;
+			},
+		);
 		return hasWaited || delayMs > 0;
 	}
 

@@ -8,7 +8,7 @@ import { builtIns, builtInTemplate } from "./built-in.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
 import type { ProxyFiles } from "./files.ts";
-import { type BoundPorts, parseBoundPorts, newPortProblem } from "./new-ports.ts";
+import { type BoundPorts, newPortProblem, parseBoundPorts } from "./new-ports.ts";
 import { PartialCheck, type PartialFailure, withRepair } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 

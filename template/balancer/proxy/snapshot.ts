@@ -5,7 +5,7 @@ import { buildDeliveries, type Deliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
-import { buildBackend, buildServers, type RouteBackend, plainBackendName } from "./backends.ts";
+import { buildBackend, buildServers, plainBackendName, type RouteBackend } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
 /** The complete desired state of the balancer at one moment. */
@@ -51,7 +51,11 @@ export function buildSnapshot(
 	}
 
 	for (const [service, number] of table.authServices) {
-		const backend = { name: plainBackendName(number), servers: buildServers(instancesOf(service), "http"), serverLine: "" };
+		const backend = {
+			name: plainBackendName(number),
+			servers: buildServers(instancesOf(service), "http"),
+			serverLine: "",
+		};
 		backends.set(number, { route: undefined, backend });
 	}
 

@@ -9,7 +9,7 @@ import { isHtpasswdHash, slowHashesIn } from "../options/auth-users.ts";
 import { privateDomains } from "../routes/private-names.ts";
 import type { MachineState } from "../sources/machine.ts";
 import { readPartialDir } from "../sources/partials.ts";
-import { type RouteBackend, plainBackendName } from "./backends.ts";
+import { plainBackendName, type RouteBackend } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { errorPages } from "./error-pages.ts";
 import { type ProxyFiles, routePaths } from "./files.ts";

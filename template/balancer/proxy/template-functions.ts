@@ -62,8 +62,7 @@ export function templateFunctions(data: () => unknown) {
 	const read = () => data() as RoutesRecord | undefined;
 
 	const routes = (...args: string[]) => {
-		if (args.length > 0 && args.join() !== "backends")
-			throw new Error('routes: the only valid argument is "backends"');
+		if (args.length > 0 && args.join() !== "backends") throw new Error('routes: the only valid argument is "backends"');
 		return read()?.[args.length === 0 ? "routes" : "backends"] ?? [];
 	};
 

@@ -149,7 +149,9 @@ export class RecordKeeper {
 		const addressesToOffer = this.#settings.addresses ?? ownAddresses(bind);
 		this.#ownAddresses = addressesToOffer;
 		await this.#coordinator.offer(
-			this.#isLeaving ? { serving: [], leaving: addressesToOffer } : { serving: isServing() ? addressesToOffer : [], leaving: [] },
+			this.#isLeaving
+				? { serving: [], leaving: addressesToOffer }
+				: { serving: isServing() ? addressesToOffer : [], leaving: [] },
 		);
 
 		// If a write is in progress when the read begins, the view may contain the ledger from before that write. Such a

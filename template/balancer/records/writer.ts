@@ -140,7 +140,8 @@ export class RecordWriter {
 
 		const isShortEnough = (name: string) => markName(name).length <= nameLengthMax;
 		for (const name of due)
-			if (!isShortEnough(name)) saveResult(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
+			if (!isShortEnough(name))
+				saveResult(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
 
 		for (const domain of new Set(due.flatMap((name) => findDomain(name) ?? []))) {
 			const names = due.filter((name) => findDomain(name) === domain && isShortEnough(name));
@@ -205,7 +206,10 @@ export class RecordWriter {
 
 		const ledgerFull: HostResult = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
 		return new Map(
-			plans.map((plan) => [plan.host.name, fitsInLedger(plan) ? toHostResult(plan, rejected.get(plan.host.name)) : ledgerFull]),
+			plans.map((plan) => [
+				plan.host.name,
+				fitsInLedger(plan) ? toHostResult(plan, rejected.get(plan.host.name)) : ledgerFull,
+			]),
 		);
 	}
 

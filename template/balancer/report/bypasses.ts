@@ -11,7 +11,9 @@ import type { Route, RouteTable } from "../routes/types.ts";
  */
 export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
-	const protectedPaths = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
+	const protectedPaths = [...routes.values()].filter(
+		({ address, options }) => address.path !== "" && isProtected(options),
+	);
 	if (protectedPaths.length === 0) return warnings;
 
 	const byService = groupBy(routes.values(), ({ service }) => service);

@@ -81,7 +81,11 @@ function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observati
 	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
-		facts.push(certificates.certificates.get(host), certificates.problems.get(host), driver?.certificateRejection(host));
+		facts.push(
+			certificates.certificates.get(host),
+			certificates.problems.get(host),
+			driver?.certificateRejection(host),
+		);
 
 	const last = lastReports.get(route);
 	if (last?.facts.every((fact, at) => fact === facts[at])) return last.report;
@@ -229,7 +233,8 @@ function partialFindings(route: Route, backend: string, failures: readonly Parti
 	const isHttp = route.address.scheme === "http" || route.address.scheme === "https";
 
 	return failures.flatMap(({ name, reason, disabledBackends }) => {
-		// `disabledBackends` lists the disabled backends, and "all" means every HTTP backend. backend.tpl does not affect redirects.
+		// `disabledBackends` lists the disabled backends, and "all" means every HTTP backend. backend.tpl does not affect
+		// redirects.
 		const isExempt = name === "backend.tpl" && route.redirectTo !== undefined;
 		const isDisabled = disabledBackends === "all" ? isHttp && !isExempt : disabledBackends.has(backend);
 		return finding("invalid", isDisabled ? `the partial ${name} is invalid: ${reason}` : undefined, fatal);

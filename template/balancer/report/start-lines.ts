@@ -19,5 +19,7 @@ export function routeLines(reports: readonly RouteReport[]): readonly string[] {
 function describeCertificate(certificate: RouteReport["Certificate"]): string {
 	if (certificate === undefined) return "";
 	const { Source, NotAfter } = certificate;
-	return Source === "" ? ", no certificate yet" : `, certificate ${certificateSources[Source]} until ${NotAfter.slice(0, 10)}`;
+	return Source === ""
+		? ", no certificate yet"
+		: `, certificate ${certificateSources[Source]} until ${NotAfter.slice(0, 10)}`;
 }

@@ -29,7 +29,8 @@ export class RecentRequests {
 	add(request: RequestRecord): void {
 		const list = request.Cause === "" ? this.#successful : this.#failed;
 		list.push({ number: ++this.#lastNumber, json: JSON.stringify(request) });
-		if (list.length > loggedRequestsMax) this.#lastDroppedNumber = Math.max(this.#lastDroppedNumber, list.shift()?.number ?? 0);
+		if (list.length > loggedRequestsMax)
+			this.#lastDroppedNumber = Math.max(this.#lastDroppedNumber, list.shift()?.number ?? 0);
 	}
 
 	/** Records that log lines were dropped, so that the next response reports a gap. */
@@ -70,7 +71,11 @@ export class RecentRequests {
 			found.push(request);
 		}
 
-		return { Requests: found.reverse(), Last: this.#lastNumber, HasGap: isContinuation && (isTruncated || this.#lastDroppedNumber > After) };
+		return {
+			Requests: found.reverse(),
+			Last: this.#lastNumber,
+			HasGap: isContinuation && (isTruncated || this.#lastDroppedNumber > After),
+		};
 	}
 }
 

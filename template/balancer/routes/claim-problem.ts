@@ -20,10 +20,14 @@ function findUnmetRequirement(
 	if (usedOptions.length === 0 && address?.scheme.startsWith("http")) return undefined;
 
 	// Some options only work together with another one, which `needs` names.
-	const incomplete = usedOptions.find(({ needs }) => needs !== undefined && !usedOptions.some(({ label }) => label === needs));
+	const incomplete = usedOptions.find(
+		({ needs }) => needs !== undefined && !usedOptions.some(({ label }) => label === needs),
+	);
 	if (incomplete !== undefined) return `ROUTE_${incomplete.label} is set, but ROUTE_${incomplete.needs} is missing`;
 
-	const httpOnlyOption = address?.scheme.startsWith("http") ? undefined : usedOptions.find(({ worksWithTcp }) => !worksWithTcp);
+	const httpOnlyOption = address?.scheme.startsWith("http")
+		? undefined
+		: usedOptions.find(({ worksWithTcp }) => !worksWithTcp);
 	// Option sets have been resolved by now, so a name that is still in `ROUTE_USE` is either a partial or unknown.
 	if (httpOnlyOption?.key === "use")
 		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;

@@ -112,7 +112,12 @@ function parseLabelKey(key: string): { prefix: string; name: string | undefined;
 /** Returns a claim for each address of one route, followed by the claims for its redirects. */
 function parseRouteClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
 	const name = labels.prefix.toUpperCase();
-	const invalidClaim = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
+	const invalidClaim = (problem: string, address?: RouteAddress): Claim => ({
+		instance,
+		address,
+		options: {},
+		problem,
+	});
 	if (labels.addresses === undefined)
 		return [invalidClaim(labels.problem ?? `${name} is missing, but options are set for it`)];
 

@@ -34,7 +34,11 @@ function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): bo
 }
 
 function rebuildAll(input: UpdateInput, last: TableState | undefined): TableState {
-	const fromLastTable = last && { previous: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
+	const fromLastTable = last && {
+		previous: last.table.routes,
+		numbers: last.numbers,
+		backendCount: last.table.backendCount,
+	};
 	const table = buildTable({ ...input, previous: new Map(), ...fromLastTable });
 	return { input, table, numbers: backendNumbersByKey(table), unsettled: unsettledPlaces(table) };
 }

@@ -111,10 +111,13 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 
 	const ownerClaims = claimsOfOwner(claims, service);
 	const routes =
-		ownerClaims.length > 0 ? servedRoutes(ownerClaims, pinned, input, numbers) : vacantRoutes(place, recorded, numbers, nowMs);
+		ownerClaims.length > 0
+			? servedRoutes(ownerClaims, pinned, input, numbers)
+			: vacantRoutes(place, recorded, numbers, nowMs);
 	const [firstRoute] = routes;
 
-	const losingClaims = ownerClaims.length === claims.length ? [] : claims.filter((claim) => !ownerClaims.includes(claim));
+	const losingClaims =
+		ownerClaims.length === claims.length ? [] : claims.filter((claim) => !ownerClaims.includes(claim));
 	const refused = losingClaims.map((claim) => ({
 		...claim,
 		problem: describeAddressConflict(service ?? lastOwner ?? "", firstRoute, pinned),

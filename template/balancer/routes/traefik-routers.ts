@@ -6,7 +6,7 @@ import type { Router, RouterMatch } from "../../../lib/routes/translated-routers
 import { compileRe2 } from "../../../lib/text/re2.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { blockingReservation } from "./ownership.ts";
-import { isMatchForAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
+import { instanceRouters, isMatchForAddress, routersBehind, withPathsBelow } from "./traefik-origins.ts";
 import type { RouteRecords } from "./types.ts";
 
 /** Limits the number of hosts for which the result of a regular expression is cached. */

@@ -1,8 +1,8 @@
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { allOptions, type RouteOptions } from "../options/list.ts";
 import { defaultSet, type OptionSet, parseSet } from "../options/sets.ts";
-import { type Claim, withWarning } from "./labels.ts";
 import { withForwardAuthOrder } from "./forward-auth-order.ts";
+import { type Claim, withWarning } from "./labels.ts";
 import { isPrivate } from "./private-names.ts";
 import { withAllMiddlewares } from "./traefik-middlewares.ts";
 
@@ -19,7 +19,10 @@ type NamedSets = readonly (readonly [name: string, set: OptionSet])[];
  * Returns a function that adds the options from a claim's sets to the claim. `texts` contains the text of each set, by
  * name.
  */
-export function createOptionSetApplier(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
+export function createOptionSetApplier(
+	texts: ReadonlyMap<string, string>,
+	partials: ReadonlySet<string>,
+): (claim: Claim) => Claim {
 	const sets = new Map([...texts].map(([name, text]) => [name, parseSet(text)]));
 	// The name `default` is taken by the set for all routes, so a Traefik middleware of that name is translated to
 	// `traefik-default`. If the user has written it as a partial instead, that partial is still called `default`, so add
@@ -57,7 +60,9 @@ function applySets(claim: Claim, address: RouteAddress, allSets: Sets, partials:
 
 	// An allow list replaces the rule that only private networks may use a private name. If the list comes only from the
 	// default set, that would expose the name by accident, so restore the rule as an additional list.
-	const staysPrivate = [claim, ...requestedSets.map(([, set]) => set)].every(({ options }) => isPrivate({ address, options }));
+	const staysPrivate = [claim, ...requestedSets.map(([, set]) => set)].every(({ options }) =>
+		isPrivate({ address, options }),
+	);
 	if (staysPrivate && layers.some(({ options }) => options.allow))
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
 

@@ -87,7 +87,8 @@ export class RoutedServices {
 
 	/** Whether the service list and every service in it have been read. Once true, it stays true. */
 	get isComplete(): boolean {
-		this.#isComplete ||= this.#hasReadList && [...this.#services.values()].every(({ reported }) => reported !== undefined);
+		this.#isComplete ||=
+			this.#hasReadList && [...this.#services.values()].every(({ reported }) => reported !== undefined);
 		return this.#isComplete;
 	}
 

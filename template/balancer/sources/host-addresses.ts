@@ -44,7 +44,10 @@ export class HostAddresses {
 	}
 
 	/** Periodically resolves the host names of the instances in use, until the signal is aborted. */
-	async run(currentInstances: () => readonly RouteInstance[], { clock, signal }: { clock: Clock; signal: AbortSignal }) {
+	async run(
+		currentInstances: () => readonly RouteInstance[],
+		{ clock, signal }: { clock: Clock; signal: AbortSignal },
+	) {
 		while (!signal.aborted) {
 			const names = new Set(this.#hosts.size === 0 ? [] : currentInstances().map(({ Address }) => Address));
 			for (const name of this.#hosts.keys()) if (!names.has(name)) this.#hosts.delete(name);

@@ -237,7 +237,9 @@ export class StoredRecords {
 	#buildOperation(place: string): TxnKvOperation & { readonly index: number } {
 		const owner = this.#desiredOwners.get(place);
 		const target = { key: ownerKey(place), index: this.#indexes.get(place) ?? 0 };
-		return owner === undefined ? { verb: "delete-cas", ...target } : { verb: "cas", value: JSON.stringify(owner), ...target };
+		return owner === undefined
+			? { verb: "delete-cas", ...target }
+			: { verb: "cas", value: JSON.stringify(owner), ...target };
 	}
 
 	#placesToWrite(): string[] {

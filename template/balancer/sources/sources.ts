@@ -197,7 +197,9 @@ export class RouteSources {
 			// The quorum monitor only has check results while the catalog cannot keep up with this machine's containers.
 			const isCatalogCurrent = this.#quorum.checks === undefined;
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
-			const current = isCatalogCurrent ? followed : this.#lastKnown(services.reportedInstances(), !this.#remoteTrust.isSettled);
+			const current = isCatalogCurrent
+				? followed
+				: this.#lastKnown(services.reportedInstances(), !this.#remoteTrust.isSettled);
 			return { isLive: true, ...current, records, instances: () => services.reportedInstances(), ...numbers };
 		}
 

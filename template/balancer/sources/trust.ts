@@ -26,7 +26,10 @@ export interface AddressEvidence {
  * instead of reaching the wrong application. Containers on this machine are checked against Docker. Instances that are
  * not containers keep their address and status.
  */
-export function applyAddressTrust(reported: RouteInstance, { local, mayBeStale, link }: AddressEvidence): RouteInstance {
+export function applyAddressTrust(
+	reported: RouteInstance,
+	{ local, mayBeStale, link }: AddressEvidence,
+): RouteInstance {
 	const instance = link === undefined ? reported : { ...reported, Link: link };
 
 	// If Docker or a working mTLS link confirms a container, it does not matter that gossip considers its agent failed.

@@ -84,7 +84,9 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 
 		// The container continues the instance with the same ID, or else one whose container is gone. It inherits that
 		// instance's indexes and weights, so that it keeps its rank among the instances.
-		const previous = localWithSameRules.find(({ ID }) => ID === service.id) ?? localWithSameRules.find(({ ID }) => !local.services.has(ID));
+		const previous =
+			localWithSameRules.find(({ ID }) => ID === service.id) ??
+			localWithSameRules.find(({ ID }) => !local.services.has(ID));
 		const { ModifyIndex, Weights } = previous ?? withSameRules[0] ?? instance;
 
 		// Until the agent reports a result for its check, a known container keeps its last status.

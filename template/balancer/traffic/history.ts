@@ -66,7 +66,10 @@ class Series {
 		const stepsPerGroup = stepMs / this.stepMs;
 		const isInBuffer = (step: number) => step <= this.#newestStep && step > this.#newestStep - hourMs / this.stepMs;
 		const groups = Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
-			const steps = Array.from({ length: stepsPerGroup }, (__, offset) => startMs / this.stepMs + at * stepsPerGroup + offset);
+			const steps = Array.from(
+				{ length: stepsPerGroup },
+				(__, offset) => startMs / this.stepMs + at * stepsPerGroup + offset,
+			);
 			return steps.filter(isInBuffer).map((step) => this.#row(step));
 		});
 

@@ -76,7 +76,12 @@ export async function handleTrafficQuestion(
 			probeToken === undefined ? undefined : traffic.requestedProbes.startOrGet(probeToken, route, claim);
 		const Instances = instanceCounts(watch, previous, reachability, probeState);
 		const IsLoading = !traffic.isLoaded(watch.served);
-		return { ...routeIdentity(route), Instances, Counts: watch.meter.total.total.counts, ...(IsLoading && { IsLoading }) };
+		return {
+			...routeIdentity(route),
+			Instances,
+			Counts: watch.meter.total.total.counts,
+			...(IsLoading && { IsLoading }),
+		};
 	});
 }
 

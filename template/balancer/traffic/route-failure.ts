@@ -198,6 +198,7 @@ const isForwardAuthFailure = ({ forwardAuthFailures, failed }: FailureStreak) =>
 
 /** Describes failures that originate in the balancer itself, and that probing the instances cannot reveal. */
 function describeBalancerCause(streak: FailureStreak): string | undefined {
-	if (isForwardAuthFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
+	if (isForwardAuthFailure(streak))
+		return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
 	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;
 }

@@ -118,7 +118,12 @@ export class RouteHealth {
 		if (instance === undefined) this.#logged.firstMs = Math.min(this.#logged.firstMs, nowMs - durationMs);
 		this.#logged.lastMs = nowMs;
 
-		const isClientsFirstFailure = this.clients.add({ client, suffix: instance ? suffix : "", isFrontPage, atMs: nowMs });
+		const isClientsFirstFailure = this.clients.add({
+			client,
+			suffix: instance ? suffix : "",
+			isFrontPage,
+			atMs: nowMs,
+		});
 		const suspicion = isClientsFirstFailure || isFrontPage ? "new symptom" : "known symptom";
 		if (symptom === "hold-expired") this.probes.suspectAll(suspicion);
 		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
@@ -165,7 +170,13 @@ export class RouteHealth {
 
 	#countVisits({ startMs, total, byId }: Period, nowMs: number): Visits {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
-		const { abandoned, "hold-expired": expiredHolds, "login-failed": forwardAuthFailures, firstMs, lastMs } = this.#logged;
+		const {
+			abandoned,
+			"hold-expired": expiredHolds,
+			"login-failed": forwardAuthFailures,
+			firstMs,
+			lastMs,
+		} = this.#logged;
 
 		// Requests that clients gave up on only count as failures if probes are off. They are then the only way to
 		// distinguish a hanging site from long polls.
@@ -177,10 +188,12 @@ export class RouteHealth {
 		// is noticed.
 		const openAtForwardAuth = total.Open - instances.Open;
 		const endedAtForwardAuth = total.Requests - instances.Requests - (openAtForwardAuth - this.#openAtForwardAuth);
-		const rejectedByForwardAuth = this.#failure.isForwardAuthSuspect || forwardAuthFailures > 0 ? endedAtForwardAuth - failed : 0;
+		const rejectedByForwardAuth =
+			this.#failure.isForwardAuthSuspect || forwardAuthFailures > 0 ? endedAtForwardAuth - failed : 0;
 		this.#openAtForwardAuth = openAtForwardAuth;
 
-		const succeeded = Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, rejectedByForwardAuth);
+		const succeeded =
+			Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, rejectedByForwardAuth);
 
 		const failedAtMs = lastMs >= startMs ? lastMs : nowMs;
 		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedAtMs };

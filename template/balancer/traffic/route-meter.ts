@@ -4,7 +4,7 @@ import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
 import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import type { Route } from "../routes/types.ts";
-import { type TrafficIncrease, ServerMeter } from "./server-meter.ts";
+import { ServerMeter, type TrafficIncrease } from "./server-meter.ts";
 import { addIncreases, noIncrease, Tally } from "./tally.ts";
 
 /** A route with its HAProxy backend. */
@@ -90,7 +90,12 @@ export class RouteMeter {
 		// The row without a server is that of the backend as a whole.
 		const backendIncrease = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
-		this.total.add(withFailures({ ...backendIncrease, counts: routeCounts(route, backendIncrease.counts, servers.counts) }, lateFailures));
+		this.total.add(
+			withFailures(
+				{ ...backendIncrease, counts: routeCounts(route, backendIncrease.counts, servers.counts) },
+				lateFailures,
+			),
+		);
 	}
 }
 

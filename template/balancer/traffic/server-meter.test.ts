@@ -25,7 +25,9 @@ it("recovers the recent response time from HAProxy's moving average", () => {
 });
 
 it("counts neither WebSockets nor retried connections as waiting", () => {
-	const { counts } = new ServerMeter().addReading(row({ last_chk: '"a, b"', stot: 15, scur: 12, hrsp_1xx: 10, wredis: 3 }));
+	const { counts } = new ServerMeter().addReading(
+		row({ last_chk: '"a, b"', stot: 15, scur: 12, hrsp_1xx: 10, wredis: 3 }),
+	);
 	expect(counts).toMatchObject({ Requests: 12, Open: 12, Waiting: 2, Broken: 0 });
 });
 

@@ -53,7 +53,9 @@ export class ServerMeter {
 		// are only counted up to the number of requests that could have received a response.
 		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
 		const responded =
-			current.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
+			current.informational === 0
+				? added("responses")
+				: Math.min(added("responses") + added("informational"), expected);
 
 		// If the instance is behind the mTLS link, the balancer at the other end reports a reset as status 902, which
 		// HAProxy counts under other statuses.
@@ -63,7 +65,11 @@ export class ServerMeter {
 
 		// HAProxy may count a header error twice, so the real number is between half of the counter and all of it. The
 		// number of requests that ended without a response determines where in that range it is.
-		const headerErrors = clamp(withoutResponse - current.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
+		const headerErrors = clamp(
+			withoutResponse - current.open,
+			Math.ceil(added("headerErrors") / 2),
+			added("headerErrors"),
+		);
 		const Broken = added("connectErrors") + headerErrors + remoteResets;
 
 		// HAProxy does not report whether a client left before or after the response headers. Normally, assume that it was

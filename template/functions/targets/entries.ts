@@ -24,7 +24,7 @@ import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { recordTypes } from "../record-types.ts";
 import { sliceElements, stringValue, textMap, typeName } from "../values.ts";
 import { type AddressKind, formatHostPort, splitHostPort, validateEndpoint } from "./addresses.ts";
-import { hostNames, type NameRequest, type NameRule, assignUniqueNames } from "./names.ts";
+import { assignUniqueNames, hostNames, type NameRequest, type NameRule } from "./names.ts";
 import { hasRoute, mayServe } from "./protected.ts";
 import { quotes } from "./quoting.ts";
 import { findTarget, rulesThatWarn } from "./targets.ts";
@@ -151,7 +151,8 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			`instance ${JSON.stringify(ID)} of service ${JSON.stringify(Name)} on node ${JSON.stringify(Node)}`;
 
 		for (const instance of list) {
-			const warnLeftOut = (reason: string) => context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
+			const warnLeftOut = (reason: string) =>
+				context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
 			if (servesClients === true && !mayServe(instance, context.data, warnLeftOut)) continue;
 
 			// Test fixtures may omit fields.

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import {
 	anyNames,
+	assignUniqueNames,
 	hostNames,
 	iniNames,
 	labelNames,
 	propertyNames,
 	serverNames,
-	assignUniqueNames,
 	variableNames,
 } from "./names.ts";
 

@@ -20,7 +20,8 @@ export function sprintf(format: string, values: readonly GoValue[]): string {
 		if (percent !== -1) parts.push(formatDirective(state));
 	}
 
-	if (!state.reordered && state.argument < values.length) parts.push(formatExtraArguments(values.slice(state.argument)));
+	if (!state.reordered && state.argument < values.length)
+		parts.push(formatExtraArguments(values.slice(state.argument)));
 	return joinTexts(parts);
 }
 

@@ -4,7 +4,7 @@
  * The flags have the same names as in Go's source: `sharp` is `#` and `plus` is `+`, while `sharpV` means `%#v` (Go
  * syntax) and `plusV` means `%+v` (with field names).
  */
-import { elementType, isNilValue, sliceItems, pointee, sortedEntries, structFields } from "../access.ts";
+import { elementType, isNilValue, pointee, sliceItems, sortedEntries, structFields } from "../access.ts";
 import { bytesOfText, textOfBytes } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
@@ -197,7 +197,8 @@ function formatSlice(
 function formatMap(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
 	const elementContext = { ...context, depth: context.depth + 1 };
 	const texts = sortedEntries(value).map(
-		([key, element]) => `${formatNested(key, verb, flags, elementContext)}:${formatNested(element, verb, flags, elementContext)}`,
+		([key, element]) =>
+			`${formatNested(key, verb, flags, elementContext)}:${formatNested(element, verb, flags, elementContext)}`,
 	);
 	if (!flags.sharpV) return `map[${texts.join(" ")}]`;
 	return isNilValue(value) ? `${type}(nil)` : `${type}{${texts.join(", ")}}`;
@@ -226,7 +227,9 @@ function formatAddress(pointerAddress: number, type: string, verb: string, flags
 	switch (verb) {
 		case "v":
 			if (flags.sharpV) return `(${type})(${pointerAddress === 0 ? "nil" : `0x${pointerAddress.toString(16)}`})`;
-			return pointerAddress === 0 ? pad("<nil>", flags) : formatInteger(pointerAddress, "x", { ...flags, sharp: !flags.sharp });
+			return pointerAddress === 0
+				? pad("<nil>", flags)
+				: formatInteger(pointerAddress, "x", { ...flags, sharp: !flags.sharp });
 		case "p":
 			return formatInteger(pointerAddress, "x", { ...flags, sharp: !flags.sharp });
 		case "b":

@@ -111,7 +111,8 @@ export function createModel(version = "2.6.12"): Model {
 			if (model.version.startsWith("2.5") && !experimental)
 				return "This command is restricted to experimental mode only.";
 			if (model.addRejection !== undefined) return model.addRejection;
-			if (model.staticBackends.has(backend)) return "Backend must use a dynamic load balancing to support dynamic servers.";
+			if (model.staticBackends.has(backend))
+				return "Backend must use a dynamic load balancing to support dynamic servers.";
 			if (server !== undefined) return "Already exists a server with the same name in backend.";
 
 			const [, address = "", port, weight, options = ""] = /^(\S+):(\d+) weight (\d+)(.*)$/.exec(rest) ?? [];

@@ -1,5 +1,10 @@
 import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/parse-replies.ts";
-import { extractStructure, findUnmanagedServers, parseSections, sectionText } from "../../../template/haproxy/section.ts";
+import {
+	extractStructure,
+	findUnmanagedServers,
+	parseSections,
+	sectionText,
+} from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
 

@@ -49,9 +49,7 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const result = await acl.bindingRule(requiredItem(request, itemName), readOptions(request));
 	// Consul sends no index with this 404.
-	return result.value === undefined
-		? empty(404)
-		: json(bindingRuleJson.shape(result.value), indexHeaders(result));
+	return result.value === undefined ? empty(404) : json(bindingRuleJson.shape(result.value), indexHeaders(result));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -165,7 +165,8 @@ async function runUntilAllowed(
 			const deniedOperations = reportsDenials
 				? checks.flatMap(({ permission, denied }) => [...denied].map((name) => ({ permission, name })))
 				: [];
-			const otherChecks = deniedOperations.length === 0 ? checks : checks.map((each) => ({ ...each, denied: new Set<string>() }));
+			const otherChecks =
+				deniedOperations.length === 0 ? checks : checks.map((each) => ({ ...each, denied: new Set<string>() }));
 			return { missing: [...missing, ...deniedOperations], checks: otherChecks, otherError: describeOtherError(error) };
 		}
 

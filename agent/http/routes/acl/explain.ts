@@ -12,13 +12,13 @@ import {
 	compileInSteps,
 	type DefaultPolicy,
 	explainNeeds,
+	formatPermission,
 	isNamedPermission,
 	type NamedNeed,
 	type Need,
-	formatPermission,
 	type Policy,
-	permissionNames,
 	parsePolicyInSteps,
+	permissionNames,
 } from "../../../security/policy/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

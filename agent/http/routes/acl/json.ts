@@ -6,7 +6,7 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
-import { policyJson, roleJson, type Struct, formatRfc3339, tokenJson } from "../../../structs/index.ts";
+import { formatRfc3339, policyJson, roleJson, type Struct, tokenJson } from "../../../structs/index.ts";
 
 export function tokenToJson(token: AclToken): Struct {
 	return tokenJson.shape(tokenMessage(token));

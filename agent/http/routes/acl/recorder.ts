@@ -14,7 +14,10 @@ export interface PermissionChecks {
 /** An authorizer that delegates to a token's permissions and records every check. */
 export class PermissionRecorder implements Authorizer {
 	readonly #permissions: Authorizer;
-	readonly #checksByPermission = new Map<string, { permission: Need["permission"]; allowed: Set<string>; denied: Set<string> }>();
+	readonly #checksByPermission = new Map<
+		string,
+		{ permission: Need["permission"]; allowed: Set<string>; denied: Set<string> }
+	>();
 	/** Checks that were denied in an earlier run. They now pass, so that the request continues to its next check. */
 	readonly #granted = new Set<string>();
 	#lastCheck: Need | undefined;
@@ -65,7 +68,11 @@ export class PermissionRecorder implements Authorizer {
 		if (!this.#recordsAll) return isAllowed;
 
 		const key = JSON.stringify(need.permission);
-		const checks = this.#checksByPermission.get(key) ?? { permission: need.permission, allowed: new Set(), denied: new Set() };
+		const checks = this.#checksByPermission.get(key) ?? {
+			permission: need.permission,
+			allowed: new Set(),
+			denied: new Set(),
+		};
 		this.#checksByPermission.set(key, checks);
 		if (checks.allowed.size + checks.denied.size >= namesMax) {
 			throw new DiscoError(

@@ -1,5 +1,5 @@
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
-import { type AclRole, toRoleInput, roleMessage } from "../../../endpoints/index.ts";
+import { type AclRole, roleMessage, toRoleInput } from "../../../endpoints/index.ts";
 import { roleInput, roleJson, type Struct } from "../../../structs/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

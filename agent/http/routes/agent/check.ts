@@ -3,10 +3,10 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../../lib/json/index.ts";
 import {
 	assertScriptsAllowed,
+	buildStandaloneCheck,
 	checkFields,
 	parseStatus,
 	type RegistrationRules,
-	buildStandaloneCheck,
 } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";

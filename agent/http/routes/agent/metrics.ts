@@ -2,6 +2,7 @@ import type { Encodable } from "../../../../lib/json/index.ts";
 import {
 	type Aggregate,
 	buildMetricFamilies,
+	buildZeroFamilies,
 	contentTypes,
 	formatMetrics,
 	type Labels,
@@ -10,7 +11,6 @@ import {
 	processReadings,
 	reportToFamilies,
 	type TextFormat,
-	buildZeroFamilies,
 } from "../../../../lib/metrics/index.ts";
 import type { MetricsOptions } from "../../handler/options.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
@@ -35,11 +35,14 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 					handle: (request, { config }) => {
 						const format = request.query.first("format");
 						// Consul ignores all formats except `prometheus`, so `-compat` does too.
-						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return textReply(options, format);
+						if (format === "prometheus" || (format === "openmetrics" && !config.compat))
+							return textReply(options, format);
 
 						// As in Consul, an `Accept` header always selects the older Prometheus format, even if it prefers
 						// OpenMetrics, because counters have different names in OpenMetrics.
-						return acceptsPrometheus(request.headers.accept ?? "") ? textReply(options, "prometheus") : jsonReply(options);
+						return acceptsPrometheus(request.headers.accept ?? "")
+							? textReply(options, "prometheus")
+							: jsonReply(options);
 					},
 				},
 			},

@@ -31,7 +31,9 @@ export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/deregister/",
 		about: { PUT: { summary: "Deregister a service", item: "service_id" } },
-		methods: { PUT: { permission: { resource: "service", access: "write", of: lookUpServiceName }, handle: deregister } },
+		methods: {
+			PUT: { permission: { resource: "service", access: "write", of: lookUpServiceName }, handle: deregister },
+		},
 	},
 	{
 		path: "/v1/agent/service/maintenance/",
@@ -64,7 +66,9 @@ export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/",
 		about: { GET: { summary: "Read one of the agent's services", item: "service_id", query: ["hash", "wait"] } },
-		methods: { GET: { permission: { resource: "service", access: "read", of: lookUpServiceName }, handle: readService } },
+		methods: {
+			GET: { permission: { resource: "service", access: "read", of: lookUpServiceName }, handle: readService },
+		},
 	},
 ];
 

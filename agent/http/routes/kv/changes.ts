@@ -5,7 +5,7 @@ import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index
 import type { KvChange } from "../../../endpoints/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { validateKey, readKeyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { keyWriteOptions, readKeyName, validateKey } from "../../handler/key-name.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { filteredByAclsHeader } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
@@ -49,7 +49,10 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 		{
 			path: "/v1/disco/kv-undo",
 			about: {
-				PUT: { summary: "Undo the changes to all keys that were written at an index", query: ["index", ...commonParameters] },
+				PUT: {
+					summary: "Undo the changes to all keys that were written at an index",
+					query: ["index", ...commonParameters],
+				},
 			},
 			methods: { PUT: changeOperation(parseUndo) },
 		},

@@ -3,7 +3,7 @@ import { encodeJson } from "../../../../lib/json/index.ts";
 import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { readKeyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { keyWriteOptions, readKeyName } from "../../handler/key-name.ts";
 import { parseUint64 } from "../../handler/numbers.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";

@@ -52,7 +52,8 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
 	// A read-only transaction without a known leader was rejected before it read anything, so it reports index 0.
 	const indexOverride = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
 
-	if (outcome.errors.length > 0) return json({ ...errorsJson(outcome.errors), ...queryMeta, ...indexOverride }, headers, 409);
+	if (outcome.errors.length > 0)
+		return json({ ...errorsJson(outcome.errors), ...queryMeta, ...indexOverride }, headers, 409);
 	if (!outcome.readOnly) return jsonMembers([outcome.results], encodeWriteResults, { headers });
 	return json({ Results: outcome.results.map(resultJson), Errors: null, ...queryMeta }, headers);
 }

@@ -24,7 +24,12 @@ export const operatorKeyringRoutes: readonly Route[] = [
 			PUT: { summary: "Make a gossip key the primary key", query: ["relay-factor"] },
 			DELETE: { summary: "Remove a gossip key", query: ["relay-factor"] },
 		},
-		methods: { GET: keyringOperation("GET"), POST: keyringOperation("POST"), PUT: keyringOperation("PUT"), DELETE: keyringOperation("DELETE") },
+		methods: {
+			GET: keyringOperation("GET"),
+			POST: keyringOperation("POST"),
+			PUT: keyringOperation("PUT"),
+			DELETE: keyringOperation("DELETE"),
+		},
 	},
 ];
 

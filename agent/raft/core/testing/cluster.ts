@@ -193,7 +193,8 @@ export class Cluster {
 			storeBatch(node.stored, batch);
 			const previousRole = node.raft.role;
 			node.raft.batchStored(batch);
-			if (previousRole !== "leader" && node.raft.role === "leader") this.record(`${node.id} leads term ${node.raft.term}`);
+			if (previousRole !== "leader" && node.raft.role === "leader")
+				this.record(`${node.id} leads term ${node.raft.term}`);
 			this.#handleOutputs(node, batch.outputs);
 		}
 

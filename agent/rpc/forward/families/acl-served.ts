@@ -7,13 +7,13 @@ import {
 	policyMessage,
 	type ReadOptions,
 	type Result,
-	toRoleInput,
-	toTokenInput,
 	roleMessage,
 	tokenMessage,
+	toRoleInput,
+	toTokenInput,
 } from "../../../endpoints/index.ts";
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
-import { recordContent, encodeTimeMs, withoutHash } from "../../../structs/index.ts";
+import { encodeTimeMs, recordContent, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";

@@ -12,7 +12,7 @@ test("a client uses its server's CA, which signs service keys", async () => {
 	const signed = await advanceUntilSettled(clock, client.authority.signService({ service: "web", publicKey }, write));
 	const root = new X509Certificate(value?.roots[0]?.certificate ?? "");
 	expect(new X509Certificate(signed.certificate).verify(root.publicKey)).toBe(true);
-	await expect(advanceUntilSettled(clock, client.authority.signService({ service: "web", publicKey: "x" }, write))).rejects.toThrow(
-		"cannot parse the public key to sign",
-	);
+	await expect(
+		advanceUntilSettled(clock, client.authority.signService({ service: "web", publicKey: "x" }, write)),
+	).rejects.toThrow("cannot parse the public key to sign");
 });

@@ -15,7 +15,12 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { withNonNullMeta } from "./convert.ts";
 import { sortByDistance } from "./near.ts";
-import { deregistrationFromWire, registrationFromWire, deregistrationToWire, registrationToWire } from "./registration.ts";
+import {
+	deregistrationFromWire,
+	deregistrationToWire,
+	registrationFromWire,
+	registrationToWire,
+} from "./registration.ts";
 import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
 /**
@@ -169,7 +174,8 @@ async function filterServices(
 			filterInSteps(value, (instance) => instance.service.service === name && matchesFilter(instance)),
 			nodeClock,
 		);
-		if (matchingInstances.length > 0) matching.push([name, [...new Set(matchingInstances.flatMap(({ service }) => service.tags ?? []))]]);
+		if (matchingInstances.length > 0)
+			matching.push([name, [...new Set(matchingInstances.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 
 	return matching;

@@ -141,7 +141,8 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 			sendRead(caller, methods.balancerTurn, {
 				fields: { Node: node, Turn: JSON.stringify(turn) },
 				options,
-				extract: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, balancerQueryDecoder)),
+				extract: ({ Question }) =>
+					Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, balancerQueryDecoder),
 			}).catch(explainUnknownMethod),
 		tools: (options) =>
 			sendRead(caller, methods.tools, {

@@ -110,7 +110,9 @@ export function createKeyringEndpoint(deps: {
 		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, "lan", request)];
 
 		const removed = removedNodes();
-		const otherDatacenters = deps.datacenters().filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
+		const otherDatacenters = deps
+			.datacenters()
+			.filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
 		const [wanReport, lanReport, ...remoteReports] = await Promise.all([
 			queryPool(wan, "wan", request),
 			queryPool(lan, "lan", request),

@@ -3,7 +3,7 @@ import { decodeTime } from "../../../../lib/msgpack/index.ts";
 import { autopilotDefaults } from "../../../datacenter/index.ts";
 import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../../endpoints/index.ts";
 import type { CatalogUsage } from "../../../state/index.ts";
-import { newRecord, encodeTimeMs } from "../../../structs/index.ts";
+import { encodeTimeMs, newRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";

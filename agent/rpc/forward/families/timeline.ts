@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { bodyValue, decodeBody, listOf, number, objectOf, toPlainData, text } from "../../../../lib/json/index.ts";
+import { bodyValue, decodeBody, listOf, number, objectOf, text, toPlainData } from "../../../../lib/json/index.ts";
 import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
 import type { TimelineQuery, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";

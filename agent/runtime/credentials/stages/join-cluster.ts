@@ -1,11 +1,11 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
 import {
-	requestJoin,
 	decodeJoinToken,
 	forgetNewAgent,
 	joinedIdentity,
 	loadOrCreateNewAgent,
+	requestJoin,
 	writeIdentity,
 } from "../../../security/identity/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";

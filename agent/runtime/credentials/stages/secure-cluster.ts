@@ -3,8 +3,8 @@ import { type Clock, pause } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { requireDataFormat } from "../../../endpoints/index.ts";
 import {
-	createSigner,
 	createFirstIdentity,
+	createSigner,
 	type ExistingCa,
 	signerFromExistingCa,
 	writeIdentity,
@@ -47,12 +47,15 @@ export async function secureCluster(
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
 		throw secureError("the cluster already has a CA; run disco cluster secure -next to begin the next stage");
-	if (!leadership.leads()) throw secureError(`this server is not the leader; run the command on ${describeLeader(server)}`);
+	if (!leadership.leads())
+		throw secureError(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 
 	const otherDatacenters = server.datacenters.names().filter((name) => name !== datacenter);
 	if (otherDatacenters.length > 0)
-		throw secureError(`the cluster is connected to other datacenters (${otherDatacenters.join(", ")}), which is not supported`);
+		throw secureError(
+			`the cluster is connected to other datacenters (${otherDatacenters.join(", ")}), which is not supported`,
+		);
 
 	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
 	if (usesTls && authority === undefined)
@@ -62,7 +65,9 @@ export async function secureCluster(
 	if (config.identity === undefined) {
 		const nowMs = clock.nowMs();
 		const signer =
-			authority === undefined ? createSigner(`disco ${datacenter}`, { nowMs, servers: {} }) : signerFromExistingCa(authority);
+			authority === undefined
+				? createSigner(`disco ${datacenter}`, { nowMs, servers: {} })
+				: signerFromExistingCa(authority);
 		const identity = createFirstIdentity({
 			datacenter,
 			domain: dns.domain,

@@ -12,7 +12,7 @@ import { policyEndpoints } from "./policies.ts";
 import { forwardGlobalWrites } from "./primary/global-writes.ts";
 import { startReplication } from "./primary/replication.ts";
 import { roleEndpoints } from "./roles.ts";
-import { tokenEndpoints, createTokenWriter } from "./tokens.ts";
+import { createTokenWriter, tokenEndpoints } from "./tokens.ts";
 import { tokenUseEndpoints } from "./uses.ts";
 
 export type { AclSettings, ResetFile } from "./context.ts";

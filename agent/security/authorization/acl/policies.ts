@@ -6,8 +6,8 @@ import { nodeClock } from "../../../../lib/node/index.ts";
 import type { AclEndpoints, AclPolicyInput } from "../../../endpoints/index.ts";
 import type { AclPolicyRecord } from "../../../state/index.ts";
 import { globalManagement, globalReadOnly, isPolicyName, parsePolicyInSteps } from "../../policy/index.ts";
-import { aclInvalid } from "./errors.ts";
 import type { AclContext } from "./context.ts";
+import { aclInvalid } from "./errors.ts";
 import { isUuid, requireValidAclId } from "./ids.ts";
 
 const builtinPolicies = [globalManagement, globalReadOnly];

@@ -2,11 +2,11 @@ import { uuid } from "../../../../lib/env/index.ts";
 import type { AclEndpoints, AclRoleInput } from "../../../endpoints/index.ts";
 import type { AclRoleRecord } from "../../../state/index.ts";
 import { isRoleName } from "../../policy/index.ts";
-import { aclInvalid } from "./errors.ts";
 import type { AclContext } from "./context.ts";
+import { aclInvalid } from "./errors.ts";
 import { validateIdentities } from "./grants.ts";
 import { isUuid, requireValidAclId } from "./ids.ts";
-import { resolveRolePolicyIds, resolveRoleLinks } from "./links.ts";
+import { resolveRoleLinks, resolveRolePolicyIds } from "./links.ts";
 import { requireWritten } from "./policies.ts";
 
 /** Returns the endpoints for roles. */

@@ -33,7 +33,10 @@ export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf
  * perform fail with `PERMISSION_DENIED`, and results that it may not read are filtered out. Unknown and expired tokens
  * fail with `ACL_NOT_FOUND`.
  */
-export function guardEndpoints<Target extends Endpoints>(endpoints: Target, deps: GuardDependencies): Target & GuardedEndpoints {
+export function guardEndpoints<Target extends Endpoints>(
+	endpoints: Target,
+	deps: GuardDependencies,
+): Target & GuardedEndpoints {
 	const { permissions, datacenter } = deps;
 	const permissionsOf = (secret: string) => permissions.permissionsOf(secret);
 	const ruleDeps: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
@@ -181,7 +184,8 @@ function withoutWrites<Target extends Endpoints>(endpoints: Target): Target {
 	const { event, operator, consumers } = readOnly;
 	const change = endpoints.kv.change?.bind(endpoints.kv);
 	const dryRunOptions = { isDry: true, consistency: "stale" } as const;
-	const planChange: KvEndpoints["change"] = (args, options) => change?.(args, { ...options, ...dryRunOptions }) ?? rejectWrite();
+	const planChange: KvEndpoints["change"] = (args, options) =>
+		change?.(args, { ...options, ...dryRunOptions }) ?? rejectWrite();
 
 	return {
 		...readOnly,
@@ -202,7 +206,8 @@ function withoutBalancerEffects(endpoints: NonNullable<Endpoints["consumers"]>):
 	return {
 		...endpoints,
 		requests: (query, options) => endpoints.requests({ ...query, Follow: false, Limit: 0 }, options),
-		balancerTurn: (node, { Balancer }, options) => endpoints.balancerTurn(node, { Balancer }, { ...options, maxWaitMs: 0 }),
+		balancerTurn: (node, { Balancer }, options) =>
+			endpoints.balancerTurn(node, { Balancer }, { ...options, maxWaitMs: 0 }),
 	};
 }
 

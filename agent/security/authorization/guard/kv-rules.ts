@@ -92,7 +92,11 @@ function truncateNames(names: readonly string[], prefix: string, separator: stri
 	return truncated;
 }
 
-function truncateAll(names: readonly string[], prefixLength: number, separator: string): MaybePromise<readonly string[]> {
+function truncateAll(
+	names: readonly string[],
+	prefixLength: number,
+	separator: string,
+): MaybePromise<readonly string[]> {
 	const truncated: string[] = [];
 	const visited = inSlices(
 		forEachInSteps(names, (key) => {

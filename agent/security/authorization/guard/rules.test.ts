@@ -17,12 +17,12 @@ import {
 	allowAll,
 	compilePermissions,
 	explainNeed,
+	formatRule,
 	type Need,
 	namedResources,
 	type Permissions,
 	parsePolicy,
 	type RuleContent,
-	formatRule,
 	smallestPolicy,
 	unnamedResources,
 } from "../../policy/index.ts";

@@ -5,10 +5,10 @@ import {
 	explain,
 	explainNeed,
 	explainTree,
+	formatRule,
 	type Policy,
 	parsePolicy,
 	type RuleContent,
-	formatRule,
 	smallestPolicy,
 } from "../index.ts";
 import * as random from "./random-policies.ts";

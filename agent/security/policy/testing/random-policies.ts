@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { namedResources, type Policy, parsePolicy, type Resource, formatRule, unnamedResources } from "../index.ts";
+import { formatRule, namedResources, type Policy, parsePolicy, type Resource, unnamedResources } from "../index.ts";
 
 // Random policies and requests for tests.
 

@@ -81,7 +81,9 @@ export function buildAclObject(kind: Kind, values: Values, object: AclObject | u
 	const existingIdentities = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
 	const grantFields = {
 		Policies: parseLinks(values["policies"]),
-		ServiceIdentities: splitList(values["services"]).map((service) => existingIdentities.get(service) ?? { ServiceName: service }),
+		ServiceIdentities: splitList(values["services"]).map(
+			(service) => existingIdentities.get(service) ?? { ServiceName: service },
+		),
 		NodeIdentities: splitList(values["nodes"]).map((text) => {
 			// Split at the last colon, because a node name may contain colons.
 			const [node, datacenter = ""] = text.split(/:(?=[^:]*$)/);

@@ -18,7 +18,9 @@ export function withNewest(list: ChangeList | undefined, page: Timeline): Change
 	const { Entries: newest, Next: next, HistorySince: since } = page;
 	const oldestInPage = newest.at(-1);
 	const newestInList = list?.entries[0];
-	const hasNoGap = list !== undefined && (next === undefined || newestInList === undefined || isSameOrNewer(newestInList, oldestInPage));
+	const hasNoGap =
+		list !== undefined &&
+		(next === undefined || newestInList === undefined || isSameOrNewer(newestInList, oldestInPage));
 	if (!hasNoGap) return { entries: newest, next, since };
 
 	// Keep only the list's entries that are older than the page. If a more recent entry is missing from the page, the

@@ -10,7 +10,8 @@ const statusLabels: Readonly<Record<string, string>> = { passing: "Healthy", war
 
 const statusLabel = (status: TimelineEntry["After"]) => statusLabels[status ?? ""] ?? status;
 
-const isCausedByLostServer = (entry: TimelineEntry) => lostServers.value.some((server) => isCausedByLoss(server, entry));
+const isCausedByLostServer = (entry: TimelineEntry) =>
+	lostServers.value.some((server) => isCausedByLoss(server, entry));
 
 /** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
 export function describeChange(group: Group): string {
@@ -27,7 +28,11 @@ export function describeChange(group: Group): string {
 
 	// An entry with a first time summarizes many changes to a flapping object.
 	if (entry.FirstTime !== undefined) {
-		const currentState = isRemoved ? ", now gone" : kind === "check" ? `, now ${statusLabel(after)?.toLowerCase()}` : "";
+		const currentState = isRemoved
+			? ", now gone"
+			: kind === "check"
+				? `, now ${statusLabel(after)?.toLowerCase()}`
+				: "";
 		return `Changed ${changes} times since ${formatTime(entry.FirstTime)}${currentState}`;
 	}
 

@@ -1,6 +1,6 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { describeDuration } from "../../../../lib/api/verdict/duration.ts";
-import { type IncidentEvent, parseIncidentNote, parseIncidentKey } from "../../../../lib/routes/incidents.ts";
+import { type IncidentEvent, parseIncidentKey, parseIncidentNote } from "../../../../lib/routes/incidents.ts";
 import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { formatExactTime, formatTime } from "../../components/time.tsx";

@@ -11,7 +11,7 @@ import { GossipKeys } from "./gossip-keys.tsx";
 import { LostServerCard } from "./lost-servers.tsx";
 import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
-import { toleranceAdvice, formatFailureTolerance } from "./tolerance.ts";
+import { formatFailureTolerance, toleranceAdvice } from "./tolerance.ts";
 
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 

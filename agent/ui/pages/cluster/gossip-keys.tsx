@@ -74,7 +74,8 @@ function KeyringTable({ keyring, load }: { readonly keyring: Keyring; readonly l
 					{
 						label: "Members",
 						class: "below quiet",
-						cell: ([key, installedCount]) => `Installed on ${installedCount} of ${memberCount}, in use on ${primaryKeys?.[key] ?? 0}`,
+						cell: ([key, installedCount]) =>
+							`Installed on ${installedCount} of ${memberCount}, in use on ${primaryKeys?.[key] ?? 0}`,
 					},
 					{
 						label: "Actions",

@@ -34,7 +34,9 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 			roundTrips.value = await measureReachability();
 			const unreachableCount = [...roundTrips.value.values()].filter((each) => each === null).length;
 			notify(
-				unreachableCount === 0 ? "All members responded." : `${unreachableCount} of ${roundTrips.value.size} members did not respond.`,
+				unreachableCount === 0
+					? "All members responded."
+					: `${unreachableCount} of ${roundTrips.value.size} members did not respond.`,
 			);
 		} catch (error) {
 			notify(`Failed to probe the members: ${describeError(error)}`);

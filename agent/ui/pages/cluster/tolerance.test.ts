@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { describeLag, toleranceAdvice, formatFailureTolerance } from "./tolerance.ts";
+import { describeLag, formatFailureTolerance, toleranceAdvice } from "./tolerance.ts";
 
 const state = (FailureTolerance: number, healthy: readonly boolean[]) => {
 	const servers = healthy.map((Healthy, at) => [`id-${at + 1}`, { Name: `server-${at + 1}`, Healthy }] as const);

@@ -116,7 +116,10 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 
 	// After a change, an entry may be in both the new first page and an old later page. List it only once.
 	const firstPageNames = new Set(page.Entries.map(({ Name: name }) => name));
-	const entries = [...page.Entries, ...(laterPages.value?.entries ?? []).filter(({ Name: name }) => !firstPageNames.has(name))];
+	const entries = [
+		...page.Entries,
+		...(laterPages.value?.entries ?? []).filter(({ Name: name }) => !firstPageNames.has(name)),
+	];
 	const next = laterPages.value === undefined ? page.Next : laterPages.value.next;
 
 	const showMore = async () => {
@@ -124,7 +127,8 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 		try {
 			const pages = await readLaterPages(folder, next, 1, AbortSignal.timeout(10_000));
 			// Discard the result if the folder has changed and all entries were reread in the meantime.
-			if (laterPages.peek() === pagesAtStart) laterPages.value = { ...pages, entries: [...(pagesAtStart?.entries ?? []), ...pages.entries] };
+			if (laterPages.peek() === pagesAtStart)
+				laterPages.value = { ...pages, entries: [...(pagesAtStart?.entries ?? []), ...pages.entries] };
 		} catch (error) {
 			notify(`Failed to load more names: ${describeError(error)}`);
 		}
@@ -139,9 +143,12 @@ function LoadMore({ count, show }: { readonly count: number; readonly show: () =
 	const footer = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
 		// A busy browser may report several intersection changes in one call, so check all of them.
-		const observer = new IntersectionObserver((observations) => observations.some(({ isIntersecting }) => isIntersecting) && show(), {
-			rootMargin: "1000px",
-		});
+		const observer = new IntersectionObserver(
+			(observations) => observations.some(({ isIntersecting }) => isIntersecting) && show(),
+			{
+				rootMargin: "1000px",
+			},
+		);
 		if (footer.current !== null) observer.observe(footer.current);
 		return () => observer.disconnect();
 	}, []);

@@ -105,7 +105,9 @@ export function Comparison({ revisions, selected, current }: ComparisonProps) {
 	const revision = revisions[position];
 	if (revision === undefined) return null;
 	const before = revisions[position + 1];
-	return <SelectedRevision key={revision.Index} revision={revision} before={before} selected={selected} current={current} />;
+	return (
+		<SelectedRevision key={revision.Index} revision={revision} before={before} selected={selected} current={current} />
+	);
 }
 
 interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {

@@ -39,7 +39,8 @@ export function NodePage({ name }: { readonly name: string }) {
 	// loading, and null if it does not exist. The spread comes last, so that `removedAt` keeps its first value.
 	const lastSeen = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
 	if (node) lastSeen.current = { node };
-	else if (node === null && lastSeen.current !== undefined) lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
+	else if (node === null && lastSeen.current !== undefined)
+		lastSeen.current = { removedAt: new Date(), ...lastSeen.current };
 	const { node: shown, removedAt } = lastSeen.current ?? {};
 
 	const lostServer = lostServers.value.find((each) => each.name === name);

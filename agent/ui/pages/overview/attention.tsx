@@ -33,7 +33,9 @@ export function Attention() {
 	// The agent limits how many problems it lists, but counts all of them. If a count exceeds the listed number, some are
 	// missing.
 	const counts = verdict.value?.Counts ?? {};
-	const isTruncated = mainProblems.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
+	const isTruncated = mainProblems.some(
+		({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length,
+	);
 
 	return (
 		<Section title="Needs attention">
@@ -109,7 +111,9 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 	const service =
 		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
 	// Several problems may have the same code and subject, so they are numbered to make the row keys unique.
-	const earlierDuplicates = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
+	const earlierDuplicates = all
+		.slice(0, at)
+		.filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
 
 	return {
 		key: `${Code} ${Subject.Name} ${earlierDuplicates.length}`,

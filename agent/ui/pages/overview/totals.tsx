@@ -75,7 +75,9 @@ function Traffic() {
 	const samples = rates.value.length < 2 ? [traffic.RequestsPerSecond, traffic.RequestsPerSecond] : rates.value;
 	const highestRate = Math.max(1, ...samples);
 	// Scale the samples to the 100 by 20 view box, from y = 19 for zero up to y = 4 for the highest rate.
-	const points = samples.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / highestRate}`).join("L");
+	const points = samples
+		.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / highestRate}`)
+		.join("L");
 
 	return (
 		<a href={linkTo("routes")}>

@@ -77,7 +77,13 @@ function Instances({
 const shownMax = 20;
 
 /** Shows the records of a DNS response in zone file format, or its response code if it has none. */
-function DnsRecords({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
+function DnsRecords({
+	Name: name,
+	Code: code,
+	Answers: answers,
+	Additional: additional,
+	UDPAnswerLimit: limit,
+}: DnsAnswer) {
 	const lines = [...answers, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
 
 	return (

@@ -31,7 +31,8 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 	const unresponsiveNodes = value?.Silent.join(", ");
 	const placeholder = value ? "No traffic in the last hour." : "Loading";
 	// Show the most important notice: a failed read, then balancers that did not respond, then the absence of a chart.
-	const notice = failure?.message ?? (unresponsiveNodes ? `No traffic data from ${unresponsiveNodes}.` : !chart && placeholder);
+	const notice =
+		failure?.message ?? (unresponsiveNodes ? `No traffic data from ${unresponsiveNodes}.` : !chart && placeholder);
 	if (chart === undefined) return <p class="charts quiet">{notice}</p>;
 
 	const lines = chartLines(chart);

@@ -49,10 +49,9 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 
 	// Describe how the balancers reach the instances on other machines, as distinct pairs of a node and a description.
 	const remotePaths = shown.flatMap((each) =>
-		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((description) => [
-			each.Node,
-			description,
-		]),
+		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map(
+			(description) => [each.Node, description],
+		),
 	);
 	const distinctPaths = [...new Map(remotePaths.map((pair) => [pair.join(), pair])).values()];
 
@@ -60,7 +59,9 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 		<div class="path">
 			<Stage title="Domain" icon="routes" name={Address || "No address"}>
 				<Line name="Certificate">
-					{Certificate?.Source ? `${certificateSourceLabels[Certificate.Source]}, ${validity}` : capitalize(validity) || "Not needed"}
+					{Certificate?.Source
+						? `${certificateSourceLabels[Certificate.Source]}, ${validity}`
+						: capitalize(validity) || "Not needed"}
 				</Line>
 				{Options.map((option) => (
 					<Line key={option} name="Option">
@@ -112,7 +113,12 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 				</h2>
 				<ul class="targets">
 					{shown.map((instance) => (
-						<InstanceRow key={`${instance.Node} ${instance.ID}`} instance={instance} service={Service} failure={failure} />
+						<InstanceRow
+							key={`${instance.Node} ${instance.ID}`}
+							instance={instance}
+							service={Service}
+							failure={failure}
+						/>
 					))}
 				</ul>
 			</div>

@@ -40,7 +40,9 @@ export function buildLostRows(server: LostServerInfo, changes: readonly Timeline
 	const { name: node } = server;
 	const removed = changes.filter((change) => change.Kind === "service" && isCausedByLoss(server, change));
 	// The previous value of a removed instance begins with its address.
-	const addressById = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
+	const addressById = new Map(
+		removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]),
+	);
 
 	return [...(addressById.size > 0 ? addressById : [["", ""] as const])].map(([id, address]) => {
 		const name = id === "" ? "Lost instances" : shortInstanceName({ ID: id, Node: node });

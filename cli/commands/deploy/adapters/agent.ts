@@ -109,7 +109,9 @@ export class DirectAgent {
 	async routeProblems(services: readonly string[]): Promise<readonly string[]> {
 		const routes = (await this.#client.consumers.tools()).flatMap(({ Routes = [] }) => Routes);
 		const serviceRoutes = routes.filter(({ Service }) => services.includes(Service));
-		return [...new Set(serviceRoutes.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`)))];
+		return [
+			...new Set(serviceRoutes.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`))),
+		];
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), and the progress that is stored in it. */

@@ -94,7 +94,8 @@ export function matchesPlatform(image: Image, platform: string | undefined): boo
 function buildsImage(service: Service, image: string): boolean {
 	const { build } = imageFields(service);
 	return (
-		build !== undefined && [service.image, ...(build.tags ?? [])].some((tag) => normalizeImageName(tag) === normalizeImageName(image))
+		build !== undefined &&
+		[service.image, ...(build.tags ?? [])].some((tag) => normalizeImageName(tag) === normalizeImageName(image))
 	);
 }
 

@@ -45,7 +45,9 @@ export function anonymousVolumes({ service, image }: Versions): readonly string[
 	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
 
 	const mountedPaths = [...volumes.map(({ target }) => target), ...tmpfs].map(normalizePath);
-	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !mountedPaths.includes(normalizePath(path)));
+	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter(
+		(path) => !mountedPaths.includes(normalizePath(path)),
+	);
 	return [...declared, ...fromImage].map(normalizePath);
 }
 
@@ -59,7 +61,9 @@ export function hasConcurrentWriters(path: string, { containers }: Versions, pee
 		const writesThere = ({ Mounts }: Container) =>
 			mount !== undefined && Mounts.some((other) => isWritable(other) && mountSource(other) === mountSource(mount));
 
-		return peers.some((peer) => peer.Id !== container.Id && peer.Image === container.Image && isRunning(peer) && writesThere(peer));
+		return peers.some(
+			(peer) => peer.Id !== container.Id && peer.Image === container.Image && isRunning(peer) && writesThere(peer),
+		);
 	});
 }
 
@@ -120,7 +124,10 @@ export function changedMounts(versions: Versions): readonly string[] {
 		(mount) => isWritable(mount) && !usesVolumesFrom && !newPaths.includes(mount.Destination),
 	);
 
-	return [...addedOrChanged.map(({ target }) => target), ...dropped.map(({ Destination }) => `${Destination} (removed)`)];
+	return [
+		...addedOrChanged.map(({ target }) => target),
+		...dropped.map(({ Destination }) => `${Destination} (removed)`),
+	];
 }
 
 /**

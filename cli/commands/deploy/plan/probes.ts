@@ -53,7 +53,8 @@ export function findProbeObstacle(
 
 	// A 400 ranks the same as a 404. But while a 404 is normal for an API without a front page, a new 400 means that the
 	// instance rejects the request itself, for example because of its Host header.
-	const isWorse = stateRanks[State] < stateRanks[before.State] || (Status === badRequest && before.Status !== badRequest);
+	const isWorse =
+		stateRanks[State] < stateRanks[before.State] || (Status === badRequest && before.Status !== badRequest);
 	if (!isWorse) return undefined;
 	return { kind: startingStatuses.includes(Status ?? 0) ? "starting" : "worse", text };
 }

@@ -86,7 +86,10 @@ interface Config {
  */
 export function parseProject(json: string, allServicesJson = "{}"): Project {
 	// Compose escapes each dollar sign in its output by doubling it.
-	const [selected, entire] = [json, allServicesJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
+	const [selected, entire] = [json, allServicesJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [
+		Config,
+		Config,
+	];
 	const services = { ...entire.services, ...selected.services };
 	const config = { name: selected.name, services, volumes: { ...entire.volumes, ...selected.volumes } };
 
@@ -96,7 +99,9 @@ export function parseProject(json: string, allServicesJson = "{}"): Project {
 
 	const providerService = names.find((name) => definitions.get(name)?.provider !== undefined);
 	if (providerService !== undefined)
-		throw deployError(`service ${providerService} uses a provider instead of containers; start it with docker compose up -d`);
+		throw deployError(
+			`service ${providerService} uses a provider instead of containers; start it with docker compose up -d`,
+		);
 
 	// Sort the services by dependency. Compose has already rejected cycles.
 	const ordered = new Map<string, Service>();

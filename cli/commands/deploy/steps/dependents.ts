@@ -9,7 +9,7 @@ import { EarlyHealthCheck } from "./docker-health.ts";
 import { cachesAddresses } from "./processes.ts";
 import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
-import { readContainers, journalNames, type Target } from "./target.ts";
+import { journalNames, readContainers, type Target } from "./target.ts";
 
 /** How long to wait for the dependents' open requests to finish. */
 const drainMs = 5_000;
@@ -133,7 +133,9 @@ export class Dependents {
 
 		for (const container of await this.#readRunning()) {
 			// Skip a container whose network namespace other containers use, because a restart would cut them off.
-			const sharesItsNetwork = projectContainers.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
+			const sharesItsNetwork = projectContainers.some(
+				({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`,
+			);
 			if (!sharesItsNetwork && (await cachesAddresses(host, container))) proxies.push(container);
 		}
 		return proxies;
@@ -170,7 +172,8 @@ export class Dependents {
 
 		const isReplacedService = serviceName(container) === this.#target.service.name;
 		const isStarting = instance.isStarting || (status === undefined && isAmong(run.routes.added, container));
-		if (isReplacedService || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status)) return false;
+		if (isReplacedService || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status))
+			return false;
 
 		await this.#restart(container, run);
 		return true;

@@ -7,7 +7,7 @@ import { polls } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
 import { healthCommand, RepeatedCommand } from "./commands.ts";
 import type { Run } from "./run-context.ts";
-import { type NamedHost, journalNames } from "./target.ts";
+import { journalNames, type NamedHost } from "./target.ts";
 
 /** How long to wait for the registrator to forward Docker's result to the agent. It normally takes much less time. */
 const registrationMs = 10_000;
@@ -42,11 +42,7 @@ export class EarlyHealthCheck {
  * and templates rely only on Docker's result, and so do the balancers after the deployment. `onPoll` is called
  * repeatedly during the wait.
  */
-export async function awaitDockerHealth(
-	hosts: readonly Host[],
-	run: Run,
-	onPoll: () => Promise<void>,
-): Promise<void> {
+export async function awaitDockerHealth(hosts: readonly Host[], run: Run, onPoll: () => Promise<void>): Promise<void> {
 	for (const host of hosts) {
 		const hasPassedEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
 		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;

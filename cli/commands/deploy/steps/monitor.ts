@@ -147,7 +147,12 @@ export class Monitor {
 	/**
 	 * Returns an error that consists of the container's name and `text`, with the container's last log lines as details.
 	 */
-	containerError(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
+	containerError(
+		container: Container,
+		text: string,
+		details: readonly string[] = [],
+		sinceMs = 0,
+	): Promise<BadVersion> {
 		return this.errorWithLog(`${container.Name}${this.#target.onHost} ${text}`, container, details, sinceMs);
 	}
 
@@ -266,7 +271,8 @@ export class Monitor {
 		const probed = await this.#prober.read(servicesToQuery(startingInstances), ({ Node, ID }) =>
 			startingInstances.some(({ id }) => id === ID && Node === target.host.node),
 		);
-		const report = readyInstances.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(readyInstances));
+		const report =
+			readyInstances.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(readyInstances));
 
 		return candidates.map((candidate) => {
 			const instances = this.#routedInstances(candidate.container);
@@ -318,7 +324,8 @@ export class Monitor {
 
 	async #notReadyError(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
-		if (!kind.startsWith("is not used")) return this.containerError(container, text, detail === undefined ? [] : [detail]);
+		if (!kind.startsWith("is not used"))
+			return this.containerError(container, text, detail === undefined ? [] : [detail]);
 
 		// Only the balancer knows why it rejected a route.
 		return this.containerError(container, text, await this.#target.host.agent.routeProblems(services));

@@ -95,7 +95,9 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
 	const isUntried = ({ ID }: Reading) => !unprobed.some((other) => other.ID === ID && other.Reachable === true);
-	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", connectionAttemptMsMax), passesOnTimeout: true } : undefined;
+	return unprobed.some(isUntried)
+		? { ...timedObstacle("was not tried", connectionAttemptMsMax), passesOnTimeout: true }
+		: undefined;
 }
 
 /** Returns why a container that has been switched on is not yet receiving requests from all balancers. */

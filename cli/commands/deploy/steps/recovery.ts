@@ -66,7 +66,10 @@ export class Recovery {
 			const { target } = rollout;
 			try {
 				const obstacle = await rollout.rollBack(this.#run);
-				this.rollbackResults.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
+				this.rollbackResults.set(
+					target,
+					obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`,
+				);
 				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);
 			} catch (error) {
 				// Continue, so that the other services and hosts are still rolled back.

@@ -9,12 +9,12 @@ import {
 	differsFromRelease,
 	formatReleases,
 	isReleaseImageName,
-	releaseImageName,
-	releaseRepository,
 	parseReleases,
 	type Release,
 	type ReleasedImage,
 	type ReleasedImages,
+	releaseImageName,
+	releaseRepository,
 	withNewNames,
 } from "../plan/releases.ts";
 import type { Journal } from "./journal.ts";
@@ -78,7 +78,8 @@ export class Releases {
 	 * tag, or only by ID.
 	 */
 	#originalName({ Config, Image }: Container): string | undefined {
-		if (!Config.Image.startsWith("sha256:") && !isReleaseImageName(this.#project.name, Config.Image)) return Config.Image;
+		if (!Config.Image.startsWith("sha256:") && !isReleaseImageName(this.#project.name, Config.Image))
+			return Config.Image;
 		return this.list.flatMap(({ Images }) => Object.values(Images)).find(({ Id }) => Id === Image)?.Name;
 	}
 
@@ -153,7 +154,9 @@ export class Releases {
 		);
 
 		const names = await host.engine.imageNames(`${releaseRepository}/*`);
-		for (const name of names.filter((each) => isReleaseImageName(project, each) && !neededTags.includes(extractTag(each)))) {
+		for (const name of names.filter(
+			(each) => isReleaseImageName(project, each) && !neededTags.includes(extractTag(each)),
+		)) {
 			await host.engine.removeImageName(name).catch((error: unknown) => {
 				if (!(error instanceof DiscoError && error.code === "DOCKER_REFUSED")) throw error;
 				output.warn(`failed to remove the old image ${name}: ${error.message}`);

@@ -50,7 +50,13 @@ export class RouteTraffic {
 	/** Whether the last report included all balancers. */
 	#isComplete = true;
 
-	constructor(baseline: Baseline, members: RouteMembers, { added, notYetReplaced }: Selection, report: TrafficReport, nowMs: number) {
+	constructor(
+		baseline: Baseline,
+		members: RouteMembers,
+		{ added, notYetReplaced }: Selection,
+		report: TrafficReport,
+		nowMs: number,
+	) {
 		this.services = members.services;
 		this.#startMs = nowMs;
 
@@ -65,7 +71,11 @@ export class RouteTraffic {
 			if (/^(?:tcp|tls):/.test(route) || routeReadings.some(belongsTo(notYetReplaced))) continue;
 
 			const before = baseline.routes.get(route);
-			const watchTraffic = (scope: "new-containers" | "route", name: string, readCounters: WatchedTraffic["readCounters"]) => {
+			const watchTraffic = (
+				scope: "new-containers" | "route",
+				name: string,
+				readCounters: WatchedTraffic["readCounters"],
+			) => {
 				const toleratesBurst = scope === "route";
 				const window = new TrafficWindow(before?.usual ?? noCounts, toleratesBurst, nowMs);
 				this.#watched.push({ route, name, window, readCounters, start: readCounters(report), latest: new Map() });
@@ -130,7 +140,8 @@ export class RouteTraffic {
 		// Requests from just before the watch also count if they finish during it.
 		const requests = Math.max(now.Requests, finishedRequests(now));
 		const comparison = usual.Requests === 0 ? "" : ` (before: ${describeQuality(usual)} in ${usual.Requests})`;
-		const lowTrafficNote = requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
+		const lowTrafficNote =
+			requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
 
 		const isSlow = now.Responses >= 8 && usual.Responses >= 8 && meanResponseMs(now) > 4 * meanResponseMs(usual) + 250;
 		const warnings = [

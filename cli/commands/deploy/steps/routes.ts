@@ -188,7 +188,9 @@ export class ProjectRoutes {
 		const failingProbes = [...results.probes].flatMap(([route, probe]) =>
 			probe?.State === "fails" && !outages.some((each) => each.route === route) ? { route, reason: probe.Text } : [],
 		);
-		const removedRoutes = results.findings.filter((finding) => this.#isRemovedOnPurpose(finding)).map(({ route }) => route);
+		const removedRoutes = results.findings
+			.filter((finding) => this.#isRemovedOnPurpose(finding))
+			.map(({ route }) => route);
 		const degraded = results.findings.map(({ route, text }) => ({ route, reason: text }));
 
 		return { outages, failingProbes, removedRoutes, degraded };

@@ -53,7 +53,10 @@ export async function restoreContainer(
 
 	const endpoints = Object.entries(NetworkSettings.Networks).map(
 		([network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress }]) =>
-			[network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: keepCustomMacAddress(MacAddress) }] as const,
+			[
+				network,
+				{ IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: keepCustomMacAddress(MacAddress) },
+			] as const,
 	);
 
 	const id = await engine.create(`${randomBytes(6).toString("hex")}_${container.Name}`, {

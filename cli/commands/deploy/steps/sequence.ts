@@ -135,7 +135,8 @@ export class Sequence {
 		// Stop in reverse dependency order, because an old container may need its dependencies until it has stopped.
 		const run = uninterrupted(this.#run);
 		const behindProxies: Rollout[] = [];
-		for (const rollout of this.startedRollouts.toReversed()) if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
+		for (const rollout of this.startedRollouts.toReversed())
+			if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
 
 		this.hasStoppedOrphans = true;
 		for (const each of orphans) await stopOrphans(each, run);
@@ -221,7 +222,8 @@ export class Sequence {
 	 * cause.
 	 */
 	async #failRoute(text: string): Promise<void> {
-		const culprit = this.startedRollouts.findLast(({ target }) => isReplacement(target.action)) ?? this.startedRollouts.at(-1);
+		const culprit =
+			this.startedRollouts.findLast(({ target }) => isReplacement(target.action)) ?? this.startedRollouts.at(-1);
 		if (culprit === undefined) throw new BadVersion("", text, []);
 		await culprit.fail(text);
 	}

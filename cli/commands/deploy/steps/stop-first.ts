@@ -102,7 +102,8 @@ export class StopFirst extends Rollout {
 		run.routes.stopCounting();
 
 		// A new container reuses the old one's name, so clear the record that this name has passed its health command.
-		for (const name of journalNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
+		for (const name of journalNames(target, [...target.containers, ...monitor.containers]))
+			journal.healthy.delete(name);
 		if (target.hasRoute)
 			journal.held.set(
 				this,

@@ -40,7 +40,9 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 		const startsFirstElsewhere = serviceTargets.some(({ action }) => action === "start-first");
 		const isNew = ({ action, obsolete, hasRoute, containers, isResumed }: Target) =>
 			action === "start" && hasRoute && obsolete.length === 0 && (containers.length === 0 || isResumed);
-		return serviceTargets.map((target): Target => (startsFirstElsewhere && isNew(target) ? { ...target, action: "start-first" } : target));
+		return serviceTargets.map(
+			(target): Target => (startsFirstElsewhere && isNew(target) ? { ...target, action: "start-first" } : target),
+		);
 	});
 
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };

@@ -1,8 +1,8 @@
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
-import { traefikContainerRouters } from "./traefik-container-routers.ts";
 import type { TraefikSetup } from "./setup.ts";
+import { traefikContainerRouters } from "./traefik-container-routers.ts";
 
 /** Matches a Traefik rule that accepts every host, such as HostRegexp(`.+`) in v3 or HostRegexp(`{host:.+}`) in v2. */
 const anyHostRulePattern = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;

@@ -24,7 +24,10 @@ const ruleDependentKeyPattern = /^(?:redirectscheme|redirectregex|addprefix)\./;
  * Returns the value of `DISCO_TRAEFIK_ROUTERS`: a JSON object that maps each container's name to its additional labels.
  * Returns an empty string if no router points at a container.
  */
-export function routersVariable(routers: readonly ContainerRouter[], definedMiddlewares: ReadonlyMap<string, Middleware>): string {
+export function routersVariable(
+	routers: readonly ContainerRouter[],
+	definedMiddlewares: ReadonlyMap<string, Middleware>,
+): string {
 	const byContainer = new Map<string, Map<string, string>>();
 	for (const [at, router] of routers.entries()) {
 		const sanitize = (name: string) => name.toLowerCase().replaceAll(/[^\w-]/g, "-");
@@ -47,7 +50,11 @@ export function routersVariable(routers: readonly ContainerRouter[], definedMidd
  * Returns the Traefik labels, without the `traefik.` prefix, that define a router together with its service and its
  * rule-dependent middlewares.
  */
-function buildLabels(name: string, { settings, target }: ContainerRouter, definedMiddlewares: ReadonlyMap<string, Middleware>) {
+function buildLabels(
+	name: string,
+	{ settings, target }: ContainerRouter,
+	definedMiddlewares: ReadonlyMap<string, Middleware>,
+) {
 	const labels = new Map<string, string>();
 	const add = (section: string, pairs: Settings) => {
 		for (const [key, value] of pairs) labels.set(`http.${section}.${key}`, value);
@@ -61,7 +68,8 @@ function buildLabels(name: string, { settings, target }: ContainerRouter, define
 			middleware.settings.size > 0 &&
 			[...middleware.settings.keys()].every((key) => ruleDependentKeyPattern.test(key));
 		// A reference with `@file` resolves to the option set that the import creates for the middleware.
-		if (!isRuleDependent || middleware.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
+		if (!isRuleDependent || middleware.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName))
+			return `${baseName}@file`;
 
 		add(`middlewares.${baseName}`, middleware.settings);
 		return baseName;

@@ -73,7 +73,8 @@ export function surveyContainers(containers: readonly Container[], traefik: Trae
 	const services = containers
 		.filter((container) => !isTraefik(container))
 		.flatMap(
-			(each) => neighbours.visit(each, () => servicesFromContainer(each, each, "", { ...mappingOptions, traefik })).services,
+			(each) =>
+				neighbours.visit(each, () => servicesFromContainer(each, each, "", { ...mappingOptions, traefik })).services,
 		);
 
 	const pairs = services.flatMap(({ meta }) => Object.entries(meta));

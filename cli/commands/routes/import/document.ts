@@ -29,7 +29,8 @@ export interface Variables {
  * Matches the keys that identify a static configuration or a Compose file. Such files are not rendered as templates,
  * because Traefik does that only for dynamic files.
  */
-const nonTemplatePattern = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
+const nonTemplatePattern =
+	/^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
 
 /** Returns whether a file begins like the output of `docker inspect`. */
 export function isDockerInspectOutput({ name, bytes }: InputFile): boolean {

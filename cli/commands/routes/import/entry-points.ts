@@ -30,7 +30,10 @@ const translatedKeyPattern =
 /**
  * Reads the entry points from the static configuration, and derives each one's role from its public port or its name.
  */
-export function readEntryPoints({ settings: staticSettings = new Map(), traefik }: TraefikSetup): readonly EntryPoint[] {
+export function readEntryPoints({
+	settings: staticSettings = new Map(),
+	traefik,
+}: TraefikSetup): readonly EntryPoint[] {
 	return [...groupSettings(staticSettings, "entrypoints")].map(([name, settings]) => {
 		const containerPort = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
 		// Docker may publish the port under a different number, or only on a private address. Only a binding to all
@@ -53,7 +56,8 @@ export function readEntryPoints({ settings: staticSettings = new Map(), traefik 
 export function entryPointOptions(staticSettings: Settings, setup: TraefikSetup, leftOut: string[]): Options {
 	const entryPoints = readEntryPoints(setup);
 	const supported = entryPoints.filter(({ role }) => role !== undefined);
-	const redirectsToHttps = ({ role, settings }: EntryPoint) => role === "web" && isEnabled(settings, "http.redirections");
+	const redirectsToHttps = ({ role, settings }: EntryPoint) =>
+		role === "web" && isEnabled(settings, "http.redirections");
 
 	const use = supported
 		.filter((each) => !redirectsToHttps(each))
@@ -76,7 +80,8 @@ export function entryPointOptions(staticSettings: Settings, setup: TraefikSetup,
 
 	// A problem disables all routes, so that nothing is exposed that Traefik kept private.
 	const problem =
-		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? findConstraintProblem(staticSettings, setup.containers);
+		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ??
+		findConstraintProblem(staticSettings, setup.containers);
 	return {
 		...(use.length > 0 && { use: [...new Set(use)].join(",") }),
 		...(supported.some(redirectsToHttps) && { https_only: "true" }),
@@ -110,7 +115,9 @@ function findEntryPointProblem({ name, role, settings }: EntryPoint): string | u
 			? `the entry point ${displayName(name)} is the default, and may be private`
 			: undefined;
 
-	const unknownMiddlewareKey = [...settings.keys()].find((key) => key.includes("middleware") && key !== "http.middlewares");
+	const unknownMiddlewareKey = [...settings.keys()].find(
+		(key) => key.includes("middleware") && key !== "http.middlewares",
+	);
 	return (
 		unknownMiddlewareKey &&
 		`${displayName(unknownMiddlewareKey)} on the entry point ${displayName(name)} is not known, and may have been intended to protect it`
@@ -132,7 +139,8 @@ function findConstraintProblem(staticSettings: Settings, containers: TraefikSetu
 			!isFalse(enableLabel(each)) && Object.keys(each.labels).some((name) => /^traefik\.http\.routers\./i.test(name)),
 	);
 
-	const isHarmless = key !== undefined && routedContainers.length > 0 && routedContainers.every(({ labels }) => labels[key] === value);
+	const isHarmless =
+		key !== undefined && routedContainers.length > 0 && routedContainers.every(({ labels }) => labels[key] === value);
 	if (isHarmless) return undefined;
 	return "providers.docker.constraints may keep containers private; label those containers traefik.enable=false, then import without the constraint";
 }

@@ -166,7 +166,8 @@ function buildSharedSets(
 
 	if (setup.settings !== undefined) add(sharedSetNames.entryPoints, entryPointOptions(setup.settings, setup, leftOut));
 	if (redirectsAllHosts(setup, middlewares)) add(sharedSetNames.redirect, { https_only: "true" });
-	for (const [name, settings] of setup.tlsOptions) add(tlsSetName(name), translateTlsOptions(name, settings, setup, leftOut));
+	for (const [name, settings] of setup.tlsOptions)
+		add(tlsSetName(name), translateTlsOptions(name, settings, setup, leftOut));
 	return sets;
 }
 

@@ -20,10 +20,10 @@ import type { ContainerRouter } from "./container-routers.ts";
 import { hasOwnRouterAt } from "./container-targets.ts";
 import { readEntryPoints } from "./entry-points.ts";
 import type { Middleware } from "./middlewares.ts";
-import { traefikContainerRouters } from "./traefik-container-routers.ts";
 import { usesV3RuleSyntax } from "./rule-syntax.ts";
 import { type FileService, translateFileService } from "./services.ts";
 import type { TraefikSetup } from "./setup.ts";
+import { traefikContainerRouters } from "./traefik-container-routers.ts";
 import { invalidImport } from "./tree.ts";
 
 /** Limits the cost of comparing every router with every other one. */
@@ -139,7 +139,12 @@ function translateFileRouter(
 
 	const settings = new Map([...routerSettings, ["middlewares", middlewares.join()]]);
 	const ruleBytes = Buffer.byteLength(routerSettings.get("rule") ?? "");
-	const labels = { name: displayName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, strayLabelProblem: undefined };
+	const labels = {
+		name: displayName(name).replaceAll(/[[\]]/g, "-"),
+		settings,
+		ruleBytes,
+		strayLabelProblem: undefined,
+	};
 	const router = translateRouter(labels, service, inline, { entryPointAliases, isV3: usesV3RuleSyntax(setup) });
 
 	if (service.unusableReason === undefined || "redirect" in router.options) return router;
@@ -170,7 +175,8 @@ function buildServiceMeta(serviceRouters: readonly TranslatedRouter[], all: read
 	const routes = serviceRouters.flatMap((router) => buildRouterRoutes(router, all));
 	// A router that produces no route must still prevent containers from exposing what it protects.
 	const protectingRouter = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
-	if (routes.length === 0 && protectingRouter !== undefined) routes.push({ ...protectingRouter, addresses: [], options: {}, warnings: [] });
+	if (routes.length === 0 && protectingRouter !== undefined)
+		routes.push({ ...protectingRouter, addresses: [], options: {}, warnings: [] });
 
 	// All routers of the service have the same stand-in port, so there is at most one result.
 	const [translated] = metaByPort({ routes, routers }).values();

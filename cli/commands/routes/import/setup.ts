@@ -125,7 +125,9 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 	}
 
 	if (hasKey(staticKeyPattern)) {
-		const settings = flattenSettings(Object.fromEntries(topLevelEntries.filter(([key]) => !dynamicKeyPattern.test(key))));
+		const settings = flattenSettings(
+			Object.fromEntries(topLevelEntries.filter(([key]) => !dynamicKeyPattern.test(key))),
+		);
 		if (serializeSettings(setup.settings ?? settings) !== serializeSettings(settings))
 			throw invalidImport("it is a second static configuration file; pass only the one that Traefik reads");
 		setup.settings = settings;

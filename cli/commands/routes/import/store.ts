@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { externalNode, routeKeys } from "../../../../lib/routes/index.ts";
 import { isTranslated } from "../../../../lib/routes/translated-routers.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { readExternalInstances, externalRouteOperations, withStaleInstancesRemoved } from "../external.ts";
+import { externalRouteOperations, readExternalInstances, withStaleInstancesRemoved } from "../external.ts";
 import { planKeyChanges, type StoredKey } from "./keys.ts";
 import type { Plan } from "./plan.ts";
 import type { ExternalService } from "./routers.ts";

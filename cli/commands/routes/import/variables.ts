@@ -20,7 +20,9 @@ const credentialVariables = new Map([
  * cannot be translated are added to `leftOut`.
  */
 export function balancerVariables(staticSettings: Settings, setup: TraefikSetup, leftOut: string[]) {
-	const entryPointSettings = readEntryPoints(setup).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
+	const entryPointSettings = readEntryPoints(setup).flatMap(({ role, settings }) =>
+		role === undefined ? [] : [settings],
+	);
 	const acme = pickResolver(staticSettings, leftOut);
 
 	const provider = acme.get("acme.dnschallenge.provider")?.toLowerCase() ?? "";
@@ -95,7 +97,9 @@ function pickResolver(staticSettings: Settings, leftOut: string[]): Settings {
 		(each.get("acme.caserver")?.includes("staging") ? 2 : 0) +
 		(isEnabled(each, "acme.dnschallenge") ? 0 : 1);
 
-	const [first, ...others] = [...groupSettings(staticSettings, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
+	const [first, ...others] = [...groupSettings(staticSettings, "certificatesresolvers")].sort(
+		([, a], [, b]) => rank(a) - rank(b),
+	);
 	for (const [name] of others)
 		leftOut.push(`certificate resolver ${displayName(name)}: the balancer supports only one resolver`);
 	return first?.[1] ?? new Map();

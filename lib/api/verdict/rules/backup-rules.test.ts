@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { incarnationTags } from "../../incarnation.ts";
 import { type AgentMember, type BackupState, backupTag, backupTagOf } from "../../index.ts";
-import { buildBackupOverview, backupRules } from "./backup-rules.ts";
+import { backupRules, buildBackupOverview } from "./backup-rules.ts";
 
 const hourMs = 3_600_000;
 const nowMs = 1_000 * hourMs;

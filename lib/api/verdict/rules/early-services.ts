@@ -9,7 +9,9 @@ import type { Facts } from "../facts.ts";
  */
 export function findEarlyServices({ unhealthy, routes }: Facts): ReadonlySet<string> {
 	const checksByService = [...groupBy(unhealthy, ({ ServiceName }) => ServiceName)];
-	const starting = checksByService.filter(([, serviceChecks]) => serviceChecks.every(isStartingCheck)).map(([name]) => name);
+	const starting = checksByService
+		.filter(([, serviceChecks]) => serviceChecks.every(isStartingCheck))
+		.map(([name]) => name);
 	if (starting.length === 0) return new Set();
 
 	const routesByService = groupBy(routes, ({ Service }) => Service.toLowerCase());

@@ -29,7 +29,10 @@ interface HealthFindings {
 }
 
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */
-export function findUnhealthyServices({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): HealthFindings {
+export function findUnhealthyServices({
+	summaries,
+	lostServers,
+}: Pick<Facts, "summaries" | "lostServers">): HealthFindings {
 	if (summaries === undefined || !hasInstanceCounts(summaries)) return { found: [], leftOut: {}, serviceCounts: null };
 
 	const lost = "error" in lostServers ? [] : lostServers;

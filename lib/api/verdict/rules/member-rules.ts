@@ -34,7 +34,9 @@ function findForgottenMembers({ unhealthy, members, servers }: Facts): readonly 
 	const known = new Set(members.map(({ Name }) => Name));
 	return unhealthy
 		.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
-		.map(({ Node }) => (servers.some(({ name }) => name === Node) ? describeForgottenServer(Node) : describeFailedAgent(Node)));
+		.map(({ Node }) =>
+			servers.some(({ name }) => name === Node) ? describeForgottenServer(Node) : describeFailedAgent(Node),
+		);
 }
 
 function findJoinFailure(facts: Facts): readonly Finding[] {

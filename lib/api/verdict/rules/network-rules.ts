@@ -4,7 +4,9 @@ import { about, type Finding, failure } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** Rules about Docker's networks. */
-export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [findUnconnectedNetworks];
+export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [
+	findUnconnectedNetworks,
+];
 
 /**
  * Reports the Docker networks that a balancer is not connected to, which the registrator records in each affected

@@ -107,7 +107,11 @@ function findUnreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 		const advice = "if this persists, check the balancer's log, and make sure that its token can read these services";
 		const isBalancerStarting = balancers.some((balancer) => isToolStarting(balancer, nowMs));
 		return [
-			warning(isBalancerStarting ? "starting" : "route-missing", `no balancer has read the routes of ${services} yet`, advice),
+			warning(
+				isBalancerStarting ? "starting" : "route-missing",
+				`no balancer has read the routes of ${services} yet`,
+				advice,
+			),
 		];
 	}
 

@@ -155,7 +155,9 @@ export function recoveryAdvice(
 	const theyAre = lost.length === 1 ? "it is" : "they are";
 	const force = replaced.length > 0 ? " -force" : "";
 	const isQueriedAgentAServer = facts.servers.some(({ id }) => id === facts.nodeId);
-	const path = isQueriedAgentAServer ? shellWord(`${facts.dataDir}/raft/peers.json`) : "raft/peers.json in its data directory";
+	const path = isQueriedAgentAServer
+		? shellWord(`${facts.dataDir}/raft/peers.json`)
+		: "raft/peers.json in its data directory";
 	const onEach = survivors.length > 1 ? " on each of them" : "";
 	const recoverySteps =
 		survivors.length === 1

@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { ProviderVariables, decodeBase64Secret } from "../../dns/variables.ts";
+import { decodeBase64Secret, ProviderVariables } from "../../dns/variables.ts";
 
 /**
  * Returns the External Account Binding (RFC 8555 §7.3.4), a signature with which some CAs link a new ACME account to an

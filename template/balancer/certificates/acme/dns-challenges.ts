@@ -8,8 +8,8 @@ import type { Secret } from "../secret.ts";
 import type { SharedRecords } from "../store.ts";
 import { challengeName, hasWildcard } from "../subjects.ts";
 import { AcmeError, type Challenge } from "./ca.ts";
-import type { ChallengeTarget } from "./challenge-target.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
+import type { ChallengeTarget } from "./challenge-target.ts";
 import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";
 import { findChallengeTarget, type ZoneDependencies, zoneTarget } from "./zone-target.ts";
 
@@ -224,7 +224,9 @@ export class DnsChallenges {
 
 		try {
 			const found =
-				provider === undefined ? "-dns-provider is not set" : await findChallengeTarget(name, { ...this.#deps, provider });
+				provider === undefined
+					? "-dns-provider is not set"
+					: await findChallengeTarget(name, { ...this.#deps, provider });
 			const isForCommand = command !== undefined && (command.isForAll || hasWildcard(subject));
 			return typeof found === "string" && isForCommand ? command.targetFor(name) : found;
 		} catch (error) {

@@ -16,8 +16,8 @@ import {
 	afterOutage,
 	afterRenewalWindow,
 	beforeOrder,
-	providerRetryMs,
 	clearOutage,
+	providerRetryMs,
 } from "./schedule.ts";
 
 export interface WorkDependencies {

@@ -267,7 +267,8 @@ export class Orderer {
 			} else if (key.startsWith(storeKeys.hosts)) {
 				const [host = "", recordCaHash] = key.slice(storeKeys.hosts.length).split("/");
 				const isInUse = recordCaHash === caHash && hosts.has(host);
-				if (!isInUse) tasks.push({ kind: "remove", atMs: recordRemovalAtMs(parseHostRecord(records.get(key))), name: key });
+				if (!isInUse)
+					tasks.push({ kind: "remove", atMs: recordRemovalAtMs(parseHostRecord(records.get(key))), name: key });
 			}
 		}
 
@@ -337,7 +338,8 @@ export class Orderer {
 		const { records, clock } = this.#deps;
 		const [host = "", caHash = ""] = key.slice(storeKeys.hosts.length).split("/");
 		const changes = { [key]: undefined, [storeKeys.certificate(host, caHash)]: undefined };
-		const isDue = () => records.get(key) !== undefined && recordRemovalAtMs(parseHostRecord(records.get(key))) <= clock.nowMs();
+		const isDue = () =>
+			records.get(key) !== undefined && recordRemovalAtMs(parseHostRecord(records.get(key))) <= clock.nowMs();
 		await records.update([key], () => (isDue() ? changes : undefined));
 	}
 }

@@ -215,7 +215,8 @@ export class AcmeCa implements Ca {
 		while (statuses.includes(reply.json["status"])) {
 			const pauseMs = backoff.nextMs();
 			const retryAfterMs = (reply.retryAtMs ?? 0) - clock.nowMs();
-			const retryAfterMsMax = reply.json["status"] === "processing" ? processingRetryAfterMsMax : pendingRetryAfterMsMax;
+			const retryAfterMsMax =
+				reply.json["status"] === "processing" ? processingRetryAfterMsMax : pendingRetryAfterMsMax;
 			const waitMs = retryAfterMs > retryAfterMsMax ? pauseMs : Math.max(pauseMs, retryAfterMs);
 
 			if (clock.monotonicMs() + waitMs > endMs)

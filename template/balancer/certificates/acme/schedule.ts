@@ -5,18 +5,18 @@
 
 import type { Random } from "../../../../lib/env/index.ts";
 import {
-	chargeSameNameLimit,
 	allowedAtMs,
+	blockDomainUntil,
+	chargeOrder,
+	chargeSameNameLimit,
 	dayMs,
 	hourlyFailuresMax,
 	hourMs,
 	minuteMs,
 	type OrderState,
-	blockDomainUntil,
-	chargeOrder,
 	refundCertificate,
 } from "../order-limits.ts";
-import type { HostRecord, AccountLimits, StoredCertificate } from "../order-records.ts";
+import type { AccountLimits, HostRecord, StoredCertificate } from "../order-records.ts";
 import { hasWildcard } from "../subjects.ts";
 import type { AcmeError, IssuedCertificate, RenewalWindow } from "./ca.ts";
 
@@ -99,7 +99,13 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
  * expired and a day after the last order activity, so that removing and re-adding a route does not reset its rate
  * limits.
  */
-export function recordRemovalAtMs({ certificate, order, retryAtMs = 0, uncheckedAtMs = 0, failedMs }: HostRecord): number {
+export function recordRemovalAtMs({
+	certificate,
+	order,
+	retryAtMs = 0,
+	uncheckedAtMs = 0,
+	failedMs,
+}: HostRecord): number {
 	const lastActivityMs = Math.max(retryAtMs, uncheckedAtMs, failedMs?.at(-1) ?? 0, order?.resumeAtMs ?? 0);
 	return Math.max(certificate?.notAfterMs ?? 0, lastActivityMs + dayMs);
 }
@@ -189,7 +195,11 @@ export function afterFailure(state: OrderState, error: AcmeError, before: HostRe
 }
 
 /** Pauses all requests to the CA after an error that affects every host. */
-export function afterOutage(limits: AccountLimits, { message, retryAtMs = 0 }: AcmeError, nowMs: number): AccountLimits {
+export function afterOutage(
+	limits: AccountLimits,
+	{ message, retryAtMs = 0 }: AcmeError,
+	nowMs: number,
+): AccountLimits {
 	const { pauses = 0, pausedUntilMs = 0 } = limits;
 	// Errors during a pause come from requests that were already running, so they do not lengthen the backoff.
 	const isPaused = pausedUntilMs > nowMs;

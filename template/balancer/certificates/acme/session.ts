@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { exchange, parseRetryAfter, type ExchangeResponse } from "../../../../lib/fetch/exchange.ts";
+import { type ExchangeResponse, exchange, parseRetryAfter } from "../../../../lib/fetch/exchange.ts";
 import { asObject, asString, type JsonObject, parseObject } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { readCertificatesInFile } from "../../../../lib/tls/pem.ts";

@@ -4,7 +4,7 @@ import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { normalizeDnsName, valuesIn } from "../../dns/message.ts";
-import { queryNameServers, isDelegation } from "../../dns/name-servers.ts";
+import { isDelegation, queryNameServers } from "../../dns/name-servers.ts";
 import { type DnsChange, DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
 import type { ChallengeTarget } from "./challenge-target.ts";
 
@@ -28,7 +28,10 @@ const allUnreachableWaitMs = 60_000;
  * Finds where to publish the TXT records for a challenge's name. It follows CNAME records until it reaches a name in
  * one of the provider's zones. If there is no such name, returns the reason as a string. Error: `DnsError`.
  */
-export async function findChallengeTarget(challengeName: string, deps: ZoneDependencies): Promise<ChallengeTarget | string> {
+export async function findChallengeTarget(
+	challengeName: string,
+	deps: ZoneDependencies,
+): Promise<ChallengeTarget | string> {
 	let name = challengeName;
 
 	for (let count = 0; count <= aliasesMax; count++) {

@@ -68,4 +68,5 @@ function listNames(instances: readonly InstanceWithProbes[]): string {
 	return [names.slice(0, -1).join(", "), names.at(-1)].filter(Boolean).join(" and ");
 }
 
-const earliestMs = (instances: readonly InstanceWithProbes[]) => Math.min(...instances.map(({ probes }) => probes.sinceMs));
+const earliestMs = (instances: readonly InstanceWithProbes[]) =>
+	Math.min(...instances.map(({ probes }) => probes.sinceMs));

@@ -3,12 +3,12 @@ import type { Clock } from "../../../../../lib/env/index.ts";
 import { errorMessage } from "../../../../../lib/errors.ts";
 import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodContent, AclAuthMethodRecord } from "../../../../state/index.ts";
-import { aclInvalid } from "../errors.ts";
 import type { AclContext } from "../context.ts";
+import { aclInvalid } from "../errors.ts";
 import { requireWritten } from "../policies.ts";
 import { tokenLifetimeMsMax, tokenLifetimeMsMin } from "../tokens.ts";
 import { type JwtConfig, parseJwtConfig } from "./jwt-config.ts";
-import { type KeySource, createKeySource } from "./key-source.ts";
+import { createKeySource, type KeySource } from "./key-source.ts";
 
 /** An auth method whose settings have been parsed. */
 export interface Validator {

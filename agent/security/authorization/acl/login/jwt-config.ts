@@ -100,7 +100,9 @@ function parseKeySource(raw: RawConfig): JwtConfig["source"] {
 	const jwksUrl = readString(raw, "JWKSURL");
 	const discoveryUrl = readString(raw, "OIDCDiscoveryURL");
 	if ([keys.length > 0, jwksUrl !== "", discoveryUrl !== ""].filter(Boolean).length !== 1) {
-		throw invalidMethodError(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
+		throw invalidMethodError(
+			`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`,
+		);
 	}
 
 	const jwksCertificate = readString(raw, "JWKSCACert");

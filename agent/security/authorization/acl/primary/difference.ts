@@ -54,7 +54,8 @@ export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
 
 		if (existing !== undefined && copied.get(id) === remoteRecord.modifyIndex) return;
 		const record = toLocalRecord(remoteRecord);
-		if (existing === undefined || serializeContent(existing) !== serializeContent(record)) changed.push(withoutIndexes(record));
+		if (existing === undefined || serializeContent(existing) !== serializeContent(record))
+			changed.push(withoutIndexes(record));
 	};
 	yield* forEachInSteps(remote, compare);
 

@@ -1,14 +1,18 @@
 import type { AclEndpoints, ReadOptions } from "../../../../endpoints/index.ts";
 import { anonymousToken } from "../../../policy/index.ts";
-import { aclInvalid } from "../errors.ts";
 import type { AclContext, PrimaryDatacenter } from "../context.ts";
+import { aclInvalid } from "../errors.ts";
 import { createGlobalTokenLookup } from "./global-tokens.ts";
 
 /**
  * Adapts the ACL endpoints for a server in a secondary datacenter. It writes local tokens and login settings itself,
  * and forwards all other changes to the primary datacenter, from which they are replicated back.
  */
-export function forwardGlobalWrites(local: AclEndpoints, primary: PrimaryDatacenter, context: AclContext): AclEndpoints {
+export function forwardGlobalWrites(
+	local: AclEndpoints,
+	primary: PrimaryDatacenter,
+	context: AclContext,
+): AclEndpoints {
 	const { tables } = context;
 	const remote = () => primary.endpoints();
 	const inPrimary = <Options extends object>(options: Options) => ({ ...options, datacenter: primary.name });
@@ -72,7 +76,9 @@ function unreplicatedTokenReads(
 
 		async ownToken(options) {
 			const result = await local.ownToken(options);
-			return result.value === undefined ? { ...result, value: (await lookUpGlobalToken(options.token))?.token } : result;
+			return result.value === undefined
+				? { ...result, value: (await lookUpGlobalToken(options.token))?.token }
+				: result;
 		},
 
 		async expandedToken(accessorId, options) {

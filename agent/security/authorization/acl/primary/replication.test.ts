@@ -24,7 +24,10 @@ const names = async (acl: AclEndpoints) => (await acl.policies(read)).value.map(
 
 it("compares long lists in steps", () => {
 	const records = Array.from({ length: 5_000 }, (_, at) => ({ id: `${at}`, createIndex: 1, modifyIndex: at }));
-	const compared = { idOf: ({ id }: { readonly id: string }) => id, toLocalRecord: (each: (typeof records)[0]) => each };
+	const compared = {
+		idOf: ({ id }: { readonly id: string }) => id,
+		toLocalRecord: (each: (typeof records)[0]) => each,
+	};
 	const there = records.slice(1);
 	const steps = () => diffRecords(records.slice(0, -1), there, { ...compared, copied: new Map() });
 	const { changed, deleted, indexes } = withoutPause(steps());

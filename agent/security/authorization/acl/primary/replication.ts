@@ -13,7 +13,7 @@ import type {
 } from "../../../../endpoints/index.ts";
 import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
 import type { AclContext, PrimaryDatacenter } from "../context.ts";
-import { type ReplicatedIndexes, batchChanges, diffRecords, findNameConflicts } from "./difference.ts";
+import { batchChanges, diffRecords, findNameConflicts, type ReplicatedIndexes } from "./difference.ts";
 
 type RecordKind = "policies" | "roles" | "tokens";
 
@@ -42,7 +42,9 @@ export function startReplication(
 ): Replication {
 	const { clock, logger } = family;
 	const isLeader = () => leadership?.leads() ?? true;
-	const kinds: readonly RecordKind[] = primary.replicatesTokens ? ["policies", "roles", "tokens"] : ["policies", "roles"];
+	const kinds: readonly RecordKind[] = primary.replicatesTokens
+		? ["policies", "roles", "tokens"]
+		: ["policies", "roles"];
 	let status = idleStatus(primary);
 	let cancellation: AbortController | undefined;
 
@@ -146,7 +148,9 @@ const replicators: Readonly<Record<RecordKind, Replicator>> = {
 		for (const policy of value) {
 			const isCopied = copied.get(policy.id) === policy.modifyIndex && localTable.get(policy.id).value !== undefined;
 			const needsNoFetch = policy.rules !== "" || isCopied;
-			const found = needsNoFetch ? policy : (await primaryAcl.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
+			const found = needsNoFetch
+				? policy
+				: (await primaryAcl.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
 			// The policy was deleted after it was listed. Fail this round instead of storing the policy without its rules.
 			if (found === undefined)
 				throw new DiscoError("ACL_CHANGED", `policy ${policy.name} changed while it was being replicated`);
@@ -184,7 +188,10 @@ const replicators: Readonly<Record<RecordKind, Replicator>> = {
 	},
 
 	async tokens(family, primaryAcl, read, copied) {
-		const result: Result<readonly AclToken[]> = await primaryAcl.tokens({ includeLocal: false, includeGlobal: true }, read);
+		const result: Result<readonly AclToken[]> = await primaryAcl.tokens(
+			{ includeLocal: false, includeGlobal: true },
+			read,
+		);
 		const { tokens } = family.tables();
 		const globalTokens = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, toLocalRecord: recordOf, copied };

@@ -7,8 +7,8 @@ export interface Token {
 	readonly from: number;
 	readonly to: number;
 	/**
-	 * The name of the regular expression group that matched: `key`, `string`, `number`, `wordPattern` or `comment`. It is also a
-	 * CSS class.
+	 * The name of the regular expression group that matched: `key`, `string`, `number`, `wordPattern` or `comment`. It is
+	 * also a CSS class.
 	 */
 	readonly kind: string;
 }
@@ -31,8 +31,18 @@ function combinePatterns(...parts: readonly RegExp[]): RegExp {
  */
 const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 	json: combinePatterns(/(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))/, stringPattern, wordPattern),
-	yaml: combinePatterns(/(?<comment>(?<=^|\s)#.*)/, /(?<key>(?:[\w./-]+|"[^"]*"|'[^']*')(?=\s*:(?:\s|$)))/, stringPattern, wordPattern),
-	hcl: combinePatterns(/(?<comment>(?:#|\/\/).*|\/\*.*?(?:\*\/|$))/, /(?<key>[\w-]+(?=\s*(?:=|\{|"[^"]*"\s*\{)))/, stringPattern, wordPattern),
+	yaml: combinePatterns(
+		/(?<comment>(?<=^|\s)#.*)/,
+		/(?<key>(?:[\w./-]+|"[^"]*"|'[^']*')(?=\s*:(?:\s|$)))/,
+		stringPattern,
+		wordPattern,
+	),
+	hcl: combinePatterns(
+		/(?<comment>(?:#|\/\/).*|\/\*.*?(?:\*\/|$))/,
+		/(?<key>[\w-]+(?=\s*(?:=|\{|"[^"]*"\s*\{)))/,
+		stringPattern,
+		wordPattern,
+	),
 	toml: combinePatterns(/(?<comment>#.*)/, /(?<key>^\s*\[.*?\]+|[\w."-]+(?=\s*=))/, stringPattern, wordPattern),
 	properties: combinePatterns(/(?<comment>^\s*[#!;].*)/, /(?<key>^\s*(?:\\.|[^\s=:\\])+)/, wordPattern),
 	text: undefined,
