@@ -425,4 +425,23 @@ describe("the log of several servers", () => {
 		expect(servers.machines.get("a")?.applied.map(([, text]) => text)).toContain("x");
 		expect(await disk?.read("raft/peers.json")).toBeUndefined();
 	});
+
+	it("peers.json recovers a log that contains a rejected snapshot", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a"]);
+		await servers.during(leader.propose(bytes("x")));
+		const invalid = { pieces: [bytes("[")], newestIndex: 900, yieldToEventLoop: async () => undefined };
+		const outcome = leader.restore(invalid).catch((error: unknown) => error);
+		expect(await servers.during(outcome)).toMatchObject({ code: "SNAPSHOT_INVALID" });
+		await servers.during(leader.propose(bytes("y")));
+
+		const before = servers.machines.get("a")?.applied;
+		await leader.close();
+		servers.logs.clear();
+
+		await servers.disks.get("a")?.writeAtomic("raft/peers.json", bytes('[{"id": "a", "address": "a:8300"}]'));
+		await servers.start("a");
+		await servers.leader();
+		expect(servers.machines.get("a")?.applied).toEqual(before);
+	});
 });

@@ -1,8 +1,9 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { assertValidConfiguration, type Configuration, type Peer, type Restored } from "./core/index.ts";
+import { isNewerData } from "./log-errors.ts";
 import type { RaftStore, SnapshotHead, StoredSnapshot, StoreOptions } from "./raft-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
-import { RestoreAssembler } from "./restore-entries.ts";
+import { type AssembledSnapshot, RestoreAssembler } from "./restore-entries.ts";
 
 interface OpenedStore {
 	readonly store: RaftStore;
@@ -51,7 +52,7 @@ export async function recoverPeers<Result>(
 		if (entry.type === "no-op") assembler.abandon();
 		const assembled = entry.type === "restore" ? assembler.add(entry.data) : undefined;
 		if (assembled === undefined || assembled === "discarded") continue;
-		await machine.restore(assembled.pieces, assembled.options);
+		if (!(await tryRestore(machine, assembled))) continue;
 		// Later writes must get higher indexes than anything in the restored state.
 		indexOffset = Math.max(indexOffset, assembled.newestIndex + 1 - entry.index);
 	}
@@ -77,6 +78,17 @@ export async function recoverPeers<Result>(
 	await disk.remove(path);
 	await store.close();
 	return reopen();
+}
+
+/** Returns false for a snapshot that the running cluster rejected too, and that therefore never changed the state. */
+async function tryRestore<Result>(machine: StateMachine<Result>, snapshot: AssembledSnapshot): Promise<boolean> {
+	try {
+		await machine.restore(snapshot.pieces, snapshot.options);
+		return true;
+	} catch (error) {
+		if (error instanceof DiscoError && !isNewerData(error)) return false;
+		throw error;
+	}
 }
 
 function parsePeers(path: string, text: string): Configuration {
