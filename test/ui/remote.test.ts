@@ -189,7 +189,8 @@ describe("actions for other nodes in Chromium", () => {
 		async (page, { name }) => {
 			const { client } = agent;
 			const session = await client.session.create({ Name: "deploy of anna", Node: "node-7", TTL: "60s" });
-			await client.kv.put("locks/deploy", "version 7", { acquire: session });
+			const flags = 3304740253564472344n;
+			await client.kv.put("locks/deploy", "version 7", { acquire: session, flags });
 
 			const row = page.getByRole("row", { name: /^locks\/deploy/ });
 			await row.getByText("deploy of anna").waitFor();
@@ -205,6 +206,7 @@ describe("actions for other nodes in Chromium", () => {
 			const { value: lock } = await client.kv.get("locks/deploy");
 			expect(lock?.Session).toBeUndefined();
 			expect(lock && kvText(lock)).toBe("version 7");
+			expect(lock?.Flags).toBe(flags);
 
 			await button(page, "Destroy session deploy of anna").click();
 			await button(page, "Destroy").click();

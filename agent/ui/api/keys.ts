@@ -106,7 +106,7 @@ export async function readHistory(key: string, signal: AbortSignal): Promise<rea
  * Parses JSON, but turns `Flags` into a string so that large values are not rounded. The pattern cannot match inside a
  * string value, because quotes are escaped there.
  */
-function parseWithFlags(json: string): unknown {
+export function parseWithFlags(json: string): unknown {
 	return JSON.parse(json.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"'));
 }
 

@@ -1,4 +1,5 @@
 import type { SessionLocks } from "../../../lib/api/index.ts";
+import { parseWithFlags } from "./keys.ts";
 import type { Page } from "./live.ts";
 import { fetchJson, StatusError, sendWrite } from "./request.ts";
 
@@ -11,7 +12,7 @@ export async function readLocks(signal: AbortSignal): Promise<Page<readonly Sess
 interface KeyRecord {
 	readonly Key: string;
 	readonly Value: string | null;
-	readonly Flags: number;
+	readonly Flags: string;
 	readonly ModifyIndex: number;
 	readonly Session?: string;
 }
@@ -37,7 +38,7 @@ export async function restoreLock(key: string, session: string): Promise<void> {
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
 		const readRequest = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
-		const { Results: results } = JSON.parse(await sendWrite("PUT", "v1/txn", readRequest)) as {
+		const { Results: results } = parseWithFlags(await sendWrite("PUT", "v1/txn", readRequest)) as {
 			readonly Results: readonly { readonly KV: KeyRecord }[];
 		};
 
@@ -52,8 +53,11 @@ async function changeLock(verb: "lock" | "unlock", key: string, session: string)
 			{ KV: { Verb: "check-index", Key: key, Index: ModifyIndex } },
 			{ KV: { Verb: verb, Key: key, Value: Value ?? "", Flags, Session: session } },
 		];
+		// The flags that mark a key as a lock are too large for a number, so they pass through as text.
+		const body = JSON.stringify(operations).replace(/"Flags":"(\d+)"/, '"Flags":$1');
+
 		try {
-			await sendWrite("PUT", "v1/txn", JSON.stringify(operations));
+			await sendWrite("PUT", "v1/txn", body);
 			return;
 		} catch (error) {
 			const isConflict = error instanceof StatusError && error.status === 409;
