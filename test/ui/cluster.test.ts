@@ -105,7 +105,7 @@ describe("the page of a cluster in Chromium", () => {
 		await page.getByRole("button", { name: `Remove ${stopped.name}`, exact: true }).click();
 		await page.getByRole("dialog").getByText("The cluster will have 2 voting servers, and 2 must be alive.").waitFor();
 		await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-		await page.getByText(`${stopped.name} was removed from the servers.`).waitFor();
+		await page.getByText(`Server ${stopped.name} was removed.`).waitFor();
 		await page.getByText(`Server ${stopped.name} is lost.`).waitFor({ state: "detached" });
 		await ui.leave("Failed to load resource");
 

@@ -138,7 +138,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		}),
 		translated(
 			"redirectregex.{regex,replacement,permanent}",
-			"become `ROUTE_REDIRECT` if all requests for one host go to another host or to one URL, as from `www.`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. In a file, or as `replacepathregex`, it is left out with a warning",
+			"become `ROUTE_REDIRECT` if they redirect a whole host to another host or to a fixed URL, such as `www.example.com` to `example.com`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. That redirect is skipped with a warning if it is defined in a file or uses `replacepathregex`",
 			{ options: translateRedirectRegex },
 		),
 		translated("ipallowlist.sourcerange ipwhitelist.sourcerange", "become `ROUTE_ALLOW`", {

@@ -5,7 +5,7 @@ import { invalidValue, plainPathPattern } from "./values.ts";
 export const rewrite: RouteOption<string> = {
 	label: "REWRITE",
 	example: "/",
-	meaning: "replaces the matched path, which is passed to the instance in `X-Forwarded-Prefix`",
+	meaning: "replaces the matched path prefix with this value, and sends the original prefix in `X-Forwarded-Prefix`",
 	read(text) {
 		const hasDotSegment = /\/\.\.?(?:\/|$)/.test(text);
 		if (!plainPathPattern.test(text) || hasDotSegment) throw invalidValue("a path such as / or /v2");

@@ -113,7 +113,7 @@ function askForRemoval(id: string, name: string, { Voters: voters }: AutopilotSt
 		verb: "Remove",
 		run: async () => {
 			await removeServer(id);
-			notify(`${name} was removed from the servers.`);
+			notify(`Server ${name} was removed.`);
 		},
 	});
 }

@@ -61,7 +61,7 @@ export async function readBaseline(
 
 	for (const { container, onHost } of findUnserved(members, listReadings(report)))
 		context.output.warn(
-			`no balancer serves a route of ${container.Name}${onHost}, so that route is not checked; see disco routes`,
+			`${container.Name}${onHost} has a route that no balancer serves, so that route is not checked; see disco routes`,
 		);
 
 	const recent = probed.length === 0 ? report : await agent.recentTraffic(members.services);
