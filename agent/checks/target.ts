@@ -11,7 +11,10 @@ export function splitHostPort(target: string): Target | undefined {
 	const match = /^(?:\[([^\]]+)\]|([^:[\]@/\s]*)):(\d{1,5})$/.exec(target);
 	if (match === null) return undefined;
 	const port = Number(match[3]);
-	return port > 65535 ? undefined : { host: (match[1] ?? match[2]) || "localhost", port };
+	if (port > 65535) return undefined;
+
+	const [, bracketedHost, plainHost] = match;
+	return { host: (bracketedHost ?? plainHost) || "localhost", port };
 }
 
 /**

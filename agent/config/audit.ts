@@ -39,12 +39,7 @@ export function auditConfig({
 
 	if (sizeBytesMax < 0)
 		throw invalid(`${keyPrefix}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
-	if (!/^[0-7]{3,4}$/.test(mode))
-		throw invalid(`${keyPrefix}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
-	if (!/^0?[0-7]{3}$/.test(mode))
-		throw invalid(
-			`${keyPrefix}.mode: "${mode}" sets the setuid, setgid or sticky bit; use plain permissions such as "0640"`,
-		);
+	checkFileMode(mode, keyPrefix);
 
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),
@@ -53,6 +48,18 @@ export function auditConfig({
 		ageMsMax: ageMsMax || rotateMsDefault,
 		mode: Number.parseInt(mode, 8),
 	};
+}
+
+function checkFileMode(mode: string, keyPrefix: string): void {
+	const isOctalMode = /^[0-7]{3,4}$/.test(mode);
+	if (!isOctalMode)
+		throw invalid(`${keyPrefix}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
+
+	const hasOnlyPermissionBits = /^0?[0-7]{3}$/.test(mode);
+	if (!hasOnlyPermissionBits)
+		throw invalid(
+			`${keyPrefix}.mode: "${mode}" sets the setuid, setgid or sticky bit; use plain permissions such as "0640"`,
+		);
 }
 
 function invalid(text: string): DiscoError {

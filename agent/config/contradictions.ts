@@ -34,10 +34,8 @@ export function checkContradictions(fragment: Fragment): void {
 		throw invalid(`primary_datacenter: "${primary}" may contain only letters, digits, hyphens and underscores`);
 	}
 
-	for (const { name = "", socket_path: path = "", port = 0, address = "" } of [
-		...(fragment.service ?? []),
-		...(fragment.services ?? []),
-	]) {
+	const services = [...(fragment.service ?? []), ...(fragment.services ?? [])];
+	for (const { name = "", socket_path: path = "", port = 0, address = "" } of services) {
 		if (path !== "" && (port !== 0 || address !== "")) {
 			throw invalid(`service ${name}: socket_path cannot be combined with an address or port; remove one of them`);
 		}

@@ -38,17 +38,7 @@ export function withIdentity(
 	if (identity === undefined) return configured;
 	const { datacenter, domain, node, nodeId, kind, gossipKey, join: addresses, founding, stage, primary } = identity;
 
-	const file = join("cluster", "identity.json");
-	if (configured.datacenter !== undefined && configured.datacenter !== datacenter)
-		warn(
-			`datacenter: "${configured.datacenter}" differs from "${datacenter}" in the data directory's ${file}; remove datacenter`,
-		);
-	if (configured.node_name !== undefined && configured.node_name !== node)
-		warn(
-			`node_name: "${configured.node_name}" differs from "${node}" in the data directory's ${file}, and the agent's token is valid only for that name; remove node_name`,
-		);
-	if (configured.encrypt !== undefined && configured.encrypt !== gossipKey)
-		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
+	warnAboutOverrides(configured, identity, warn);
 
 	const isSecureFromStart = stage === undefined;
 	// `founding` is present only on the first server, until it has created the cluster.
@@ -75,6 +65,25 @@ export function withIdentity(
 	};
 
 	return mergeFragments(defaults, configured);
+}
+
+/** Warns about each configured value that overrides the identity's datacenter, node name or gossip key. */
+function warnAboutOverrides(
+	configured: Fragment,
+	{ datacenter, node, gossipKey }: Identity,
+	warn: (text: string) => void,
+): void {
+	const file = join("cluster", "identity.json");
+	if (configured.datacenter !== undefined && configured.datacenter !== datacenter)
+		warn(
+			`datacenter: "${configured.datacenter}" differs from "${datacenter}" in the data directory's ${file}; remove datacenter`,
+		);
+	if (configured.node_name !== undefined && configured.node_name !== node)
+		warn(
+			`node_name: "${configured.node_name}" differs from "${node}" in the data directory's ${file}, and the agent's token is valid only for that name; remove node_name`,
+		);
+	if (configured.encrypt !== undefined && configured.encrypt !== gossipKey)
+		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
 }
 
 /**

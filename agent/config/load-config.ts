@@ -189,7 +189,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		compat,
 		...role,
 		engine,
-		dataDir: fragment.data_dir === undefined || fragment.data_dir === "" ? "" : resolve(fragment.data_dir),
+		dataDir: resolveOptionalPath(fragment.data_dir),
 		nodeName: nodeName(fragment.node_name, host.hostName, warn),
 		nodeId: nodeId(fragment.node_id),
 		nodeMeta: fragment.node_meta ?? {},
@@ -220,12 +220,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		protect: fragment.protect ?? 0,
 		autoReload: fragment.auto_reload_config ?? false,
 		pidFile: fragment.pid_file ?? "",
-		ui: (fragment.ui_config?.enabled ?? false) || (fragment.ui_config?.dir ?? "") !== "",
-		uiDir: (fragment.ui_config?.dir ?? "") === "" ? "" : resolve(fragment.ui_config?.dir ?? ""),
-		uiDashboards: fragment.ui_config?.dashboard_url_templates ?? {},
-		uiReadOnly: fragment.ui_config?.read_only ?? false,
-		uiPath: withSlashes(fragment.ui_config?.content_path || "/ui/"),
-		uiMetrics: uiMetricsConfig(fragment),
+		...uiSettings(fragment),
 		kvHistory: historyRules(fragment.kv_history),
 		telemetry: telemetryConfig(fragment, warn),
 		leaveOnTerminate: fragment.leave_on_terminate ?? !role.server,
@@ -242,6 +237,27 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	checkPortConflicts(config);
 	if (engine !== undefined) checkEngineLimits(config.httpSettings);
 	return deepFreeze({ ...config, warnings: [...config.warnings, ...securityWarnings(config)] });
+}
+
+function uiSettings(
+	fragment: Fragment,
+): Pick<RuntimeConfig, "ui" | "uiDir" | "uiDashboards" | "uiReadOnly" | "uiPath" | "uiMetrics"> {
+	const ui = fragment.ui_config;
+	const hasCustomDir = (ui?.dir ?? "") !== "";
+
+	return {
+		ui: (ui?.enabled ?? false) || hasCustomDir,
+		uiDir: resolveOptionalPath(ui?.dir),
+		uiDashboards: ui?.dashboard_url_templates ?? {},
+		uiReadOnly: ui?.read_only ?? false,
+		uiPath: withSlashes(ui?.content_path || "/ui/"),
+		uiMetrics: uiMetricsConfig(fragment),
+	};
+}
+
+/** Returns the absolute path, or an empty string if no path is set. */
+function resolveOptionalPath(path: string | undefined): string {
+	return path ? resolve(path) : "";
 }
 
 /**

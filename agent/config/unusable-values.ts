@@ -9,11 +9,30 @@ const portMax = 65_535;
 /** Maximum length of a Unix socket's path in Linux (`sun_path` without the terminating zero). */
 const socketPathBytesMax = 107;
 
+/** Matches a leading `~`, `$NAME` or `${NAME}`, which a shell would expand. */
+const shellExpansionPattern = /^~(?:\/|$)|\$\{?[A-Za-z_]/;
+/** Matches the path of each `unix://` address in a space-separated list. */
+const socketPathPattern = /(?<=unix:\/\/)\S+/g;
+/** Matches a space, a control character or a character outside of ASCII. */
+const invalidTokenCharacterPattern = /[^\x21-\x7e]/;
+
 /**
  * Rejects values that are well-formed but would fail when the agent uses them, sometimes only hours later. Fails with
  * `CONFIG_INVALID`. Problems that do not keep the agent from working are passed to `warn`.
  */
 export function checkUnusableValues(fragment: Fragment, warn: (text: string) => void): void {
+	checkFilePaths(fragment, warn);
+	checkDefinitions(fragment, warn);
+
+	for (const key of ["start_join", "retry_join", "start_join_wan", "retry_join_wan"] as const) {
+		for (const text of fragment[key] ?? []) checkJoinAddress(key, text, warn);
+	}
+
+	checkSocketPaths(fragment);
+	checkTokens(fragment);
+}
+
+function checkFilePaths(fragment: Fragment, warn: (text: string) => void): void {
 	const { data_dir: dataDir = "", pid_file: pidFile = "" } = fragment;
 	if (dataDir !== "" && pathType(dataDir) === "file")
 		throw invalid(`data_dir: ${dataDir} is a file; specify a directory`);
@@ -25,26 +44,25 @@ export function checkUnusableValues(fragment: Fragment, warn: (text: string) => 
 
 	for (const key of ["data_dir", "log_file", "pid_file"] as const) {
 		const path = fragment[key] ?? "";
-		if (/^~(?:\/|$)|\$\{?[A-Za-z_]/.test(path)) {
+		if (shellExpansionPattern.test(path)) {
 			warn(`${key}: ${path} is used literally, because disco does not expand ~ or variables; specify the full path`);
 		}
 	}
+}
 
-	checkDefinitions(fragment, warn);
-	for (const key of ["start_join", "retry_join", "start_join_wan", "retry_join_wan"] as const) {
-		for (const text of fragment[key] ?? []) checkJoinAddress(key, text, warn);
-	}
-
+function checkSocketPaths(fragment: Fragment): void {
 	for (const [key, text] of Object.entries({ ...fragment.addresses, client_addr: fragment.client_addr })) {
-		for (const path of text?.match(/(?<=unix:\/\/)\S+/g) ?? []) {
+		for (const path of text?.match(socketPathPattern) ?? []) {
 			if (Buffer.byteLength(path) > socketPathBytesMax) {
 				throw invalid(`${key}: ${path} is longer than ${socketPathBytesMax} bytes, the limit for a Unix socket path`);
 			}
 		}
 	}
+}
 
+function checkTokens(fragment: Fragment): void {
 	for (const [name, token] of Object.entries(fragment.acl?.tokens ?? {})) {
-		if (/[^\x21-\x7e]/.test(token))
+		if (invalidTokenCharacterPattern.test(token))
 			throw invalid(
 				`acl.tokens.${name}: the token contains characters that HTTP headers cannot carry, such as spaces or line breaks`,
 			);

@@ -50,7 +50,8 @@ class PlanBuilder {
 			return;
 		}
 
-		(before === undefined ? this.created : this.changed).push(key);
+		if (before === undefined) this.created.push(key);
+		else this.changed.push(key);
 		this.#addOperation({ verb: "cas", key, index, value, flags });
 	}
 
@@ -119,9 +120,7 @@ function planCopy(
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
 
-	const singleRecord = isPrefix ? undefined : store.kvGet(from).value;
-	const singleSource = singleRecord === undefined ? [] : [singleRecord];
-	const sources = isPrefix ? withoutPause(store.kvList(from)).value : singleSource;
+	const sources = readCopySources(store, from, isPrefix);
 	const readable = permissions === undefined ? sources : sources.filter(({ key }) => permissions.mayRead(key));
 	if (readable.length === 0) {
 		const reason = isPrefix ? `no key begins with ${from}` : `key ${from} does not exist`;
@@ -137,7 +136,16 @@ function planCopy(
 	}
 
 	const { operations, changed } = plan.build();
-	return { operations, changed: { ...changed, ...(readable.length < sources.length ? { filteredByAcls: true } : {}) } };
+	const isFilteredByAcls = readable.length < sources.length;
+	return { operations, changed: isFilteredByAcls ? { ...changed, filteredByAcls: true } : changed };
+}
+
+/** Returns the records under the prefix `from`, or the record of the key `from` if it exists. */
+function readCopySources(store: StateStore, from: string, isPrefix: boolean): readonly KvRecord[] {
+	if (isPrefix) return withoutPause(store.kvList(from)).value;
+
+	const record = store.kvGet(from).value;
+	return record === undefined ? [] : [record];
 }
 
 /** Fails if a moved key would replace another key that is also being moved. */

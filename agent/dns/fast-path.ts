@@ -162,11 +162,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 
 		const write = (chosen: ReturnType<typeof chooseRecords>, additional: Additional) => {
 			const isTruncated = chosen.length < total && options.enableTruncate;
-			return writeAnswer(
-				isTruncated ? { ...question, flags: question.flags | flagTruncated } : question,
-				chosen,
-				additional,
-			);
+			const flaggedQuestion = isTruncated ? { ...question, flags: question.flags | flagTruncated } : question;
+			return writeAnswer(flaggedQuestion, chosen, additional);
 		};
 
 		// The client accepts only 512 bytes over UDP, so `udp_answer_limit` applies. If even that many records may not fit,
@@ -175,28 +172,31 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
 			const chosen = chooseRecords(prepared, countMax, deps.random);
-			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.untruncatedBytesMax
-				? write(chosen, "matching")
-				: undefined;
+			const fitsUncompressed = uncompressedAnswerBytes(question, chosen, "matching") <= limits.untruncatedBytesMax;
+			return fitsUncompressed ? write(chosen, "matching") : undefined;
 		}
 
 		const countMax = answersMaxFor(transport, isSrv);
+		const hasTooManySrvRecords = isSrv && total > countMax;
 		// If there are more SRV records than `countMax`, the general path measures the message with the additional records
 		// of all of them, which is not done here. So continue only if those records alone exceed the size limit, because
 		// the answer is then certain to be truncated.
-		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchBytesMax) return undefined;
+		if (hasTooManySrvRecords && total * smallestAdditionalBytes <= limits.searchBytesMax) return undefined;
 
 		const chosen = chooseRecords(prepared, Math.min(total, countMax), deps.random);
-		const untruncated = isSrv && total > countMax ? undefined : write(chosen, "all");
+		const untruncated = hasTooManySrvRecords ? undefined : write(chosen, "all");
 		const bytes = untruncated?.length ?? Number.POSITIVE_INFINITY;
-		if (bytes <= limits.untruncatedBytesMax || (untruncated !== undefined && chosen.length <= 1)) return untruncated;
+		if (bytes <= limits.untruncatedBytesMax) return untruncated;
+		// A single record is sent even if it is too large.
+		if (untruncated !== undefined && chosen.length <= 1) return untruncated;
 
 		// The answer is too large. Like the general path, remove at least one record unless it is far over the limit, in
 		// which case keep exactly as many as fit.
 		const fitting = countFitting(question, chosen, limits.untruncatedBytesMax);
 		if (fitting === undefined) return undefined;
 		const isFarOverLimit = bytes - limits.searchBytesMax > stepwiseBytesMax;
-		return write(chosen.slice(0, isFarOverLimit ? fitting : Math.min(fitting, chosen.length - 1)), "matching");
+		const keptCount = isFarOverLimit ? fitting : Math.min(fitting, chosen.length - 1);
+		return write(chosen.slice(0, keptCount), "matching");
 	}
 }
 

@@ -14,7 +14,10 @@ import { headerBytes } from "./message.ts";
 import { nodeMetaTexts } from "./node-meta.ts";
 import { recordType } from "./records.ts";
 
-/** An answer record in wire format. Its owner is a pointer to the question's name. */
+/**
+ * An answer record in wire format. Its owner (the name that a DNS record belongs to) is a pointer to the question's
+ * name.
+ */
 export interface PreparedRecord {
 	readonly bytes: Buffer;
 	/** Only present for SRV. */

@@ -100,19 +100,7 @@ export function createProtection({ store, clock, threshold, onChange }: Protecti
 		}
 
 		const nowMs = clock.monotonicMs();
-		const healthy = new Set<string>();
-		const eligible = new Set<string>();
-		for (const instance of instances) {
-			// Instances in maintenance are never shown as passing. Neither are unconfirmed ones, whose container has not been
-			// registered again yet, because their address may now belong to another container.
-			const isExcluded = instance.checks.some(
-				({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix),
-			);
-			if (isExcluded) continue;
-
-			eligible.add(instanceKey(instance));
-			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(instanceKey(instance));
-		}
+		const { eligible, healthy } = classifyInstances(instances);
 
 		// Count an instance as lost only if the service changed recently. A server that has just started applies old
 		// changes in quick succession, so failures that were hours apart would otherwise look like a mass failure.
@@ -130,15 +118,9 @@ export function createProtection({ store, clock, threshold, onChange }: Protecti
 		}
 
 		const recentlyHealthyCount = healthy.size + lostAtMs.size;
-		const isProtected =
-			lostAtMs.size > 0 &&
-			recentlyHealthyCount >= instancesMin &&
-			healthy.size < healthyShareMin * recentlyHealthyCount;
-		const output = isProtected
-			? Object.freeze(
-					instances.map((instance) => (lostAtMs.has(instanceKey(instance)) ? asPassing(instance) : instance)),
-				)
-			: instances;
+		const isBelowThreshold = healthy.size < healthyShareMin * recentlyHealthyCount;
+		const isProtected = lostAtMs.size > 0 && recentlyHealthyCount >= instancesMin && isBelowThreshold;
+		const output = isProtected ? withLostAsPassing(instances, lostAtMs) : instances;
 
 		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostAtMs, isProtected });
 		if (isProtected !== wasProtected) onChange({ service: name, instances: isProtected ? lostAtMs.size : 0 });
@@ -198,6 +180,35 @@ export function hasProtectedInstances(instances: Instances): boolean {
 			if (checks[checkIndex]?.output.startsWith(outputPrefix) === true) return true;
 	}
 	return false;
+}
+
+/** Returns the keys of the instances that protection may apply to (`eligible`), and of the healthy ones among them. */
+function classifyInstances(instances: Instances): {
+	readonly eligible: ReadonlySet<string>;
+	readonly healthy: ReadonlySet<string>;
+} {
+	const healthy = new Set<string>();
+	const eligible = new Set<string>();
+
+	for (const instance of instances) {
+		// Instances in maintenance are never shown as passing. Neither are unconfirmed ones, whose container has not been
+		// registered again yet, because their address may now belong to another container.
+		const isExcluded = instance.checks.some(
+			({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix),
+		);
+		if (isExcluded) continue;
+
+		eligible.add(instanceKey(instance));
+		if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(instanceKey(instance));
+	}
+
+	return { eligible, healthy };
+}
+
+function withLostAsPassing(instances: Instances, lostAtMs: ReadonlyMap<string, number>): Instances {
+	return Object.freeze(
+		instances.map((instance) => (lostAtMs.has(instanceKey(instance)) ? asPassing(instance) : instance)),
+	);
 }
 
 function instanceKey({ node, service }: InstanceRecord): string {

@@ -169,10 +169,10 @@ export class Replica<Result> {
 		// backup, in which case it no longer has this server's last batch. If neither applies, the log is damaged.
 		const hasOurLastBatch =
 			this.#lastKey !== undefined &&
-			lastBatchKey &&
+			lastBatchKey !== undefined &&
 			decodeBatch(lastBatchKey.key, lastBatchKey.value).id === previous.batch;
 		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
-		if (isSnapshotCurrent || (hasOurLastBatch === true && index <= previous.index))
+		if (isSnapshotCurrent || (hasOurLastBatch && index <= previous.index))
 			throw new DiscoError(
 				"LOG_CORRUPT",
 				`the log in etcd is incomplete: no batch follows entry ${previous.index}; restore a backup of etcd`,

@@ -17,7 +17,10 @@ export interface NodeIdentity {
 	readonly locality?: Locality;
 }
 
-/** A unit as it is stored in the catalog, as far as this agent knows. */
+/**
+ * A unit (a service with its checks, or the node's own checks) as it is stored in the catalog, as far as this agent
+ * knows.
+ */
 export interface PresentUnit {
 	service?: ServiceContent;
 	readonly checks: Map<string, CheckContent>;

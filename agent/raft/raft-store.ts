@@ -294,25 +294,21 @@ export class RaftStore {
 			// The first segment may overlap the snapshot. Each later one must begin right after the previous one.
 			const previousIndex = entries.at(-1)?.index ?? firstIndex - 1;
 			const expected = at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : previousIndex + 1;
-			// If a snapshot is damaged, it probably covered the gap, so report that damage instead of the gap.
-			if (firstIndex !== expected && damaged[0] !== undefined) throw damaged[0].error;
-			if (firstIndex !== expected)
+			if (firstIndex !== expected) {
+				// If a snapshot is damaged, it probably covered the gap, so report that damage instead of the gap.
+				if (damaged[0] !== undefined) throw damaged[0].error;
 				throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
+			}
 
 			const bytes = (await disk.read(path)) ?? new Uint8Array();
-			const segment = { path, firstIndex, last };
-			const {
-				entries: segmentEntries,
-				validSizeBytes,
-				salt,
-			} = await scanSegmentWithPauses(bytes, segment, yieldToEventLoop);
-			for (const entry of segmentEntries) entries.push(fromStoredEntry(entry));
+			const scanned = await scanSegmentWithPauses(bytes, { path, firstIndex, last }, yieldToEventLoop);
+			for (const entry of scanned.entries) entries.push(fromStoredEntry(entry));
 			onRead?.(entries.length);
 
 			if (!last) continue;
-			if (validSizeBytes === 0) await this.#removeSegmentsFrom(firstIndex);
+			if (scanned.validSizeBytes === 0) await this.#removeSegmentsFrom(firstIndex);
 			else {
-				await this.#writer.reopenLast(validSizeBytes, salt);
+				await this.#writer.reopenLast(scanned.validSizeBytes, scanned.salt);
 				// After a process crash, entries may be readable but not synced. Sync them before they count as stored.
 				await this.#writer.sync();
 				// If the snapshot reaches into this segment, write later entries to a new one. `requireNewestSegment` tolerates
@@ -326,11 +322,7 @@ export class RaftStore {
 		const irreplaceable = damaged.find(({ index }) => (entries.at(-1)?.index ?? 0) < index);
 		if (irreplaceable !== undefined) throw irreplaceable.error;
 
-		// The entries match the snapshot if they contain its last entry with the same term, or begin right after it.
-		const lastEntryOfSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
-		const matchesSnapshot =
-			snapshotIndex === 0 || lastEntryOfSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
-		if (!matchesSnapshot) {
+		if (!matchesSnapshot(entries, snapshot)) {
 			// The entries are older than the snapshot, or were written by a deposed leader, so discard them (Raft figure 13,
 			// step 7).
 			entries.length = 0;
@@ -340,6 +332,21 @@ export class RaftStore {
 		this.#lastIndex = entries.at(-1)?.index ?? snapshotIndex;
 		return entries;
 	}
+}
+
+/**
+ * Returns whether the entries are consistent with the snapshot: they begin right after it, or contain its last entry
+ * with the same term.
+ */
+function matchesSnapshot(entries: readonly Entry[], snapshot: SnapshotHead | undefined): boolean {
+	if (snapshot === undefined || snapshot.index === 0) return true;
+
+	const firstIndex = entries[0]?.index;
+	if (firstIndex === undefined) return false;
+	if (firstIndex === snapshot.index + 1) return true;
+
+	const lastEntryOfSnapshot = entries[snapshot.index - firstIndex];
+	return lastEntryOfSnapshot?.term === snapshot.term;
 }
 
 async function noPause(): Promise<void> {}

@@ -31,10 +31,7 @@ export async function recoverLocalLog<Result>(options: {
 	const snapshot = await restoreNewestSnapshot(disk, dir, snapshots, machine);
 	const writer = new SegmentWriter({ ...options, segments });
 	await writer.removeThrough(snapshot.index);
-	// These are the segments that `removeThrough` left: those with entries after the snapshot, and always the last one.
-	const remainingSegments = segments.filter(
-		(_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1,
-	);
+	const remainingSegments = findRemainingSegments(segments, snapshot.index);
 
 	let { index: lastIndex, term: lastTerm } = snapshot;
 	for (const [at, firstIndex] of remainingSegments.entries()) {
@@ -48,8 +45,12 @@ export async function recoverLocalLog<Result>(options: {
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 		const { entries, validSizeBytes, salt } = scanSegment(bytes, { path, firstIndex, last });
 		for (const entry of entries) applyEntry(machine, entry, snapshot.index);
-		const newest = entries.at(-1);
-		if (newest !== undefined && newest.index > lastIndex) ({ index: lastIndex, term: lastTerm } = newest);
+
+		const newestEntry = entries.at(-1);
+		if (newestEntry !== undefined && newestEntry.index > lastIndex) {
+			lastIndex = newestEntry.index;
+			lastTerm = newestEntry.term;
+		}
 
 		if (!last) continue;
 		// New entries can go into the last segment only if it has a header and does not end before the snapshot.
@@ -59,6 +60,17 @@ export async function recoverLocalLog<Result>(options: {
 	}
 
 	return { writer, lastIndex, lastTerm, snapshotIndex: snapshot.index, entryCount: lastIndex - snapshot.index };
+}
+
+/**
+ * Returns the segments that `removeThrough` leaves: those with entries after the snapshot, and always the last one. A
+ * segment is identified by the index of its first entry.
+ */
+function findRemainingSegments(segments: readonly number[], snapshotIndex: number): readonly number[] {
+	return segments.filter((_, at) => {
+		const nextFirstIndex = segments[at + 1];
+		return nextFirstIndex === undefined || nextFirstIndex > snapshotIndex + 1;
+	});
 }
 
 async function restoreNewestSnapshot<Result>(

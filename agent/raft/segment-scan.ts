@@ -70,20 +70,9 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	if (header.firstIndex !== firstIndex)
 		throw logCorrupt(path, 12, `the file begins with entry ${header.firstIndex}, but its name says ${firstIndex}`);
 
-	let { salt } = header;
+	const { salt, entriesOffset } = skipRepeatedHeaders(bytes, firstIndex, header.salt);
 	const entries: LogEntry[] = [];
-	let offset = segmentHeaderBytes;
-
-	// Version 0.1.0 appended a second header to a segment that a crash had left without entries. Skip such headers, and
-	// use the salt of the last one.
-	for (
-		let repeated = decodeHeaderAt(bytes, offset);
-		repeated?.firstIndex === firstIndex;
-		repeated = decodeHeaderAt(bytes, offset)
-	) {
-		salt = repeated.salt;
-		offset += segmentHeaderBytes;
-	}
+	let offset = entriesOffset;
 
 	let previousTerm = 0;
 	for (;;) {
@@ -94,6 +83,8 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		if (entry === undefined || entry.index !== expectedIndex) {
 			if (offset === bytes.length) return { entries, validSizeBytes: offset, salt };
 
+			// The remaining bytes are accepted as a torn end only in the last segment, and only if no later write follows
+			// them and they look like an unfinished write.
 			const unreadable = { offset, index: expectedIndex, salt };
 			if (!last || (yield* laterBatchFollows(bytes, unreadable)))
 				throw logCorrupt(path, offset, `entry ${expectedIndex} is damaged, although later entries are intact`);
@@ -116,6 +107,26 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		entries.push(entry);
 		offset = entry.endOffset;
 		if (entries.length % entriesBetweenPauses === 0) yield;
+	}
+}
+
+/**
+ * Returns the offset of the first entry, and the salt of the last header before it. There can be several headers,
+ * because version 0.1.0 appended another one to a segment that a crash had left without entries.
+ */
+function skipRepeatedHeaders(
+	bytes: Uint8Array,
+	firstIndex: number,
+	firstSalt: number,
+): { readonly salt: number; readonly entriesOffset: number } {
+	let salt = firstSalt;
+	let offset = segmentHeaderBytes;
+
+	for (;;) {
+		const header = decodeHeaderAt(bytes, offset);
+		if (header === undefined || header.firstIndex !== firstIndex) return { salt, entriesOffset: offset };
+		salt = header.salt;
+		offset += segmentHeaderBytes;
 	}
 }
 

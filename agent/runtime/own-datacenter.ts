@@ -115,7 +115,7 @@ export async function openOwnDatacenter(
 	const buildTags = (current: RuntimeConfig) => ({
 		...ownMember(current, nodeId).tags,
 		...server?.capacity.tags(),
-		...(isBehind && { [staleAddressesTag]: "1" }),
+		...(isBehind ? { [staleAddressesTag]: "1" } : {}),
 	});
 	const self = { ...ownMember(config, nodeId), tags: buildTags(config) };
 

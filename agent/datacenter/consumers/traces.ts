@@ -6,7 +6,10 @@ import type { CommitTimes } from "./commit-times.ts";
 /** The clock skew between programs that is tolerated when a registration is matched by its time. */
 const toleranceMs = 250;
 
-/** A change that a tool reported, with its times converted to the leader's clock. */
+/**
+ * A change that a tool (a program such as the registrator or the template runner) reported, with its times converted to
+ * the leader's clock.
+ */
 export interface ReportedChange {
 	readonly tool: Pick<Tool, "Name" | "Host" | "Node">;
 	readonly change: ToolChange;

@@ -83,9 +83,10 @@ export function* summarizeService(
 		ConnectedWithGateway: false,
 	};
 
-	// Add the optional fields with `Object.assign`, which ignores `false`. Spreading them into the literal above would
-	// make reading any field several times slower.
-	return Object.freeze(
-		Object.assign(digest, changedAtField(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),
-	);
+	// Assign the optional fields, because spreading them into the literal above would make reading any field several
+	// times slower.
+	Object.assign(digest, changedAtField(changedMs));
+	if (kind !== "") Object.assign(digest, { Kind: kind });
+	if (hasRoutes) Object.assign(digest, { HasRoutes: true });
+	return Object.freeze(digest);
 }

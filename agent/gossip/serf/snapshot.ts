@@ -38,6 +38,11 @@ const compactBytesPerMember = 256;
 /** Larger files are ignored, because we never write one that large. */
 const readSizeBytesMax = 64 * 1024 * 1024;
 
+/** Matches a line of the file: `KEY` or `KEY: VALUE`. */
+const linePattern = /^([a-z-]+)(?:: (.*))?$/;
+/** Matches the value of an `alive` line: `NAME HOST:PORT`, with brackets around an IPv6 host. */
+const aliveValuePattern = /^(.*) \[?([0-9a-fA-F.:]+?)\]?:(\d+)$/;
+
 /**
  * Stores the members and clocks in a file for the next start, in Serf's format. The file is an append-only list of
  * lines such as `alive: web1 10.0.0.1:8301`, `not-alive: web1` and `clock: 42`. The pool works without the file, so a
@@ -181,18 +186,30 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 	const text = content === undefined || content.length > readSizeBytesMax ? "" : new TextDecoder().decode(content);
 
 	for (const line of text.split("\n")) {
-		const [, key = "", value = ""] = /^([a-z-]+)(?:: (.*))?$/.exec(line) ?? [];
-		if (key === "alive") {
-			// The value is "NAME HOST:PORT", with brackets around an IPv6 host.
-			const [, name = "", host = "", port = ""] = /^(.*) \[?([0-9a-fA-F.:]+?)\]?:(\d+)$/.exec(value) ?? [];
-			if (name !== "") alive.set(name, { host, port: Number(port) });
-		} else if (key === "not-alive") alive.delete(value);
-		else if (key === "clock") clocks.clock = parseLamportTime(value, clocks.clock);
-		else if (key === "event-clock") clocks.eventClock = parseLamportTime(value, clocks.eventClock);
-		else if (key === "query-clock") clocks.queryClock = parseLamportTime(value, clocks.queryClock);
-		else if (key === "leave" && !rejoinAfterLeave) {
-			alive.clear();
-			Object.assign(clocks, { clock: 0, eventClock: 0, queryClock: 0 });
+		const [, key = "", value = ""] = linePattern.exec(line) ?? [];
+		switch (key) {
+			case "alive": {
+				const [, name = "", host = "", port = ""] = aliveValuePattern.exec(value) ?? [];
+				if (name !== "") alive.set(name, { host, port: Number(port) });
+				break;
+			}
+			case "not-alive":
+				alive.delete(value);
+				break;
+			case "clock":
+				clocks.clock = parseLamportTime(value, clocks.clock);
+				break;
+			case "event-clock":
+				clocks.eventClock = parseLamportTime(value, clocks.eventClock);
+				break;
+			case "query-clock":
+				clocks.queryClock = parseLamportTime(value, clocks.queryClock);
+				break;
+			case "leave":
+				if (rejoinAfterLeave) break;
+				alive.clear();
+				Object.assign(clocks, { clock: 0, eventClock: 0, queryClock: 0 });
+				break;
 		}
 	}
 

@@ -161,11 +161,7 @@ export class Members {
 
 		// Another member is spreading a message about us. Refute it, unless it only repeats our own announcement.
 		if (isSelf && !isLocal) {
-			const isEcho =
-				message.Incarnation === node.incarnation &&
-				sameBytes(announced.meta, before.meta) &&
-				sameBytes(announced.versions, before.versions);
-			if (!isEcho) this.#refute(node, message.Incarnation);
+			if (!repeatsAnnouncement(node, announced, message.Incarnation)) this.#refute(node, message.Incarnation);
 			return;
 		}
 
@@ -225,8 +221,8 @@ export class Members {
 	}
 
 	/**
-	 * Returns why the protocol versions of a push/pull's members are incompatible with those of our members, or undefined
-	 * if they are compatible.
+	 * Returns why the protocol versions of the members in a push/pull (an exchange of full member lists) are incompatible
+	 * with those of our members, or undefined if they are compatible.
 	 */
 	findProtocolConflict(states: readonly NodeState[]): string | undefined {
 		const versions: Uint8Array[] = [];
@@ -339,6 +335,12 @@ export class Members {
 	#broadcast(name: string, message: Uint8Array, onFinished?: () => void): void {
 		this.broadcasts.push(message, { name, onFinished });
 	}
+}
+
+/** Returns whether an alive message has the incarnation, metadata and versions that the node already has. */
+function repeatsAnnouncement(node: MutableNode, announced: RemoteNode, incarnation: number): boolean {
+	const { meta, versions } = node.announcement;
+	return incarnation === node.incarnation && sameBytes(announced.meta, meta) && sameBytes(announced.versions, versions);
 }
 
 /** Returns the node that a message describes, or undefined if a field is invalid. */

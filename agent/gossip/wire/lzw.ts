@@ -141,16 +141,8 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			const isBeingDefined = code === highestCode && previousCode >= 0;
 			if (code > highestCode || (code === highestCode && !isBeingDefined)) throw invalidLzw(`undefined code ${code}`);
 
-			let start = expansion.length;
-			let remainingCode = isBeingDefined ? previousCode : code;
-			if (isBeingDefined) start--;
-			while (remainingCode >= clearCode) {
-				expansion[--start] = suffixes[remainingCode] as number;
-				remainingCode = prefixes[remainingCode] as number;
-			}
-			expansion[--start] = remainingCode;
-			firstByte = remainingCode;
-			if (isBeingDefined) expansion[expansion.length - 1] = firstByte;
+			const start = isBeingDefined ? expandCodeBeingDefined(previousCode) : expandCode(code, expansion.length);
+			firstByte = expansion[start] as number;
 
 			reserve(expansion.length - start);
 			output.set(expansion.subarray(start), size);
@@ -174,6 +166,27 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			} else width++;
 		}
 	}
+}
+
+/** Writes the bytes of a code into `expansion` so that they end just before `end`. Returns where they start. */
+function expandCode(code: number, end: number): number {
+	let start = end;
+	let remainingCode = code;
+	while (remainingCode >= clearCode) {
+		expansion[--start] = suffixes[remainingCode] as number;
+		remainingCode = prefixes[remainingCode] as number;
+	}
+
+	expansion[--start] = remainingCode;
+	return start;
+}
+
+/** Writes the previous code's bytes, plus their first byte, to the end of `expansion`. Returns where they start. */
+function expandCodeBeingDefined(previousCode: number): number {
+	const lastOffset = expansion.length - 1;
+	const start = expandCode(previousCode, lastOffset);
+	expansion[lastOffset] = expansion[start] as number;
+	return start;
 }
 
 /** Packs codes of varying width into bytes, least significant bit first. */

@@ -42,9 +42,7 @@ export const searchRoutes: readonly Route[] = [
 ];
 
 async function search(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const text = (request.query.first("q") ?? "").trim();
-	if (text === "") throw badRequest("Missing query parameter q (the text to search for)");
-	if (text.length > textLengthMax) throw badRequest(`The search text is longer than ${textLengthMax} characters`);
+	const text = parseSearchText(request);
 
 	// This endpoint neither blocks nor filters, so discard those options.
 	const { filter: _, ...read } = readOptions(request);
@@ -78,30 +76,34 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		allowedItems(requireFamily(endpoints, "query").list(options)),
 	]);
 
-	const names = services.map(({ Name: name }) => name);
-	const instances = (await Promise.all(searchInstances(text, names, endpoints, options).map(allowedItems))).flat();
+	const serviceNames = services.map(({ Name: name }) => name);
+	const instanceReads = searchInstances(text, serviceNames, endpoints, options);
+	const instances = (await Promise.all(instanceReads.map(allowedItems))).flat();
+
+	const matchingServices = topMatches(services, ({ Name: name }) => [name]);
+	const matchingNodes = topMatches(nodes, ({ Node: name, Address: address }) => [name, address]);
+	const matchingSessions = topMatches(sessions, ({ id, name }) => [id, name]);
+	const matchingQueries = topMatches(queries, ({ id, name }) => [id, name]);
 
 	const results: SearchResults = {
-		Services: topMatches(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
-		Nodes: topMatches(nodes, ({ Node: name, Address: address }) => [name, address]).map(
-			({ Node, Address, Status }) => ({
-				Node,
-				Address,
-				Status,
-			}),
-		),
+		Services: matchingServices.map(({ Name, Status }) => ({ Name, Status })),
+		Nodes: matchingNodes.map(({ Node, Address, Status }) => ({ Node, Address, Status })),
 		Instances: instances.slice(0, matchesMax).map(instanceJson),
 		Keys: keys,
-		Sessions: topMatches(sessions, ({ id, name }) => [id, name]).map(({ id, name, node }) => ({
-			ID: id,
-			Name: name,
-			Node: node,
-		})),
-		Queries: topMatches(queries, ({ id, name }) => [id, name]).map(({ id, name }) => ({ ID: id, Name: name })),
+		Sessions: matchingSessions.map(({ id, name, node }) => ({ ID: id, Name: name, Node: node })),
+		Queries: matchingQueries.map(({ id, name }) => ({ ID: id, Name: name })),
 	};
 
 	// As on all other endpoints, the header that reports filtered results is sent only if the request has a token.
-	return json({ ...results }, filteredByAclsHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
+	const reportsFiltering = isPartial && request.token !== "";
+	return json({ ...results }, filteredByAclsHeader(reportsFiltering ? { filteredByAcls: true } : {}));
+}
+
+function parseSearchText({ query }: ApiRequest): string {
+	const text = (query.first("q") ?? "").trim();
+	if (text === "") throw badRequest("Missing query parameter q (the text to search for)");
+	if (text.length > textLengthMax) throw badRequest(`The search text is longer than ${textLengthMax} characters`);
+	return text;
 }
 
 async function searchKeys(
@@ -121,8 +123,7 @@ function searchInstances(
 	{ catalog, health }: Endpoints,
 	options: ReadOptions,
 ): readonly Promise<Result<readonly InstanceRecord[]>>[] {
-	// Removes the port, and the brackets of an IPv6 address.
-	const host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? text.replace(/^([\d.]+):\d+$/, "$1");
+	const host = extractHost(text);
 	if (parseIpAddress(host) !== undefined) {
 		return health.byAddress === undefined ? [] : [health.byAddress(host, options)];
 	}
@@ -138,6 +139,13 @@ function searchInstances(
 			const result = await catalog.service(name, options);
 			return { ...result, value: bestMatches(result.value, text, matchesMax, ({ service: { id } }) => [id]) };
 		});
+}
+
+/** Removes the port from an IP address, and the brackets from an IPv6 address. */
+function extractHost(text: string): string {
+	const ipv6Host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1];
+	if (ipv6Host !== undefined) return ipv6Host;
+	return text.replace(/^([\d.]+):\d+$/, "$1");
 }
 
 function instanceJson({ node, service }: InstanceRecord): SearchResults["Instances"][number] {

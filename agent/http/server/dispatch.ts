@@ -137,21 +137,22 @@ async function produceReply(
 	}
 
 	const mayBeRestricted = method !== "GET" && restrictions.restrictsWrites;
+	// This address is defined only for external clients, which come from outside through the balancer.
 	const visitor = visitorAddress(exchange.headers);
 	const restricted = mayBeRestricted ? restrictions.checkWrite(exchange.remoteAddress, visitor) : undefined;
 	if (restricted !== undefined) return restricted;
 
 	try {
 		const explicitToken = extractToken(exchange.headers, query);
-		// Clients from outside need a token for everything except the web UI's static files.
+		// External clients need a token for everything except the web UI's static files.
 		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
 			const rejection = await checkVisitor(explicitToken, options);
 			if (rejection !== undefined) return rejection;
 		}
 		rejectNamespaces({ query, headers: exchange.headers }, route);
 
-		const body =
-			method === "GET" || route.streamsBody === true ? noBody : await readRequestBody(exchange, route, context.config);
+		const skipsBody = method === "GET" || route.streamsBody === true;
+		const body = skipsBody ? noBody : await readRequestBody(exchange, route, context.config);
 		const isLargeJson = body.length > smallBodyBytesMax && operation.body !== undefined;
 		const parsedBody = isLargeJson ? await parseLargeBody(body, parseBody) : undefined;
 
@@ -184,13 +185,18 @@ async function produceReply(
 		if (openRequests.hasSignal(exchange)) await throttle.next();
 		return reply;
 	} catch (error) {
-		const { reply: rejection, unexpected } = failureReply(error);
-		if (unexpected) {
-			const request = requestId(exchange.headers);
-			context.logger.error("request failed", { method, path: incoming.path, error: errorMessage(error), request });
-		}
-		return rejection;
+		return replyToError(error, incoming, context);
 	}
+}
+
+/** Converts an error to a reply, and logs the error if it is unexpected. */
+function replyToError(error: unknown, { exchange, path }: IncomingRequest, context: Context): Reply {
+	const { reply, unexpected } = failureReply(error);
+	if (unexpected) {
+		const request = requestId(exchange.headers);
+		context.logger.error("request failed", { method: exchange.method, path, error: errorMessage(error), request });
+	}
+	return reply;
 }
 
 /** The caller of every request while ACLs are disabled. */
@@ -198,8 +204,8 @@ const unrestrictedCaller: TokenPermissions = { accessorId: "", permissions: allo
 
 /**
  * Returns the permissions of the request's token, and fails with `ACL_NOT_FOUND` if it is unknown. Returns undefined
- * for `openRequests` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a
- * call to a server.
+ * for operations that are `open` (no permission is needed) or `guarded` (the endpoints check it), which do not use the
+ * result. Skipping the lookup saves a client agent a call to a server.
  */
 function resolveCaller(
 	token: string,
@@ -211,8 +217,8 @@ function resolveCaller(
 }
 
 /**
- * Checks the permission that an operation declares. Operations that are `openRequests`, `guarded` or `filtered` have
- * none to check here.
+ * Checks the permission that an operation declares. Operations that are `open`, `guarded` or `filtered` have none to
+ * check here.
  */
 function authorizeOperation(request: ApiRequest, { permission }: Operation, context: Context): void {
 	if (typeof permission === "string") return;

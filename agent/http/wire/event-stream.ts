@@ -113,10 +113,12 @@ async function* generateEvents(
 		clientElements = source.delta ? replyElements(reply) : undefined;
 	} else {
 		// The client is behind. Send a delta if its last response is still cached, and a snapshot otherwise.
-		const earlier = source.delta ? source.findEarlierElements(lastEventId) : undefined;
-		clientElements = earlier && replyElements(reply);
-		if (earlier !== undefined && clientElements !== undefined) yield deltaEvent(index, earlier, clientElements);
-		else {
+		const earlierElements = source.delta ? source.findEarlierElements(lastEventId) : undefined;
+		const currentElements = earlierElements === undefined ? undefined : replyElements(reply);
+		if (earlierElements !== undefined && currentElements !== undefined) {
+			clientElements = currentElements;
+			yield deltaEvent(index, earlierElements, currentElements);
+		} else {
 			const snapshot = await snapshotEvent(reply, index, source);
 			clientElements = snapshot.elements;
 			yield* snapshot.pieces;

@@ -56,19 +56,18 @@ export function keepsFailedServers({ identity, compat }: Pick<RuntimeConfig, "id
  * `serverStabilizationTimeMs`. A server that has left is removed. A read replica is never promoted, and is demoted if
  * it is a voter.
  */
-export function nextMembershipStep({
-	selfId,
-	servers,
-	members,
-	health,
-	autopilot,
-	nowMs,
-	mayJoin,
-}: ClusterFacts): ServerStep | undefined {
+export function nextMembershipStep(facts: ClusterFacts): ServerStep | undefined {
+	return planLeftServerRemoval(facts) ?? planJoinOrAddressChange(facts) ?? planPromotion(facts) ?? planDemotion(facts);
+}
+
+function planLeftServerRemoval({ selfId, servers, members }: ClusterFacts): ServerStep | undefined {
 	for (const { id } of servers) {
 		if (id !== selfId && members.get(id)?.status === "left") return { kind: "remove", id, why: "it left" };
 	}
+	return undefined;
+}
 
+function planJoinOrAddressChange({ selfId, servers, members, mayJoin }: ClusterFacts): ServerStep | undefined {
 	for (const member of members.values()) {
 		if (member.status !== "alive") continue;
 		const { id, address } = member;
@@ -86,17 +85,23 @@ export function nextMembershipStep({
 		if (existing?.voter === true) return { kind: "add-voter", id, address, why: "its address has changed" };
 		return { kind: "add-non-voter", id, address, why: "it joined" };
 	}
+	return undefined;
+}
 
+function planPromotion({ members, health, autopilot, nowMs }: ClusterFacts): ServerStep | undefined {
 	for (const { id, address, voter, healthy, stableSinceMs } of health) {
-		const wantsVote = members.get(id)?.voter === true;
-		if (!voter && wantsVote && healthy && nowMs - stableSinceMs >= autopilot.serverStabilizationTimeMs)
-			return { kind: "add-voter", id, address, why: "it was healthy for long enough" };
+		const awaitsPromotion = !voter && members.get(id)?.voter === true;
+		const isStable = healthy && nowMs - stableSinceMs >= autopilot.serverStabilizationTimeMs;
+		if (awaitsPromotion && isStable) return { kind: "add-voter", id, address, why: "it was healthy for long enough" };
 	}
+	return undefined;
+}
 
+function planDemotion({ selfId, servers, members }: ClusterFacts): ServerStep | undefined {
 	for (const { id, voter } of servers) {
 		const member = members.get(id);
-		if (voter && id !== selfId && member?.status === "alive" && !member.voter)
-			return { kind: "demote-voter", id, why: "it is a read replica" };
+		const isLiveReadReplica = member?.status === "alive" && !member.voter;
+		if (voter && id !== selfId && isLiveReadReplica) return { kind: "demote-voter", id, why: "it is a read replica" };
 	}
 
 	return undefined;
@@ -120,14 +125,15 @@ export function planDeadServerRemovals(facts: ClusterFacts): ServerStep[] {
 		const isDead = member === undefined ? knowsPool : member.status === "failed";
 		if (id === selfId || !isDead) continue;
 
-		if (voter && (removableVoters < 1 || voterCount - 1 < minQuorum)) continue;
 		if (voter) {
+			const isNeededForQuorum = removableVoters < 1 || voterCount - 1 < minQuorum;
+			if (isNeededForQuorum) continue;
 			removableVoters--;
 			voterCount--;
 		}
 
-		const why = member === undefined ? "it is no longer in the gossip pool" : "it failed";
-		steps.push({ kind: "remove", id, why, ...(member === undefined ? {} : { failedMemberName: member.name }) });
+		if (member === undefined) steps.push({ kind: "remove", id, why: "it is no longer in the gossip pool" });
+		else steps.push({ kind: "remove", id, why: "it failed", failedMemberName: member.name });
 	}
 	return steps;
 }

@@ -78,8 +78,7 @@ export function createCatalogMembers(parts: {
 		// A live agent with a different ID has taken over the node's name if the previous agent is gone.
 		const id = tags["id"] ?? "";
 		const previousId = existing?.node.id.toLowerCase() ?? "";
-		const hasNewId = id !== "" && previousId !== "" && previousId !== id.toLowerCase();
-		const isReplaced = hasNewId && check.status === "passing";
+		const isReplaced = isDifferentNodeId(id, previousId) && check.status === "passing";
 		if (isReplaced && existing !== undefined && !isAlive(previousId)) await markFailed(existing.node);
 		else if (isUpToDate) return;
 
@@ -152,6 +151,11 @@ export function createCatalogMembers(parts: {
  */
 function isAgent({ tags }: AgentMemberRecord, datacenter: string): boolean {
 	return (tags["role"] === "consul" || tags["role"] === "node") && tags["dc"] === datacenter;
+}
+
+/** Returns whether both IDs are known and differ. `previousId` must be in lower case. */
+function isDifferentNodeId(id: string, previousId: string): boolean {
+	return id !== "" && previousId !== "" && previousId !== id.toLowerCase();
 }
 
 function isSameService(a: ServiceContent, b: ServiceContent): boolean {

@@ -66,10 +66,16 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		clock,
 	});
 
-	const leaderChanges = countLeaderChanges(() => {
+	function currentLeaderAndTerm() {
 		const leader = isRunning() ? log.cluster().leader : undefined;
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
-	}, clock);
+	}
+
+	function isOnlyVoter(): boolean {
+		return isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0;
+	}
+
+	const leaderChanges = countLeaderChanges(currentLeaderAndTerm, clock);
 
 	const locator = createServerLocator(members, clock);
 	let formation: ClusterFormation | undefined;
@@ -84,7 +90,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
 		leaderChangeCount: () => leaderChanges.count(),
-		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
+		standsAlone: isOnlyVoter,
 		begin() {
 			engine.setAddressResolver(locator.locate);
 			engine.setCallFilter((peer) => findRejectionReason(deps, view, peer));

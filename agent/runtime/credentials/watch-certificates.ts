@@ -47,22 +47,16 @@ export function findCertificateProblems(
 	const problems = new Map<string, CertificateProblem>();
 	for (const { source, pem, authorities, renewal } of certificates) {
 		const leaf = new X509Certificate(pem);
-		const issuers = authorities
-			.flatMap(parseCertificates)
-			.filter((each) => leaf.checkIssued(each) && !isSameCertificate(leaf, each));
-		// Several CAs can have the same name while one is replacing another. Use the one that expires last.
-		const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+		const issuer = findIssuer(leaf, authorities);
 
 		const candidates = [{ what: "the agent's certificate", certificate: leaf, next: renewal.certificate }];
 		if (issuer !== undefined)
 			candidates.push({ what: "the CA of the agent's certificate", certificate: issuer, next: renewal.authority });
 
 		for (const { what, certificate, next } of candidates) {
-			const { validFrom, validTo, fingerprint256 } = certificate;
+			const { validTo, fingerprint256 } = certificate;
 			const endMs = Date.parse(validTo);
-			const lifeMs = endMs - Date.parse(validFrom);
-			const warningPeriodMs = Math.min(warningDays * dayMs, lifeMs * lateFraction);
-			if (endMs - nowMs > warningPeriodMs || problems.has(fingerprint256)) continue;
+			if (endMs - nowMs > warningPeriodMs(certificate, warningDays) || problems.has(fingerprint256)) continue;
 
 			const hasExpired = endMs <= nowMs;
 			problems.set(fingerprint256, {
@@ -74,6 +68,23 @@ export function findCertificateProblems(
 	}
 
 	return [...problems.values()];
+}
+
+/** Returns the CA that issued a certificate, or undefined if it is not among `authorities` or is self-signed. */
+function findIssuer(leaf: X509Certificate, authorities: readonly string[]): X509Certificate | undefined {
+	const issuers = authorities
+		.flatMap(parseCertificates)
+		.filter((each) => leaf.checkIssued(each) && !isSameCertificate(leaf, each));
+
+	// Several CAs can have the same name while one is replacing another. Use the one that expires last.
+	const [longestValid] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+	return longestValid;
+}
+
+/** Returns how long before its expiry a certificate starts to cause warnings. */
+function warningPeriodMs({ validFrom, validTo }: X509Certificate, warningDays: number): number {
+	const lifetimeMs = Date.parse(validTo) - Date.parse(validFrom);
+	return Math.min(warningDays * dayMs, lifetimeMs * lateFraction);
 }
 
 /**

@@ -156,18 +156,13 @@ export class Tracker {
 	/** Updates the owner of each problem from the peers' claims, and adopts problems whose owner has failed. */
 	#followPeers({ claims, rank }: Peers, mayAdopt: boolean, nowMs: number): void {
 		const node = this.#node;
-		const owners = new Map([...claims].flatMap(([name, { open }]) => open.map((mark) => [mark, name] as const)));
+		const claimantsByMark = indexClaimants(claims);
 		const closed = new Set([...claims.values()].flatMap((each) => each.closed));
-
-		// An agent whose problems do not all fit into its tag is assumed to report all unclaimed problems. If this agent
-		// has overflowed too, it defers only to a peer with a lower name, so that they do not rely on each other.
-		const hasOverflowed = this.claims().hasMore;
-		const [overflowedPeer] =
-			[...claims].find(([name, { hasMore }]) => hasMore && (!hasOverflowed || name < node)) ?? [];
+		const overflowedPeer = this.#findOverflowedPeer(claims);
 
 		for (const [key, entry] of this.#entries) {
 			const { owner, mark, origin, firstMs, absentSinceMs = nowMs } = entry;
-			const claimant = owners.get(mark);
+			const claimant = claimantsByMark.get(mark);
 
 			if (owner === node) {
 				// While this agent was down, a peer may have adopted the problem and reported its end.
@@ -193,6 +188,19 @@ export class Tracker {
 				entry.origin = "adopted";
 			}
 		}
+	}
+
+	/**
+	 * Returns the name of an overflowed peer: one whose problems do not all fit into its gossip tag. Such a peer is
+	 * assumed to report all unclaimed problems. If this agent has overflowed too, it defers only to a peer with a lower
+	 * name, so that the two do not rely on each other.
+	 */
+	#findOverflowedPeer(claims: Peers["claims"]): string | undefined {
+		const hasOverflowed = this.claims().hasMore;
+		for (const [name, { hasMore }] of claims) {
+			if (hasMore && (!hasOverflowed || name < this.#node)) return name;
+		}
+		return undefined;
 	}
 
 	#reportStarts(rank: number, nowMs: number): readonly Change[] {
@@ -242,6 +250,15 @@ export class Tracker {
 			return { ...buildChange(classifyEnd(problem, verdict), problem), Until };
 		});
 	}
+}
+
+/** Maps the mark of each claimed problem to the name of the peer that claims it. */
+function indexClaimants(claims: Peers["claims"]): ReadonlyMap<string, string> {
+	const claimants = new Map<string, string>();
+	for (const [name, { open }] of claims) {
+		for (const mark of open) claimants.set(mark, name);
+	}
+	return claimants;
 }
 
 /**

@@ -53,21 +53,9 @@ export async function startJoining(
 ): Promise<() => void> {
 	const { config, clock, logger, onGiveUp } = deps;
 	const wan = config.server ? pool?.wan : undefined;
+	checkWanJoin(config, wan !== undefined, logger);
 
-	if (config.server && wan === undefined && hasJoinAddresses(config.joinWan))
-		throw new DiscoError(
-			"JOIN_FAILED",
-			"cannot join other datacenters because this server is not in the WAN pool; set ports.serf_wan",
-		);
-	if (!config.server && hasJoinAddresses(config.joinWan))
-		logger.warn("retry_join_wan and start_join_wan have no effect here, because only servers join other datacenters");
-
-	// Expand cloud auto-join addresses (`provider=...`) here and not in the WAN pool itself. The HTTP API also joins that
-	// pool, and its callers must not be able to make this agent query a cloud provider.
-	const configuredWan = wan && {
-		joinAny: async (texts: readonly string[]) =>
-			wan.joinAny(await discoverAddresses(texts, { variables: process.env, logger })),
-	};
+	const configuredWan = wan === undefined ? undefined : withCloudAutoJoin(wan, logger);
 	const targets = [
 		{ pool, ...config.join, label: "" },
 		{ pool: configuredWan, ...config.joinWan, label: " (WAN)" },
@@ -104,5 +92,30 @@ export async function startJoining(
 	await Promise.all(firstAttempts);
 	return () => {
 		for (const each of retrying) each.close();
+	};
+}
+
+/** Fails on a server, and warns on a client agent, if WAN addresses are configured but cannot be joined. */
+function checkWanJoin(config: RuntimeConfig, isInWanPool: boolean, logger: LanPoolDependencies["logger"]): void {
+	if (!hasJoinAddresses(config.joinWan)) return;
+
+	if (!config.server)
+		logger.warn("retry_join_wan and start_join_wan have no effect here, because only servers join other datacenters");
+	else if (!isInWanPool)
+		throw new DiscoError(
+			"JOIN_FAILED",
+			"cannot join other datacenters because this server is not in the WAN pool; set ports.serf_wan",
+		);
+}
+
+/**
+ * Wraps the WAN pool so that joining expands cloud auto-join addresses (`provider=...`). The pool does not do this
+ * itself, because the HTTP API also joins it, and API callers must not be able to make this agent query a cloud
+ * provider.
+ */
+function withCloudAutoJoin(wan: NonNullable<LanPool["wan"]>, logger: LanPoolDependencies["logger"]) {
+	return {
+		joinAny: async (texts: readonly string[]) =>
+			wan.joinAny(await discoverAddresses(texts, { variables: process.env, logger })),
 	};
 }

@@ -66,10 +66,7 @@ async function explain(
 	context: Context,
 	acl: AclEndpoints,
 ): Promise<Reply> {
-	const datacenter = request.query.first("dc") ?? "";
-	if (datacenter !== "" && datacenter !== context.config.datacenter) {
-		throw badRequest(`this agent can only explain requests to its own datacenter; use an agent in ${datacenter}`);
-	}
+	requireLocalDatacenter(request, context);
 
 	const body = decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), explainBody);
 	const isRequest = (body.Path ?? "") !== "";
@@ -96,9 +93,7 @@ async function explain(
 	// Only callers that may read tokens see the names that are hidden from a token. Reading a token by its accessor ID
 	// has already required that permission.
 	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
-	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
-	const restrictedVisibility = isAnonymous ? "anonymous" : "own";
-	const visibility = showsNames ? "all" : restrictedVisibility;
+	const visibility = chooseVisibility(showsNames, expanded.token.accessorId);
 
 	const result = isRequest
 		? await dryRunRequest(toExplainedRequest(body), routes, { request, context, caller, visibility })
@@ -112,6 +107,19 @@ async function explain(
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
 		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
 	});
+}
+
+function requireLocalDatacenter(request: ApiRequest, context: Context): void {
+	const datacenter = request.query.first("dc") ?? "";
+	if (datacenter !== "" && datacenter !== context.config.datacenter) {
+		throw badRequest(`this agent can only explain requests to its own datacenter; use an agent in ${datacenter}`);
+	}
+}
+
+/** Returns how much the dry run may reveal to the caller (see `Visibility` in `dry-run.ts`). */
+function chooseVisibility(showsNames: boolean, accessorId: string): "all" | "own" | "anonymous" {
+	if (showsNames) return "all";
+	return accessorId === anonymousToken.accessorId ? "anonymous" : "own";
 }
 
 function toExplainedRequest({ Method: method = "GET", Path: url = "", Body: body = "" }: ExplainBody) {

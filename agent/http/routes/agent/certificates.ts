@@ -41,7 +41,7 @@ function listCertificates(_request: ApiRequest, { config, clock, ownCertificates
 		const { subject, issuer, validTo } = new X509Certificate(pem);
 		const seconds = Math.trunc((Date.parse(validTo) - clock.nowMs()) / 1000);
 		const days = Math.trunc(seconds / 86_400);
-		const severity = days < criticalDays ? critical : days < warningDays ? warning : info;
+		const severity = chooseSeverity(days, criticalDays, warningDays);
 
 		return [
 			{
@@ -79,6 +79,11 @@ function listCertificates(_request: ApiRequest, { config, clock, ownCertificates
 const critical = { severity: "CRITICAL", severity_score: 90, color: "red" };
 const warning = { severity: "WARNING", severity_score: 50, color: "yellow" };
 const info = { severity: "INFO", severity_score: 10, color: "green" };
+
+function chooseSeverity(daysRemaining: number, criticalDays: number, warningDays: number): typeof info {
+	if (daysRemaining < criticalDays) return critical;
+	return daysRemaining < warningDays ? warning : info;
+}
 
 /** Joins the components of a distinguished name, which Node separates with line breaks. */
 function joinNameComponents(name: string | undefined): string {

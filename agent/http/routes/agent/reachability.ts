@@ -19,10 +19,7 @@ export const agentReachabilityRoutes: readonly Route[] = [
 ];
 
 async function reachability({ query }: ApiRequest, { pool }: Context): Promise<Reply> {
-	const text = query.first("timeout") ?? "";
-	const timeoutMs = text === "" ? undefined : tryParseDurationMs(text);
-	if (text !== "" && (timeoutMs === undefined || timeoutMs <= 0 || timeoutMs > timeoutMsMax))
-		throw badRequest(`Invalid value for timeout: ${JSON.stringify(text)}; expected a duration such as 5s, up to 5m`);
+	const timeoutMs = parseTimeoutMs(query.first("timeout") ?? "");
 
 	const isWan = query.has("wan") && query.first("wan") !== "";
 	const targetPool = isWan ? pool?.wan : pool;
@@ -41,4 +38,14 @@ async function reachability({ query }: ApiRequest, { pool }: Context): Promise<R
 		})),
 		Unknown: [...unknown],
 	});
+}
+
+/** Parses the value of `?timeout`. Returns undefined if it is empty. */
+function parseTimeoutMs(text: string): number | undefined {
+	if (text === "") return undefined;
+
+	const timeoutMs = tryParseDurationMs(text);
+	if (timeoutMs === undefined || timeoutMs <= 0 || timeoutMs > timeoutMsMax)
+		throw badRequest(`Invalid value for timeout: ${JSON.stringify(text)}; expected a duration such as 5s, up to 5m`);
+	return timeoutMs;
 }

@@ -77,25 +77,39 @@ function aclNotFoundError(): DiscoError {
 	return new DiscoError("ACL_NOT_FOUND", "ACL not found");
 }
 
-function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
-	const notExpanded = {
-		ExpandedPolicies: null,
-		ExpandedRoles: null,
-		AgentACLDefaultPolicy: "",
-		AgentACLDownPolicy: "",
-	};
+/** Returns the fields that are added to the reply for an expanded token. They are empty for any other token. */
+function expansionFields(expanded: AclExpandedToken | undefined) {
+	if (expanded === undefined)
+		return { ExpandedPolicies: null, ExpandedRoles: null, AgentACLDefaultPolicy: "", AgentACLDownPolicy: "" };
 
+	return {
+		ExpandedPolicies: expanded.policies.map(policyMessage),
+		ExpandedRoles: expanded.roles.map((role) => roleMessage(role)),
+		AgentACLDefaultPolicy: expanded.defaultPolicy,
+		AgentACLDownPolicy: expanded.downPolicy,
+	};
+}
+
+/** Reads a token by its accessor ID or by its secret. An expanded token includes its policies and roles. */
+function readToken(
+	acl: AclEndpoints,
+	{ id, isBySecret, isExpanded }: { readonly id: string; readonly isBySecret: boolean; readonly isExpanded: boolean },
+	options: ReadOptions,
+): Promise<Result<AclToken | AclExpandedToken | undefined>> {
+	if (!isBySecret) return isExpanded ? acl.expandedToken(id, options) : acl.token(id, options);
+
+	// A token that is requested by its secret is read with that same secret, as the request's own token.
+	const ownOptions = { ...options, token: id };
+	return isExpanded ? acl.expandedToken(undefined, ownOptions) : acl.ownToken(ownOptions);
+}
+
+function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 	return [
 		served(methods.tokenRead, async (argument, call) => {
 			const { TokenID, TokenIDType, Expanded } = argument;
 			const isBySecret = TokenIDType !== "accessor";
-
 			const options = toReadOptions(argument, call);
-			// A token that is requested by its secret is read with that same secret, as the request's own token.
-			const tokenOptions = isBySecret ? { ...options, token: TokenID } : options;
-			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
-				? await acl.expandedToken(isBySecret ? undefined : TokenID, tokenOptions)
-				: await (isBySecret ? acl.ownToken(tokenOptions) : acl.token(TokenID, tokenOptions));
+			const reply = await readToken(acl, { id: TokenID, isBySecret, isExpanded: Expanded }, options);
 
 			// Only an expanded token has a `token` property.
 			const { value } = reply;
@@ -109,14 +123,7 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 				Token: token === undefined ? null : toMessage(token),
 				Redacted: token?.secretId === redactedSecret,
 				SourceDatacenter: datacenter,
-				...(expanded === undefined
-					? notExpanded
-					: {
-							ExpandedPolicies: expanded.policies.map(policyMessage),
-							ExpandedRoles: expanded.roles.map((role) => roleMessage(role)),
-							AgentACLDefaultPolicy: expanded.defaultPolicy,
-							AgentACLDownPolicy: expanded.downPolicy,
-						}),
+				...expansionFields(expanded),
 			};
 		}),
 		servedRead(

@@ -39,7 +39,6 @@ export async function secureCluster(
 ): Promise<void> {
 	const { active, nodeId, server, clock } = parts;
 	const { config } = active.current();
-	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
 
 	if (server?.engine.leadership === undefined || config.dataDir === "")
 		throw secureError("this agent is not a server with a data directory; run the command on a server");
@@ -51,35 +50,20 @@ export async function secureCluster(
 		throw secureError(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 
-	const otherDatacenters = server.datacenters.names().filter((name) => name !== datacenter);
+	const otherDatacenters = server.datacenters.names().filter((name) => name !== config.datacenter);
 	if (otherDatacenters.length > 0)
 		throw secureError(
 			`the cluster is connected to other datacenters (${otherDatacenters.join(", ")}), which is not supported`,
 		);
 
-	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
+	const { certFile, caFile, caFolder } = config.tls.internalRpc;
+	const usesTls = certFile !== "" || caFile !== "" || caFolder !== "";
 	if (usesTls && authority === undefined)
 		throw secureError("the cluster's agents already use TLS; specify their CA with -ca-file and -ca-key-file");
 
 	// If an earlier call was interrupted, the identity already exists, and the agent resumes on its own.
 	if (config.identity === undefined) {
-		const nowMs = clock.nowMs();
-		const signer =
-			authority === undefined
-				? createSigner(`disco ${datacenter}`, { nowMs, servers: {} })
-				: signerFromExistingCa(authority);
-		const identity = createFirstIdentity({
-			datacenter,
-			domain: dns.domain,
-			node,
-			nodeId,
-			addresses: [advertiseAddress],
-			nowMs,
-			signer,
-			authorities: [signer.certificate],
-			founding: { managementToken },
-			gossipKey: gossip.key || randomBytes(32).toString("base64"),
-		});
+		const identity = buildIdentity(config, { managementToken, authority }, { nodeId, nowMs: clock.nowMs() });
 
 		await writeIdentity(config.dataDir, { ...identity, stage: "offered" });
 		await active.reload();
@@ -97,6 +81,31 @@ export async function secureCluster(
 	}
 
 	await server.addManagementToken(managementToken);
+}
+
+/** Creates this server's identity: its certificate, keys and tokens. It uses the request's CA, or else a new one. */
+function buildIdentity(
+	{ nodeName, datacenter, dns, advertiseAddress, gossip }: ReturnType<ActiveConfig["current"]>["config"],
+	{ managementToken, authority }: SecureRequest,
+	{ nodeId, nowMs }: { readonly nodeId: string; readonly nowMs: number },
+): ReturnType<typeof createFirstIdentity> {
+	const signer =
+		authority === undefined
+			? createSigner(`disco ${datacenter}`, { nowMs, servers: {} })
+			: signerFromExistingCa(authority);
+
+	return createFirstIdentity({
+		datacenter,
+		domain: dns.domain,
+		node: nodeName,
+		nodeId,
+		addresses: [advertiseAddress],
+		nowMs,
+		signer,
+		authorities: [signer.certificate],
+		founding: { managementToken },
+		gossipKey: gossip.key || randomBytes(32).toString("base64"),
+	});
 }
 
 function describeLeader({ cluster }: RunningServer): string {
