@@ -57,6 +57,7 @@ export interface BackendState {
  * configuration file, and can therefore create slots.
  */
 export function createBackend(config: HaproxyBackendConfig, writesServerLines: boolean): Backend {
+	// A placement is a named server or slot, together with the key of the instance that is assigned to it, if any.
 	let placements: readonly Placement[] = [];
 	let instances: readonly Instance[] | undefined;
 	let unplaced: readonly Instance[] = [];
@@ -128,11 +129,15 @@ export function createBackend(config: HaproxyBackendConfig, writesServerLines: b
 
 			// Choose the mode, and keep the slots that the file already has, because changing their number would require a
 			// reload.
-			if (section !== undefined && section.slots > 0 && config.mode === "auto") {
-				slots = section.slots;
+			const isAuto = config.mode === "auto";
+			const slotsInFile = section?.slots ?? 0;
+			if (isAuto && slotsInFile > 0) {
+				slots = slotsInFile;
 				switchToSlots("the configuration file already uses slots");
-			} else if (config.mode === "auto" && writesServerLines && addsServers === false) switchToSlots(tooOldReason);
-			if (section !== undefined && section.slots > slots && mode === "slots") slots = section.slots;
+			} else if (isAuto && writesServerLines && addsServers === false) {
+				switchToSlots(tooOldReason);
+			}
+			if (mode === "slots" && slotsInFile > slots) slots = slotsInFile;
 
 			// A server in maintenance is a free slot in `slots` mode. In `dynamic` mode it is about to be removed, so it is
 			// not adopted.

@@ -19,6 +19,13 @@ export interface Instance {
 
 type InstanceRecord = Pick<ServiceInstanceRecord, "Node" | "ID" | "Address" | "Port" | "Status" | "Weights">;
 
+/** A record that HAProxy can use, with its normalized address and its weight before scaling. */
+interface UsableRecord {
+	readonly record: InstanceRecord;
+	readonly address: string;
+	readonly weight: number;
+}
+
 const portMax = 65_535;
 /** HAProxy's maximum weight. */
 const weightMax = 256;
@@ -50,22 +57,18 @@ export function selectInstances(
 	readonly leftOut: readonly string[];
 } {
 	const leftOut: string[] = [];
-	const usable: { readonly record: InstanceRecord; readonly address: string; readonly weight: number }[] = [];
+	const usable: UsableRecord[] = [];
 	for (const record of records) {
-		const { Node, ID, Address, Port, Status, Weights } = record;
-		if (Status === "critical") continue;
+		if (record.Status === "critical") continue;
 
-		const address = parseIpAddress(Address);
-		const isPortValid = Port >= 1 && Port <= portMax;
+		const address = parseIpAddress(record.Address);
+		const isPortValid = record.Port >= 1 && record.Port <= portMax;
 		if (address === undefined || !isPortValid) {
-			const reason =
-				address === undefined
-					? `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts only IP addresses at run time`
-					: `its port ${Port} is not between 1 and ${portMax}`;
-			leftOut.push(`service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${reason}`);
+			leftOut.push(describeUnusableRecord(record, address === undefined ? "address" : "port"));
 			continue;
 		}
 
+		const { Status, Weights } = record;
 		const weight = Math.max(0, Status === "warning" ? Weights.Warning : Weights.Passing);
 		usable.push({ record, address: formatIpAddress(address), weight });
 	}
@@ -74,17 +77,28 @@ export function selectInstances(
 	const preferredScale = agentChecked ? agentWeightFactor : 1;
 	const scale = Math.min(preferredScale, weightMax / largestWeight);
 
-	const instances = usable.map(({ record, address, weight }) => ({
+	return { instances: usable.map((entry) => toInstance(entry, scale)), leftOut };
+}
+
+function describeUnusableRecord({ Node, ID, Address, Port }: InstanceRecord, invalidField: "address" | "port"): string {
+	const reason =
+		invalidField === "address"
+			? `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts only IP addresses at run time`
+			: `its port ${Port} is not between 1 and ${portMax}`;
+	return `service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${reason}`;
+}
+
+function toInstance({ record, address, weight }: UsableRecord, weightScale: number): Instance {
+	return {
 		key: `${record.Node}\0${record.ID}`,
 		label: toServerName(record.ID),
 		longLabel: toServerName(`${record.ID}_${record.Node}`),
 		address,
 		port: record.Port,
-		weight: weight === 0 ? 0 : Math.max(1, Math.round(weight * scale)),
+		// A positive weight is never rounded down to 0, because the server would then receive no requests.
+		weight: weight === 0 ? 0 : Math.max(1, Math.round(weight * weightScale)),
 		draining: record.Status === "maintenance",
-	}));
-
-	return { instances, leftOut };
+	};
 }
 
 /**

@@ -35,8 +35,8 @@ const namePlaceholder = "{name}";
  */
 export function parseServerOptions(text: string): ServerOptions {
 	const { words, problem } = splitConfigWords(text);
-	const unsendable = words.some((word) => word === "" || /[\n\r\0]/.test(word));
-	const notOnSocket = problem ?? (unsendable ? "it contains an empty word or a line break" : undefined);
+	const hasUnsendableWord = words.some((word) => word === "" || lineBreakOrNul.test(word));
+	const notOnSocket = problem ?? (hasUnsendableWord ? "it contains an empty word or a line break" : undefined);
 
 	return {
 		checked: words.includes("check"),
@@ -51,6 +51,9 @@ export function parseServerOptions(text: string): ServerOptions {
 }
 
 const whitespace = /\s/;
+const lineBreakOrNul = /[\n\r\0]/;
+const leadingHexByte = /^[0-9a-f]{2}/i;
+
 /**
  * The escape sequences outside single quotes, keyed by the character after the backslash. Before any other character,
  * the backslash is kept.
@@ -78,29 +81,25 @@ function splitConfigWords(text: string): { readonly words: readonly string[]; re
 
 	for (let at = 0; at < text.length; at++) {
 		const character = text[at] ?? "";
-		const next = text[at + 1] ?? "";
+		const isQuoted = openQuote !== "";
 
-		const togglesQuote = openQuote === "" ? character === "'" || character === '"' : character === openQuote;
-		if (togglesQuote) {
-			openQuote = openQuote === "" ? character : "";
+		if (!isQuoted && (character === "'" || character === '"')) {
+			openQuote = character;
+			// Quotes start a word even if nothing is between them.
 			word ??= "";
+		} else if (isQuoted && character === openQuote) {
+			openQuote = "";
 		} else if (character === "\\" && openQuote !== "'") {
-			const hex = next === "x" ? /^[0-9a-f]{2}/i.exec(text.slice(at + 2))?.[0] : undefined;
-			if (next === "x" && hex === undefined)
-				return { words, problem: "\\x must be followed by two hexadecimal digits" };
-
-			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && openQuote === '"');
-			const unescaped = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
-			const isKnownSequence = hex !== undefined || isEscape;
-			word = (word ?? "") + (isKnownSequence ? unescaped : character);
-			if (hex !== undefined) at += 3;
-			else if (isEscape) at++;
+			const sequence = readEscapeSequence(text, at, openQuote === '"');
+			if (sequence === undefined) return { words, problem: "\\x must be followed by two hexadecimal digits" };
+			word = (word ?? "") + sequence.value;
+			at += sequence.length - 1;
 		} else if (character === "$" && openQuote === '"') {
 			return {
 				words,
 				problem: "it uses an environment variable, which HAProxy expands only in its configuration file",
 			};
-		} else if (openQuote === "" && whitespace.test(character)) {
+		} else if (!isQuoted && whitespace.test(character)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
 		} else word = (word ?? "") + character;
@@ -108,4 +107,28 @@ function splitConfigWords(text: string): { readonly words: readonly string[]; re
 
 	if (openQuote !== "") return { words, problem: `a closing ${openQuote} is missing` };
 	return { words: word === undefined ? words : [...words, word] };
+}
+
+/**
+ * Reads the escape sequence whose backslash is at index `at`. Returns the character that it stands for and the length
+ * of the sequence, including the backslash. Returns undefined if `\x` is not followed by two hexadecimal digits.
+ */
+function readEscapeSequence(
+	text: string,
+	at: number,
+	isInDoubleQuotes: boolean,
+): { readonly value: string; readonly length: number } | undefined {
+	const next = text[at + 1] ?? "";
+
+	if (next === "x") {
+		const hexDigits = leadingHexByte.exec(text.slice(at + 2))?.[0];
+		if (hexDigits === undefined) return undefined;
+		return { value: String.fromCharCode(Number.parseInt(hexDigits, 16)), length: 4 };
+	}
+
+	if (Object.hasOwn(escapes, next)) return { value: escapes[next] ?? next, length: 2 };
+	if (next === "$" && isInDoubleQuotes) return { value: "$", length: 2 };
+
+	// Before any other character, the backslash stands for itself.
+	return { value: "\\", length: 1 };
 }

@@ -63,30 +63,29 @@ export function isApplied(blocks: readonly HaproxyStatus[]): boolean {
 /** Formats the status as lines for a terminal. */
 export function formatHaproxyStatus(blocks: readonly HaproxyStatus[]): readonly string[] {
 	return blocks.flatMap(({ Sockets, Backends, Reloads }) => [
-		...Sockets.map((socket) => {
-			const { Socket, Version, Pid, Restored, Lacking } = socket;
-			const processNote = Pid === null ? "" : ` ${Version}, pid ${Pid}, restored ${Restored} times, ${Reloads} reloads`;
-			const missingNote = Lacking.length === 0 ? "" : `; missing ${Lacking.join(", ")} until the next reload`;
-			return `haproxy   ${Socket}${processNote}${missingNote}${socket.Error === null ? "" : `: ${socket.Error}`}`;
-		}),
-		...Backends.map((backend) => {
-			const {
-				Name,
-				Service,
-				Mode,
-				Ready,
-				Draining,
-				Slots,
-				Applied,
-				WaitsFor,
-				Propagation: { LastSeconds },
-			} = backend;
-
-			const lastChangeNote = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
-			const waitNote = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
-			const slots = Slots > 0 ? `, ${Slots} slots` : "";
-			const error = backend.Error === null ? "" : `: ${backend.Error}`;
-			return `backend   ${Name} <- ${Service} (${Mode}, ${Ready} ready, ${Draining} draining${slots}${lastChangeNote})${waitNote}${error}`;
-		}),
+		...Sockets.map((socket) => formatSocketLine(socket, Reloads)),
+		...Backends.map(formatBackendLine),
 	]);
+}
+
+function formatSocketLine(socket: SocketStatus, reloads: number): string {
+	const { Socket, Version, Pid, Restored, Lacking } = socket;
+
+	const processNote = Pid === null ? "" : ` ${Version}, pid ${Pid}, restored ${Restored} times, ${reloads} reloads`;
+	const missingNote = Lacking.length === 0 ? "" : `; missing ${Lacking.join(", ")} until the next reload`;
+	const errorNote = socket.Error === null ? "" : `: ${socket.Error}`;
+	return `haproxy   ${Socket}${processNote}${missingNote}${errorNote}`;
+}
+
+function formatBackendLine(backend: BackendStatus): string {
+	const { Name, Service, Mode, Ready, Draining, Slots, Applied, WaitsFor } = backend;
+	const { LastSeconds } = backend.Propagation;
+
+	const slotsNote = Slots > 0 ? `, ${Slots} slots` : "";
+	const lastChangeNote = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
+	const details = `${Mode}, ${Ready} ready, ${Draining} draining${slotsNote}${lastChangeNote}`;
+
+	const waitNote = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
+	const errorNote = backend.Error === null ? "" : `: ${backend.Error}`;
+	return `backend   ${Name} <- ${Service} (${details})${waitNote}${errorNote}`;
 }

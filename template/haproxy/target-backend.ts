@@ -5,7 +5,7 @@ import type { RunningProcess } from "./running-process.ts";
 import type { RunningServer } from "./server.ts";
 import type { ServerOptions } from "./server-options.ts";
 
-/** The desired state of a backend, as set by the driver. */
+/** The desired state of a backend, which is derived from the instances of its service. */
 export interface BackendGoal extends Pick<Goal, "servers" | "hasCookies" | "holdsRequests"> {
 	/** Increases with each change. */
 	readonly generation: number;
@@ -49,6 +49,21 @@ const roundsMax = 3;
  * backend has changed since its state was read, or the socket does not permit changes.
  */
 const transientRejection = /^(?:Already exists|No such backend|Permission denied)/i;
+/** Matches the rejection of a weight that the backend's balancing algorithm cannot change at runtime. */
+const staticWeightRejection = /static LB algorithm/i;
+const permissionRejection = /^Permission denied/i;
+const unknownServerRejection = /^No such server/i;
+const serverInUseRejection = /connection|session|queue/i;
+
+/** Describes a rejected command. `reason` is the first line of HAProxy's reply. */
+function createRejection(server: string, command: string, reason: string): Rejection {
+	const advice = permissionRejection.test(reason) ? '; add "level admin" to its "stats socket" line' : "";
+	return {
+		server,
+		text: `rejected "${command}": ${reason}${advice}`,
+		mayReload: !transientRejection.test(reason),
+	};
+}
 
 /**
  * Manages one backend in one HAProxy process. It sends the commands that bring the backend to its goal, and remembers
@@ -201,21 +216,16 @@ export class TargetBackend {
 			if (isSuccessReply(reply)) continue;
 
 			const [reason = ""] = reply.split("\n");
-			if (step.kind === "weight" && /static LB algorithm/i.test(reason)) {
+			if (step.kind === "weight" && staticWeightRejection.test(reason)) {
 				// This is not an error, because the next round's plan no longer tries to set such weights.
 				this.#hasStaticWeights = true;
 				continue;
 			}
 
-			const isForbidden = /^Permission denied/i.test(reason);
-			const advice = isForbidden ? '; add "level admin" to its "stats socket" line' : "";
-			const rejection = {
-				server,
-				text: `rejected "${command}": ${reason}${advice}`,
-				mayReload: !transientRejection.test(reason),
-			};
+			const rejection = createRejection(server, command, reason);
 			rejections.push(rejection);
-			if (isForbidden) break;
+			// If the socket does not permit changes, the remaining commands would be rejected too.
+			if (permissionRejection.test(reason)) break;
 
 			if (step.kind === "add" || step.kind === "address") notReady.add(server);
 			if (step.kind === "add" && rejection.mayReload) this.#disableAdding(rejection, reason);
@@ -241,12 +251,12 @@ export class TargetBackend {
 		const { name, process } = this.#options;
 		const reply = await process.sendChange(`del server ${name}/${server}`, { experimental: true });
 
-		if (isSuccessReply(reply) || /^No such server/i.test(reply)) {
+		if (isSuccessReply(reply) || unknownServerRejection.test(reply)) {
 			this.#removable = this.#removable.filter((other) => other !== server);
 			return;
 		}
 
 		// A server that still has requests or idle connections is retried at the next poll. Any other reason is permanent.
-		if (!/connection|session|queue/i.test(reply)) this.#unremovable.add(server);
+		if (!serverInUseRejection.test(reply)) this.#unremovable.add(server);
 	}
 }

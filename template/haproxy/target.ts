@@ -122,7 +122,10 @@ class PolledTarget implements Target {
 	#isCheckDue = false;
 	#pollsSinceComparison = 0;
 	#nextPollAtMs = Number.NEGATIVE_INFINITY;
-	/** After a reload was requested, a new process is expected to take over before this time. */
+	/**
+	 * The end of the handover, which is the period after a reload request in which a new process is expected to take
+	 * over.
+	 */
 	#handoverUntilMs = Number.NEGATIVE_INFINITY;
 	#restoreCount = 0;
 	#error: string | undefined;

@@ -70,12 +70,12 @@ const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", ...safeExit
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[]): Promise<number> {
-	const [word = "", ...rest] = args;
-	const command = Object.hasOwn(commands, word) ? commands[word as keyof typeof commands] : undefined;
+	const [commandName = "", ...commandArgs] = args;
+	const command = Object.hasOwn(commands, commandName) ? commands[commandName as keyof typeof commands] : undefined;
 	if (command === undefined) return render(args);
 
 	try {
-		return await command(rest);
+		return await command(commandArgs);
 	} catch (error) {
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return error instanceof DiscoError && error.code.startsWith("FLAG_") ? exitCodes.usage : exitCodes.failed;
@@ -143,33 +143,23 @@ async function runSessions(
 
 	try {
 		writePidFile(config);
-		if (process.pid === 1 && config.routes === undefined && !config.once && !config.compat) log.warn(zombieWarning);
+		const mayLeaveZombies = process.pid === 1 && config.routes === undefined && !config.once && !config.compat;
+		if (mayLeaveZombies) log.warn(zombieWarning);
 
-		// For a balancer, the heap is limited only once its proxy is running, because doing so earlier would make a large
-		// startup take 25% longer.
-		const keepHeapSmall = () => setFlagsFromString(smallHeapFlag);
 		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
 
 		// Set the flags only now that the common modules are loaded, because V8 rejects the code cache of any module that
 		// is loaded after its flags have changed.
-		for (const flag of config.once ? commonFlags : daemonFlags) setFlagsFromString(flag);
-		if (!config.once && config.routes === undefined) keepHeapSmall();
+		setV8Flags(config);
 
+		// A reload replaces `session`, so this always reports on the current one.
+		const getStatus = () => (session as Session).status();
 		const { http } = config;
 		if (http !== undefined) {
 			const { startStatusServer } = await import("../report/status-server.ts");
-			server = await startStatusServer(http, () => (session as Session).status(), log);
+			server = await startStatusServer(http, getStatus, log);
 		}
-
-		stopTelemetry = await startTelemetry(process.env, {
-			name: "disco-template",
-			load: async () => {
-				const { templateFamilies } = await import("../report/metrics.ts");
-				return () => templateFamilies((session as Session).status());
-			},
-			clock: nodeClock,
-			logger: log,
-		});
+		stopTelemetry = await startTemplateTelemetry(getStatus, log);
 
 		for (;;) {
 			secrets.startTokenRenewal();
@@ -185,6 +175,7 @@ async function runSessions(
 				// If a supervised program is running, a stop request is forwarded to it, and we exit when it does.
 				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.isSupervising());
 				if (shouldExit || isSigterm) await session.leaveDns();
+
 				if (shouldExit) {
 					process.stderr.write("Cleaning up...\n");
 					await session.stop();
@@ -215,6 +206,32 @@ async function runSessions(
 		await server?.close();
 		if (initialConfig.pidFile !== undefined) rmSync(initialConfig.pidFile, { force: true });
 	}
+}
+
+/**
+ * Sets the V8 flags for this kind of run. A balancer calls `keepHeapSmall` later, once its proxy is running, because
+ * limiting the heap earlier would make a large startup take 25% longer.
+ */
+function setV8Flags({ once, routes }: RuntimeConfig): void {
+	for (const flag of once ? commonFlags : daemonFlags) setFlagsFromString(flag);
+	if (!once && routes === undefined) keepHeapSmall();
+}
+
+function keepHeapSmall(): void {
+	setFlagsFromString(smallHeapFlag);
+}
+
+/** Starts exporting metrics if the environment configures it. Resolves with a function that stops the export. */
+function startTemplateTelemetry(getStatus: Session["status"], log: ProcessSecrets["log"]) {
+	return startTelemetry(process.env, {
+		name: "disco-template",
+		load: async () => {
+			const { templateFamilies } = await import("../report/metrics.ts");
+			return () => templateFamilies(getStatus());
+		},
+		clock: nodeClock,
+		logger: log,
+	});
 }
 
 /**

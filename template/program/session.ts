@@ -141,32 +141,12 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const activity = new Activity(nodeClock);
 
-	// The announced state can be checked less often while the program is idle. Only the balancer reports when it is
-	// active, so this works only if there are no other templates.
-	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
-	const tool: AnnouncedTool = {
-		...(isOnlyBalancer && { activity }),
-		name: "disco-template",
-		// Imported lazily, because most runs do not need the version and start faster without it.
-		version: async () => (await import("../../lib/version.ts")).version,
-		state() {
-			if (session === undefined) return { Ready: false, Summary: "starting", Files: [] };
-
-			const includesDiffs = config.announce === "changes";
-			const state = announcedState(buildStatus(session), announcedReports(session), includesDiffs);
-			return times === undefined ? state : { ...state, Changes: times.log.changes };
-		},
-	};
+	const tool = createAnnouncedTool(config, activity, times, () => session);
 
 	const source = await openSource(config, createHiddenEntriesWarner(log), isAnnounced(config) ? tool : undefined);
 	const { client, withHiddenReadCheck } = source;
 	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
-	const variablesFor: VariablesFor = (filter) => {
-		const variables = Object.entries(visibleVariables(config) as Record<string, string>);
-		return Object.fromEntries(
-			childEnvironment({ variables, added: Object.entries(connectionVariables), filter, globs: "shell" }),
-		);
-	};
+	const variablesFor: VariablesFor = (filter) => buildChildVariables(config, connectionVariables, filter);
 
 	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor);
 	const balancer = await createBalancer(config, variablesFor, {
@@ -191,6 +171,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		dry: (config.dry || config.parseOnly) && !config.compat,
 		isolatesPartials: balancer !== undefined && !isPassive(config),
 	};
+	// A unit is a standalone template, or a group of templates whose files are written together.
 	const loaded = await loadUnits(config, renderingDeps, { strict: options.strict, reloads: reloadsTemplates(config) });
 
 	const unitDependencies = createUnitDependencies(dependencies, variablesFor, options.print);
@@ -221,6 +202,47 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 			await Promise.all([program.stop(), prepared.watches.close()]);
 		},
 	};
+}
+
+/**
+ * Creates the description of this program that is announced to the agent, which shows it in the web UI. `getSession`
+ * returns undefined while the session is still being prepared.
+ */
+function createAnnouncedTool(
+	config: RuntimeConfig,
+	activity: Activity,
+	times: ChangeTimes | undefined,
+	getSession: () => PreparedSession | undefined,
+): AnnouncedTool {
+	// The announced state can be checked less often while the program is idle. Only the balancer reports when it is
+	// active, so this works only if there are no other templates.
+	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
+
+	return {
+		...(isOnlyBalancer && { activity }),
+		name: "disco-template",
+		// Imported lazily, because most runs do not need the version and start faster without it.
+		version: async () => (await import("../../lib/version.ts")).version,
+		state() {
+			const session = getSession();
+			if (session === undefined) return { Ready: false, Summary: "starting", Files: [] };
+
+			const includesDiffs = config.announce === "changes";
+			const state = announcedState(buildStatus(session), announcedReports(session), includesDiffs);
+			return times === undefined ? state : { ...state, Changes: times.log.changes };
+		},
+	};
+}
+
+/** Returns the environment of a child process. `connectionVariables` let the child connect to the agent and Vault. */
+function buildChildVariables(
+	config: RuntimeConfig,
+	connectionVariables: Readonly<Record<string, string>>,
+	filter: EnvironmentFilter,
+): Readonly<Record<string, string>> {
+	const variables = Object.entries(visibleVariables(config) as Record<string, string>);
+	const added = Object.entries(connectionVariables);
+	return Object.fromEntries(childEnvironment({ variables, added, filter, globs: "shell" }));
 }
 
 /** Returns the environment variables that templates and child processes are allowed to see. */
@@ -297,6 +319,9 @@ function createUnitDependencies(
 ): UnitDependencies {
 	// With `-parse-only`, nothing is written or printed.
 	const onlyParses = config.parseOnly && !config.dry && !config.compat;
+	const printToStdout = (text: string) => {
+		if (!onlyParses) process.stdout.write(text);
+	};
 
 	return {
 		log,
@@ -307,7 +332,7 @@ function createUnitDependencies(
 		marksPending: !config.compat,
 		warnsAboutReadableSecrets: !config.compat,
 		noCommands: config.noCommands,
-		print: print ?? ((text) => onlyParses || process.stdout.write(text)),
+		print: print ?? printToStdout,
 		leftovers: createLeftovers((path) =>
 			log.info(`removed ${path}, a temporary file left behind by a killed disco-template process`),
 		),
@@ -552,7 +577,9 @@ async function run(session: PreparedSession): Promise<number> {
 
 		const runnerExit = runner.run().then((end) => resolveExitStatus(end, session));
 		const balancerExit = config.parseOnly ? undefined : session.balancer?.run().then(() => 0);
-		const code = await Promise.race([runnerExit, program.ended, balancerExit ?? runnerExit]);
+		const exits = [runnerExit, program.ended];
+		if (balancerExit !== undefined) exits.push(balancerExit);
+		const code = await Promise.race(exits);
 
 		runner.stop();
 		await runnerExit.catch(() => undefined);

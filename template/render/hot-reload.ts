@@ -11,6 +11,9 @@ import type { Replaceable } from "./replaceable.ts";
 /** A file that has not changed for this long is assumed to be completely written. */
 const stableMs = 150;
 
+/** Matches a template text with an empty source. The text is the source and its partials, separated by NULs. */
+const emptySourcePattern = /^(?:\0|$)/;
+
 export interface SourceWatch {
 	/** Rereads all sources. Use it for changes that trigger no event, such as replacing a symlink to their directory. */
 	reloadAll(): void;
@@ -31,13 +34,7 @@ export function watchSources(
 	onReloaded: () => void,
 	log: Logger,
 ): SourceWatch {
-	const paths = templates.flatMap(({ config }) => {
-		const source = resolve(config.source ?? "");
-		const dirs = config.partials.map((glob) => dirname(resolve(glob)));
-		return config.engine === "handlebars" ? [source, dirname(source), ...dirs] : [source, ...dirs];
-	});
-
-	const watcher = watch([...new Set(paths)], {
+	const watcher = watch([...new Set(templates.flatMap(listWatchedPaths))], {
 		ignoreInitial: true,
 		depth: 0,
 		awaitWriteFinish: { stabilityThreshold: stableMs, pollInterval: 30 },
@@ -52,9 +49,7 @@ export function watchSources(
 			// A Go template's text includes its partials, so equal texts mean that nothing has changed. That is not true for
 			// Handlebars.
 			if (isSame && entry.config.engine === "go") return;
-			// The text consists of the source and then its partials, separated by NUL characters.
-			const isSourceEmpty = /^(?:\0|$)/.test(template.text);
-			if (isSourceEmpty) {
+			if (emptySourcePattern.test(template.text)) {
 				log.warn(`${name} is empty; keeping the previous template`);
 				return;
 			}
@@ -83,17 +78,10 @@ export function watchSources(
 
 	watcher.on("all", (event, path) => {
 		if (event !== "add" && event !== "change") return;
-		const changed = resolve(path);
+		const changedPath = resolve(path);
 
 		for (const entry of templates) {
-			const source = resolve(entry.config.source ?? "");
-			const { engine, partials } = entry.config;
-			const isSibling = engine === "handlebars" && changed.endsWith(".hbs") && dirname(changed) === dirname(source);
-			const isOwnPartial = isPartial(
-				partials.map((glob) => resolve(glob)),
-				changed,
-			);
-			if (changed === source || isSibling || isOwnPartial) void reload(entry);
+			if (usesFile(entry.config, changedPath)) void reload(entry);
 		}
 	});
 
@@ -110,6 +98,24 @@ export function watchSources(
 			return watcher.close();
 		},
 	};
+}
+
+/** Returns the absolute paths to watch for a template: its source, and the directories that may contain partials. */
+function listWatchedPaths({ config }: Replaceable): readonly string[] {
+	const source = resolve(config.source ?? "");
+	const partialDirs = config.partials.map((glob) => dirname(resolve(glob)));
+	return config.engine === "handlebars" ? [source, dirname(source), ...partialDirs] : [source, ...partialDirs];
+}
+
+/** Returns whether an absolute path is the template's source or may be one of its partials. */
+function usesFile(config: TemplateConfig, path: string): boolean {
+	const source = resolve(config.source ?? "");
+	const partialGlobs = config.partials.map((glob) => resolve(glob));
+
+	const isHandlebarsSibling =
+		config.engine === "handlebars" && path.endsWith(".hbs") && dirname(path) === dirname(source);
+	const isConfiguredPartial = isPartial(partialGlobs, path);
+	return path === source || isHandlebarsSibling || isConfiguredPartial;
 }
 
 /** Returns a stamp that changes whenever a template's source is written, or the error message if it cannot be read. */

@@ -21,6 +21,14 @@ const filesMax = 200;
 const usesMax = 200;
 const waitsMax = 20;
 
+/** Matches a dependency's ID, which has the form `KIND(QUERY)`. */
+const dependencyIdPattern = /^([\w.]+)\((.*)\)$/s;
+/**
+ * Matches `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`. It captures NAME if it is quoted, NAME if it is not, and the
+ * datacenter.
+ */
+const serviceQueryPattern = /^(?:[\w=:.-]+\.)?(?:("(?:[^"\\]|\\.)*")|([\w-]+))(@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]*)?$/s;
+
 /**
  * Returns the state that is announced to the agent and shown in the web UI. It contains the names of keys and services,
  * but no values. With `includesDiffs`, it also contains the latest diff of each file, except for files that may contain
@@ -62,17 +70,23 @@ function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, 
  * dependencies, and for those outside the agent's own datacenter.
  */
 export function parseDependencyUse(id: string): Use | undefined {
-	const [, kind = "", text = ""] = /^([\w.]+)\((.*)\)$/s.exec(id) ?? [];
+	const [, kind = "", query = ""] = dependencyIdPattern.exec(id) ?? [];
+	if (kind === "health.service" || kind === "health.connect") return parseServiceUse(query);
 
-	// An `@` introduces the name of a datacenter.
-	if (/^kv\.(?:block|get)$/.test(kind)) return text.includes("@") ? undefined : { Kind: "key", Name: text };
-	if (kind.startsWith("kv.")) return text.includes("@") ? undefined : { Kind: "prefix", Name: text };
-	if (kind === "catalog.node") return text.includes("@") ? undefined : { Kind: "node", Name: text };
-	if (!/^health\.(?:service|connect)$/.test(kind)) return undefined;
+	const specifiesDatacenter = query.includes("@");
+	if (specifiesDatacenter) return undefined;
 
-	// The text has the form `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`, where NAME may be quoted.
-	const [, quoted, plain, datacenter] =
-		/^(?:[\w=:.-]+\.)?(?:("(?:[^"\\]|\\.)*")|([\w-]+))(@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]*)?$/s.exec(text) ?? [];
-	const name = quoted === undefined ? plain : (JSON.parse(quoted) as string);
-	return name === undefined || datacenter !== undefined ? undefined : { Kind: "service", Name: name };
+	if (kind === "kv.block" || kind === "kv.get") return { Kind: "key", Name: query };
+	if (kind.startsWith("kv.")) return { Kind: "prefix", Name: query };
+	if (kind === "catalog.node") return { Kind: "node", Name: query };
+	return undefined;
+}
+
+/** Returns the service that a query reads, or undefined if the query is invalid or specifies a datacenter. */
+function parseServiceUse(query: string): Use | undefined {
+	const [, quotedName, plainName, datacenter] = serviceQueryPattern.exec(query) ?? [];
+	const name = quotedName === undefined ? plainName : (JSON.parse(quotedName) as string);
+
+	if (name === undefined || datacenter !== undefined) return undefined;
+	return { Kind: "service", Name: name };
 }

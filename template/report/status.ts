@@ -128,28 +128,42 @@ export function formatStatus(status: Status): string {
 	const { Ready, Agent, Watches, Failing, Templates, Expiries = [], Haproxy = [], Balancer } = status;
 	const lines = [`${Ready ? "ready" : "not ready"}: ${Templates.length} templates, ${Watches} watches, agent ${Agent}`];
 
-	for (const template of Templates) {
-		const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
-		const counts = [`written ${template.Rendered} times`];
-		if (template.Refused > 0) counts.push(`${template.Refused} rejected`);
-		if (template.RolledBack > 0) counts.push(`${template.RolledBack} rolled back`);
-		if (template.Failed > 0) counts.push(`${template.Failed} failed`);
-		if (template.ChangedAt !== null) counts.push(`last ${template.ChangedAt}`);
-
-		lines.push(`${template.State.padEnd(8)}  ${name}  (${counts.join(", ")})`);
-		for (const wait of template.WaitsFor) lines.push(`          ${formatWaitLine(wait)}`);
-		if (template.Error !== null) lines.push(`          ${template.Error}`);
-	}
-
+	for (const template of Templates) lines.push(...formatTemplateLines(template));
 	for (const { Dependency, Since, Text } of Failing) lines.push(`failing   ${Dependency} since ${Since}: ${Text}`);
 	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`expires   ${Name} at ${EndsAt}  (${Kind})`);
 	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
-
-	for (const { State, Address, Service, Ready, Total, Problems, Warnings = [] } of Balancer?.Routes ?? []) {
-		lines.push(`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`);
-		for (const problem of Problems) lines.push(`          ${problem}`);
-		for (const warning of Warnings) lines.push(`          warning: ${warning}`);
-	}
+	for (const route of Balancer?.Routes ?? []) lines.push(...formatRouteLines(route));
 
 	return `${[...lines, ...formatHaproxyStatus(Haproxy)].join("\n")}\n`;
+}
+
+/** Returns a template's summary line, followed by indented lines for its missing data and its error. */
+function formatTemplateLines(template: TemplateStatus): readonly string[] {
+	const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
+	const details = [`written ${template.Rendered} times`];
+	if (template.Refused > 0) details.push(`${template.Refused} rejected`);
+	if (template.RolledBack > 0) details.push(`${template.RolledBack} rolled back`);
+	if (template.Failed > 0) details.push(`${template.Failed} failed`);
+	if (template.ChangedAt !== null) details.push(`last ${template.ChangedAt}`);
+
+	const lines = [`${template.State.padEnd(8)}  ${name}  (${details.join(", ")})`];
+	for (const wait of template.WaitsFor) lines.push(`          ${formatWaitLine(wait)}`);
+	if (template.Error !== null) lines.push(`          ${template.Error}`);
+	return lines;
+}
+
+/** Returns a route's summary line, followed by indented lines for its problems and warnings. */
+function formatRouteLines({
+	State,
+	Address,
+	Service,
+	Ready,
+	Total,
+	Problems,
+	Warnings = [],
+}: RouteReport): readonly string[] {
+	const lines = [`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`];
+	for (const problem of Problems) lines.push(`          ${problem}`);
+	for (const warning of Warnings) lines.push(`          warning: ${warning}`);
+	return lines;
 }

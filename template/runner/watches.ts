@@ -195,6 +195,8 @@ async function runWatch(
 			if (!signal.aborted) settings.onResponse(dependency);
 			return response;
 		};
+
+		// Reads without an index return immediately, and are queued so that they do not all start at the same time.
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
 		const readInOrder = (query: Query) =>
 			query.index > 0 ? readNow(query) : order.runInitialRead(() => readNow(query), isJoined);
@@ -206,10 +208,8 @@ async function runWatch(
 			waitMs: settings.waitMs,
 			backoff: { firstMs: retry?.backoffMs ?? 0, maxMs: retry?.maxBackoffMs ?? 0 },
 			onError: ({ error, attempt, retryInMs }) => {
-				if (retry === undefined || noRetry || permanentErrors.has(error.code)) return "stop";
-				if (settings.firstValueOnly && error.code === misconfigurationError) return "stop";
-				if (settings.waitsForPermissions === false && error.code === "READ_DENIED") return "stop";
-				if (retry.attempts > 0 && attempt > retry.attempts) return "stop";
+				if (noRetry || !isRetryable(error, settings) || !allowsAttempt(retry, attempt)) return "stop";
+
 				retries = attempt;
 				heartbeat.extendDeadline(retryInMs);
 				settings.onRetry(dependency, error, attempt, retryInMs);
@@ -236,12 +236,32 @@ async function runWatch(
 		}
 	} catch (thrown) {
 		if (signal.aborted) return;
-		const error = thrown instanceof DiscoError ? thrown : new DiscoError("WATCH_FAILED", String(thrown));
-		const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
-		settings.onFailed(dependency, new DiscoError(error.code, `${dependency.id}: ${error.message}${suffix}`));
+		settings.onFailed(dependency, createWatchError(dependency, thrown, retries));
 	} finally {
 		heartbeat.hasEnded = true;
 	}
+}
+
+/** Returns whether a read that failed with this error is worth retrying. */
+function isRetryable({ code }: DiscoError, settings: WatchSettings): boolean {
+	if (permanentErrors.has(code)) return false;
+	if (settings.firstValueOnly && code === misconfigurationError) return false;
+	if (settings.waitsForPermissions === false && code === "READ_DENIED") return false;
+	return true;
+}
+
+/** Returns whether the retry policy allows the retry with this number. */
+function allowsAttempt(retry: WatchSettings["retry"], attempt: number): boolean {
+	if (retry === undefined) return false;
+	const isExhausted = retry.attempts > 0 && attempt > retry.attempts;
+	return !isExhausted;
+}
+
+/** Returns the error that is reported when a watch gives up. */
+function createWatchError(dependency: Dependency, thrown: unknown, retries: number): DiscoError {
+	const error = thrown instanceof DiscoError ? thrown : new DiscoError("WATCH_FAILED", String(thrown));
+	const retriesNote = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
+	return new DiscoError(error.code, `${dependency.id}: ${error.message}${retriesNote}`);
 }
 
 interface Query {

@@ -32,18 +32,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 
 	let rendering: Rendering;
 	try {
-		const deps: RenderingDependencies = {
-			environment: spec.environment,
-			nowMs: () => spec.nowMs,
-			log: silentLogger,
-			compat: false,
-			dry: true,
-			haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch: () => Promise.reject(noAgent) }),
-			routes: (read) =>
-				templateFunctions(() => read({ id: "routes", local: true, fetch: () => Promise.reject(noAgent) })),
-		};
-
-		const template = await loadTemplate(config, deps);
+		const template = await loadTemplate(config, createOfflineDependencies(spec));
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
@@ -73,6 +62,20 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	if (!expected.check) return passed(text);
 	const rejection = await runChecks(spec, text);
 	return rejection === undefined ? passed(text) : failed(rejection, text);
+}
+
+/** Returns rendering dependencies that use the case's environment and clock, and never contact an agent. */
+function createOfflineDependencies(spec: SpecCase): RenderingDependencies {
+	const fetch = () => Promise.reject(noAgent);
+	return {
+		environment: spec.environment,
+		nowMs: () => spec.nowMs,
+		log: silentLogger,
+		compat: false,
+		dry: true,
+		haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch }),
+		routes: (read) => templateFunctions(() => read({ id: "routes", local: true, fetch })),
+	};
 }
 
 function passed(text?: string): CaseResult {
@@ -105,8 +108,8 @@ function textDifference({ expected }: SpecCase, text: string): string {
 }
 
 /**
- * Returns the diffs between the expected files and those of a `for_each` template. Returns an empty string if they
- * match.
+ * Returns the diffs between the expected files and those of a `for_each` template, or an empty string if they match.
+ * `bundle` is the template's output, which encodes all of its files in one text.
  */
 function filesDifference({ expected }: SpecCase, bundle: string): string {
 	const actualFiles = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));

@@ -44,20 +44,34 @@ export async function testCommand(args: readonly string[], print: (text: string)
 			const { failure, text } = await runCase(spec);
 
 			const expectedFile = spec.expected.file;
-			const isUpdated =
-				values.update === true && expectedFile !== undefined && text !== undefined && failure !== undefined;
-			if (isUpdated) writeFileSync(expectedFile, bytesOfText(text));
-			outcomes.push({ file, name: spec.name, failure: isUpdated ? undefined : failure });
+			const hasExpectedFile = expectedFile !== undefined;
+			const failedWithOutput = text !== undefined && failure !== undefined;
+			const updatesFile = values.update === true && hasExpectedFile && failedWithOutput;
+			if (updatesFile) writeFileSync(expectedFile, bytesOfText(text));
 
-			print(failure === undefined || isUpdated ? `ok    ${file}: ${spec.name}\n` : `FAIL  ${file}: ${spec.name}\n`);
-			if (failure !== undefined && !isUpdated) {
-				print(`${showInvisible(failure).replace(/^/gm, "      ").trimEnd()}\n`);
-			}
+			// A case whose expected file was just updated counts as passed.
+			const outcome: Outcome = { file, name: spec.name, failure: updatesFile ? undefined : failure };
+			outcomes.push(outcome);
+			printOutcome(outcome, print);
 		}
 	}
 
-	const failed = outcomes.filter(({ failure }) => failure !== undefined).length;
-	print(`${outcomes.length - failed} passed, ${failed} failed\n`);
+	const failedCount = outcomes.filter(({ failure }) => failure !== undefined).length;
+	print(`${outcomes.length - failedCount} passed, ${failedCount} failed\n`);
 	if (values.junit !== undefined) writeFileSync(values.junit, junitReport(outcomes));
-	return failed === 0 ? 0 : 1;
+	return failedCount === 0 ? 0 : 1;
+}
+
+const lineStarts = /^/gm;
+
+/** Prints the result line of a case. If the case failed, the reason follows, indented. */
+function printOutcome({ file, name, failure }: Outcome, print: (text: string) => void): void {
+	if (failure === undefined) {
+		print(`ok    ${file}: ${name}\n`);
+		return;
+	}
+
+	print(`FAIL  ${file}: ${name}\n`);
+	const indentedFailure = showInvisible(failure).replace(lineStarts, "      ").trimEnd();
+	print(`${indentedFailure}\n`);
 }

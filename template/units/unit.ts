@@ -72,6 +72,15 @@ export interface UnitDependencies {
 	readonly haproxy?: Pick<Haproxy, "files" | "reloaded"> | undefined;
 }
 
+/**
+ * How a new text compares with the file that HAProxy has loaded: `same` if no reload is needed, `other` if one is, and
+ * `foreign` if the file has no server lines that we manage.
+ */
+type Comparison = "foreign" | "same" | "other";
+
+/** The comparison for each destination. */
+type Comparisons = ReadonlyMap<string, Comparison>;
+
 /** Adapts a unit to the runner, by implementing how its files are written, activated, verified and rolled back. */
 export function createRunnerTemplate(original: Unit, deps: UnitDependencies): RunnerTemplate {
 	const secretFiles = new SecretFiles(original.members.map(({ template }) => template));
@@ -137,20 +146,106 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const pendingMark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
-	/**
-	 * Compares the new text of each destination with the file that HAProxy has loaded. The result is `same` if no reload
-	 * is needed, `other` if one is, and `foreign` if the file has no server lines that we manage.
-	 */
-	async function compareWithLoaded(
-		files: readonly BundledFile[],
-	): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
+	/** Compares the new text of each destination with the file that HAProxy has loaded. */
+	async function compareWithLoaded(files: readonly BundledFile[]): Promise<Comparisons> {
 		const writesMarker = command !== undefined && runsCommands;
-		const comparisons = new Map<string, "foreign" | "same" | "other">();
+		const comparisons = new Map<string, Comparison>();
 		for (const { destination, text } of files) {
 			comparisons.set(destination, (await haproxy?.files.compare(destination, text, writesMarker)) ?? "foreign");
 		}
 		return comparisons;
 	}
+
+	/** Returns the destinations of the files that use secrets, each with the index of its member. */
+	function findSecretMembers(files: readonly BundledFile[]): ReadonlyMap<string, number> {
+		const filesWithSecrets = files.filter(({ member }) => secretFiles.hasUsedSecret(member));
+		return new Map(filesWithSecrets.map(({ destination, member }) => [destination, member]));
+	}
+
+	/** Warns about changed files that use secrets and are world-readable, unless their permissions are configured. */
+	function warnAboutExposedSecrets({ changed }: Publication, secretMembers: ReadonlyMap<string, number>): void {
+		for (const { destination, worldReadable } of changed) {
+			const member = secretMembers.get(destination);
+			const isExposed = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
+			if (isExposed && deps.warnsAboutReadableSecrets) secretFiles.warnOnce(member, destination, deps.log);
+		}
+	}
+
+	/** Writes the files that have changed, removes obsolete ones, and reports whether the command must run. */
+	const write: RunnerTemplate["write"] = async (text) => {
+		const files = splitIntoFiles(text);
+		const destinations = destinationsByMember(files, unit.members.length);
+
+		try {
+			if (deps.dry) {
+				const changed = await printDryRun(files.map(toPublishedFile), destinations, ownerships, secretFiles, deps);
+				return { changed };
+			}
+
+			for (const { destination } of files) await deps.leftovers.remove(destination);
+			// A marker that exists before our first write was left by an earlier process whose command did not succeed.
+			const isPending = lastWrite === undefined && pendingMark?.exists() === true;
+			await claimFiles(ownerships, destinations);
+			const comparisons = await compareWithLoaded(files);
+
+			const publication = await publishFiles(files.map(toPublishedFile), checkFile, fileCache, async (changing) => {
+				// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
+				// anyway.
+				if (changing.some((file) => !file.isStream && needsReload(file.destination, comparisons)))
+					await pendingMark?.set();
+			});
+			const changedPaths = publication.changed.map(({ destination }) => destination);
+			logRendered(deps.log, changedPaths);
+
+			const secretMembers = findSecretMembers(files);
+			warnAboutExposedSecrets(publication, secretMembers);
+
+			const prunedPaths = await pruneFiles(ownerships, destinations);
+			if (prunedPaths.length > 0) await pendingMark?.set();
+			for (const path of prunedPaths) deps.log.info(`removed ${path}`);
+			lastWrite = { publication, files: files.map(({ destination }) => destination) };
+
+			const { changed, silent } = classifyWrite(changedPaths, prunedPaths, comparisons);
+			const changedWithoutSecrets = publication.changed.filter(({ destination }) => !secretMembers.has(destination));
+			return { changed, isPending, silent, change: publicChange(changedWithoutSecrets, files) };
+		} catch (error) {
+			const code = error instanceof DiscoError ? error.code : "DESTINATION_UNWRITABLE";
+			throw new DiscoError(code, `${template.name}: ${errorMessage(error)}`, { cause: error });
+		}
+	};
+
+	/** Records that the files of the last write are active, so the command is no longer due. */
+	async function settled(): Promise<void> {
+		if (!runsCommands) return;
+		const files = lastWrite?.files ?? [];
+
+		await haproxy?.files.loaded(files);
+		if (command !== undefined) haproxy?.reloaded(files);
+		await pendingMark?.clear();
+	}
+
+	/** Restores the files that the last write replaced. With `runsCommand`, also runs the command to activate them. */
+	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand }) => {
+		if (lastWrite === undefined) return;
+		const { publication, files } = lastWrite;
+		const { changed } = publication;
+
+		await publication.rollBack();
+		lastWrite = undefined;
+		deps.log.warn(`${label}: restored the old ${changed.length === 1 ? "file" : "files"}`);
+		if (!runsCommand) return;
+
+		// If no previous file existed, there is no need to run the command again.
+		if (changed.some(({ previous }) => previous !== undefined)) {
+			await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
+		}
+		await haproxy?.files.loaded(files, /* wasRolledBack */ true);
+		await pendingMark?.clear();
+	};
+
+	const hasCommand = runsCommands && command !== undefined;
+	const verifies = runsCommands && verify !== undefined;
+	const rollsBack = runsCommands && actions.onFail !== "keep";
 
 	return {
 		template,
@@ -158,105 +253,37 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		...(unit.group === undefined ? {} : { snapshot: deps.snapshot }),
 		wait,
 		...(actions.maxAgeMs === undefined ? {} : { aging: { maxAgeMs: actions.maxAgeMs, onStale: actions.onStale } }),
-		...(command === undefined || !runsCommands ? {} : { commandKey: JSON.stringify(command) }),
-		async write(text) {
-			const files = splitIntoFiles(text);
-			const destinations = destinationsByMember(files, unit.members.length);
-
-			try {
-				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
-				if (deps.dry)
-					return {
-						changed: await printDryRun(files.map(toPublishedFile), destinations, ownerships, secretFiles, deps),
-					};
-
-				const isPending = lastWrite === undefined && pendingMark?.exists() === true;
-				await claimFiles(ownerships, destinations);
-				const comparisons = await compareWithLoaded(files);
-
-				const publication = await publishFiles(files.map(toPublishedFile), checkFile, fileCache, async (changing) => {
-					// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
-					// anyway.
-					if (changing.some((file) => !file.isStream && comparisons.get(file.destination) !== "same"))
-						await pendingMark?.set();
-				});
-				logRendered(
-					deps.log,
-					publication.changed.map(({ destination }) => destination),
-				);
-
-				const secretMembers = new Map(
-					files
-						.filter(({ member }) => secretFiles.hasUsedSecret(member))
-						.map((file) => [file.destination, file.member]),
-				);
-				for (const { destination, worldReadable } of publication.changed) {
-					const member = secretMembers.get(destination);
-					const isExposed = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
-					if (isExposed && deps.warnsAboutReadableSecrets) secretFiles.warnOnce(member, destination, deps.log);
-				}
-
-				const pruned = await pruneFiles(ownerships, destinations);
-				if (pruned.length > 0) await pendingMark?.set();
-				for (const path of pruned) deps.log.info(`removed ${path}`);
-				lastWrite = { publication, files: files.map(({ destination }) => destination) };
-
-				const needingReload = publication.changed.filter(({ destination }) => comparisons.get(destination) !== "same");
-				// HAProxy may need a reload even if no file has changed now, because an earlier process may have been killed
-				// after writing the file but before running the command.
-				const hasUnloadedFile = [...comparisons.values()].includes("other");
-				return {
-					changed: publication.changed.length > 0 || pruned.length > 0 || hasUnloadedFile,
-					isPending,
-					silent: needingReload.length === 0 && pruned.length === 0 && !hasUnloadedFile,
-					change: publicChange(
-						publication.changed.filter(({ destination }) => !secretMembers.has(destination)),
-						files,
-					),
-				};
-			} catch (error) {
-				const code = error instanceof DiscoError ? error.code : "DESTINATION_UNWRITABLE";
-				throw new DiscoError(code, `${template.name}: ${errorMessage(error)}`, { cause: error });
-			}
-		},
+		...(hasCommand && { commandKey: JSON.stringify(command) }),
+		write,
 		...(pendingMark && {
 			markPath: pendingMark.path,
 			recordFor: (text: string) => attemptRecord(pendingMark, actions, text),
 		}),
 		runCommand: () => runAction("", command, actions.commandTimeoutMs),
-		async settled() {
-			if (!runsCommands) return;
-			const { files = [] } = lastWrite ?? {};
-
-			await haproxy?.files.loaded(files);
-			if (command !== undefined) haproxy?.reloaded(files);
-			await pendingMark?.clear();
-		},
-		...(verify === undefined || !runsCommands
-			? {}
-			: { verify: () => runAction("verify: ", verify, actions.verifyTimeoutMs) }),
-		...(actions.onFail === "keep" || !runsCommands
-			? {}
-			: {
-					async rollBack({ runsCommand: reloads }) {
-						if (lastWrite === undefined) return;
-						const { publication, files } = lastWrite;
-						const { changed } = publication;
-
-						await publication.rollBack();
-						lastWrite = undefined;
-						deps.log.warn(`${label}: restored the old ${changed.length === 1 ? "file" : "files"}`);
-						if (!reloads) return;
-
-						// If no previous file existed, there is no need to run the command again.
-						if (changed.some(({ previous }) => previous !== undefined)) {
-							await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
-						}
-						await haproxy?.files.loaded(files, /* wasRolledBack */ true);
-						await pendingMark?.clear();
-					},
-				}),
+		settled,
+		...(verifies && { verify: () => runAction("verify: ", verify, actions.verifyTimeoutMs) }),
+		...(rollsBack && { rollBack }),
 	};
+}
+
+/** Returns whether a changed file requires the command to run. It does unless HAProxy needs no reload for it. */
+function needsReload(destination: string, comparisons: Comparisons): boolean {
+	return comparisons.get(destination) !== "same";
+}
+
+/** Returns whether a write counts as a change, and whether it is `silent`, which means that no command has to run. */
+function classifyWrite(
+	changedPaths: readonly string[],
+	prunedPaths: readonly string[],
+	comparisons: Comparisons,
+): { readonly changed: boolean; readonly silent: boolean } {
+	// HAProxy may need a reload even if no file has changed now, because an earlier process may have been killed after
+	// writing the file but before running the command.
+	const hasUnloadedFile = [...comparisons.values()].includes("other");
+	if (hasUnloadedFile || prunedPaths.length > 0) return { changed: true, silent: false };
+
+	const needsCommand = changedPaths.some((path) => needsReload(path, comparisons));
+	return { changed: changedPaths.length > 0, silent: !needsCommand };
 }
 
 /**
