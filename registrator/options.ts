@@ -219,26 +219,13 @@ export function parseCommandLine(
 	args: readonly string[],
 	environment: Readonly<Record<string, string | undefined>>,
 ): CommandLine {
-	const argsWithoutCompat = args.filter((arg) => !/^--?compat(=|$)/.test(arg));
-	if (argsWithoutCompat.length === 1 && argsWithoutCompat[0] === "--version") return { kind: "version" };
+	if (isVersionRequest(args)) return { kind: "version" };
 
 	const isDiff = args[0] === "diff";
-	const { values, rest, help } = parseFlags(isDiff ? args.slice(1) : args, flagSpecs);
+	const { values, rest: positionals, help } = parseFlags(isDiff ? args.slice(1) : args, flagSpecs);
 	if (help) return { kind: "help" };
 
-	const [uri] = rest;
-	if (uri === undefined) {
-		throw new DiscoError(
-			"USAGE",
-			"the registry URI is missing; for example, run disco-registrator consul://127.0.0.1:8500",
-		);
-	}
-	if (rest.length > 1) {
-		throw new DiscoError(
-			"USAGE",
-			`unexpected argument "${rest[1]}"; put the options first, followed by one registry URI`,
-		);
-	}
+	const uri = requireRegistryUri(positionals);
 
 	const compat = values.compat ?? environment["DISCO_COMPAT"] === "1";
 	const once = values.once ?? false;
@@ -300,6 +287,29 @@ export function parseCommandLine(
 			logFormat: parseLogFormat(values["log-format"] ?? "text", "-log-format"),
 		}),
 	};
+}
+
+function isVersionRequest(args: readonly string[]): boolean {
+	const argsWithoutCompat = args.filter((arg) => !/^--?compat(=|$)/.test(arg));
+	return argsWithoutCompat.length === 1 && argsWithoutCompat[0] === "--version";
+}
+
+/** Returns the registry URI, which must be the only positional argument. Error: `USAGE`. */
+function requireRegistryUri(positionals: readonly string[]): string {
+	const [uri] = positionals;
+	if (uri === undefined) {
+		throw new DiscoError(
+			"USAGE",
+			"the registry URI is missing; for example, run disco-registrator consul://127.0.0.1:8500",
+		);
+	}
+	if (positionals.length > 1) {
+		throw new DiscoError(
+			"USAGE",
+			`unexpected argument "${positionals[1]}"; put the options first, followed by one registry URI`,
+		);
+	}
+	return uri;
 }
 
 /** Returns a warning for each option that is accepted, as in the original registrator, but has no effect. */

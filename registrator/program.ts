@@ -84,13 +84,7 @@ async function start(
 	signal: AbortSignal,
 	embedding: Embedding | undefined,
 ): Promise<number> {
-	const logger = createLogger({
-		level: options.logLevel,
-		format: options.logFormat,
-		clock: nodeClock,
-		write: (line) => process.stderr.write(line),
-		module: "registrator",
-	});
+	const logger = createStderrLogger(options);
 	for (const warning of ignoredOptionWarnings(options)) logger.warn(warning);
 
 	// For each site (a source of containers, such as a Docker host), a function that summarizes its sync loop.
@@ -182,10 +176,10 @@ async function start(
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				// Consul's entries do not expire, so they need no refresh.
-				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
+				refreshMs: isConsulOrConsulKv(options.uri) ? 0 : options.ttlRefreshMs,
 				reconcileMs: options.compat ? 0 : reconcileMs,
 				// The original registrator supports `-cleanup` only with Consul, the only registry that it can list.
-				cleanup: options.cleanup && /^consul(-tls|-unix)?:/i.test(options.uri),
+				cleanup: options.cleanup && isConsulCatalog(options.uri),
 				retry: options.retry,
 				embedding,
 				waitsForDocker: waitForDocker || sites.length > 1 || options.source.kind !== "docker",
@@ -206,6 +200,25 @@ async function start(
 		backend.close();
 		await server?.close();
 	}
+}
+
+function createStderrLogger({ logLevel, logFormat }: Options) {
+	return createLogger({
+		level: logLevel,
+		format: logFormat,
+		clock: nodeClock,
+		write: (line) => process.stderr.write(line),
+		module: "registrator",
+	});
+}
+
+function isConsulOrConsulKv(uri: string): boolean {
+	return /^consul/i.test(uri);
+}
+
+/** Returns whether a registry URI refers to Consul's services rather than to its KV store. */
+function isConsulCatalog(uri: string): boolean {
+	return /^consul(-tls|-unix)?:/i.test(uri);
 }
 
 /** Runs all sync loops, and resolves when they have all stopped. If one stops or fails, the others are stopped too. */

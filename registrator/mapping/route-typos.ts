@@ -52,28 +52,38 @@ export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
 }
 
 function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[] {
-	return metadata.withoutValue.flatMap((text) => {
-		const [, ports, number, option, tail = ""] = valuelessVariablePattern.exec(text) ?? [];
-		if (option === undefined) return [];
-		if (tail === "" && (option === "" || harmlessOptionPattern.test(option))) return [];
+	return metadata.withoutValue.flatMap((variable) => checkVariableWithoutValue(variable, metadata) ?? []);
+}
 
-		// The variable is not a mistake if a label sets the same key, because the label supplies the missing value.
-		const port = Number(ports) || undefined;
-		const route = number === undefined ? "route" : `route_${number}`;
-		const keysWithValue = port ? metadata.forPort(port).portSpecificKeys : metadata.generalKeys;
-		if (tail === "" && keysWithValue.has(route + option.toLowerCase())) return [];
+/** Returns the typo in a variable that has no `=`, or undefined if it is unrelated to routes or is harmless. */
+function checkVariableWithoutValue(variable: string, metadata: ContainerMetadata): NearLabel | undefined {
+	const [, ports, routeNumber, option, textAfterName = ""] = valuelessVariablePattern.exec(variable) ?? [];
+	if (option === undefined) return undefined;
 
-		// The message omits the text after the name, because it may be a secret.
-		const name = metadata.spelling.prefix + text.slice(0, text.length - tail.length);
-		const problem = `${name} has no value; use ${name}=VALUE`;
-		const addresses = option === "" ? unquote(tail.replace(/^[:\s]+/, "")) : undefined;
-		return { problem, metaKey: undefined, port, route: number === undefined ? undefined : route, addresses };
-	});
+	const isBareName = textAfterName === "";
+	const isAddressVariable = option === "";
+	if (isBareName && (isAddressVariable || harmlessOptionPattern.test(option))) return undefined;
+
+	// The variable is not a mistake if a label sets the same key, because the label supplies the missing value.
+	const port = Number(ports) || undefined;
+	const routeKey = routeNumber === undefined ? "route" : `route_${routeNumber}`;
+	const keysWithValue = port ? metadata.forPort(port).portSpecificKeys : metadata.generalKeys;
+	if (isBareName && keysWithValue.has(routeKey + option.toLowerCase())) return undefined;
+
+	// The message omits the text after the name, because it may be a secret.
+	const name = metadata.spelling.prefix + variable.slice(0, variable.length - textAfterName.length);
+	return {
+		problem: `${name} has no value; use ${name}=VALUE`,
+		metaKey: undefined,
+		port,
+		route: routeNumber === undefined ? undefined : routeKey,
+		addresses: isAddressVariable ? unquote(textAfterName.replace(/^[:\s]+/, "")) : undefined,
+	};
 }
 
 function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] {
 	return metadata.written.flatMap(({ variable, fullKey, value }) => {
-		const [, ports, metaKey, number, option = ""] = keyWithoutRoutePattern.exec(fullKey) ?? [];
+		const [, ports, metaKey, routeNumber, option = ""] = keyWithoutRoutePattern.exec(fullKey) ?? [];
 		if (!valuePatternByOption.get(option)?.test(unquote(value))) return [];
 
 		const suggestion = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
@@ -82,7 +92,7 @@ function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] 
 			problem,
 			metaKey,
 			port: Number(ports) || undefined,
-			route: number && `route_${number}`,
+			route: routeNumber === undefined ? undefined : `route_${routeNumber}`,
 			addresses: undefined,
 		};
 	});

@@ -78,14 +78,10 @@ export function containerRoutes(
 ): ContainerRoutes {
 	const nativeRoutes = new Map([...readNativeRoutes(container, metadata)].filter(([, meta]) => hasAddress(meta)));
 
-	const hasCheck = (innerPort: number) =>
-		[...metadata.forPort(innerPort).values].some(
-			([key, value]) => /^check_(https?|cmd|script|ttl|tcp|grpc)$/.test(key) && value !== "",
-		);
-	const translation = translateLabels(container, nativeRoutes.size > 0 ? [] : options.dialects, {
-		...options,
-		hasCheck,
-	});
+	// Labels for other load balancers are translated only if the container has no `SERVICE_ROUTE` of its own.
+	const dialects = nativeRoutes.size > 0 ? [] : options.dialects;
+	const hasCheck = (innerPort: number) => definesCheck(metadata, innerPort);
+	const translation = translateLabels(container, dialects, { ...options, hasCheck });
 	const translated = metaByPort(translation);
 	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 
@@ -126,6 +122,13 @@ export function containerRoutes(
 		replaces: (key) => isRouteKey(key) || nearKeys.has(key),
 		warnings: [...warnings, ...nearMisses.map(({ problem }) => problem)],
 	};
+}
+
+/** Matches the keys that define a health check, as opposed to those that only configure one. */
+const checkKeyPattern = /^check_(https?|cmd|script|ttl|tcp|grpc)$/;
+
+function definesCheck(metadata: ContainerMetadata, innerPort: number): boolean {
+	return [...metadata.forPort(innerPort).values].some(([key, value]) => checkKeyPattern.test(key) && value !== "");
 }
 
 /**

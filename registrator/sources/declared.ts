@@ -12,8 +12,8 @@ type Fields = Readonly<Record<string, unknown>>;
  * Converts a service in Compose format to Docker's inspect response for its container, so that the rest of the code
  * handles both alike.
  *
- * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `bindingsByPort`, `expose`, `network_mode`,
- * and `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
+ * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `ports`, `expose`, `network_mode`, and
+ * `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
  * `where` is the prefix for error messages. Error: `SOURCE_INVALID`, which names the field.
  */
 export function toInspectResponse(name: string, declared: unknown, where: string): Fields {
@@ -40,9 +40,6 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 	const bindingsByPort = new Map<string, DeclaredPort[]>();
 	for (const port of published) bindingsByPort.set(port.inner, [...(bindingsByPort.get(port.inner) ?? []), port]);
 
-	const hostBindings = (bindings: readonly DeclaredPort[]) =>
-		bindings.filter(({ HostPort }) => HostPort !== "").map(({ HostIp, HostPort }) => ({ HostIp, HostPort }));
-
 	return {
 		Id: containerName,
 		Name: `/${containerName}`,
@@ -58,22 +55,29 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 		NetworkSettings: {
 			Ports: Object.fromEntries([
 				...unbound.map((inner) => [inner, []]),
-				...[...bindingsByPort].map(([inner, bindings]) => [inner, hostBindings(bindings)]),
+				...[...bindingsByPort].map(([inner, bindings]) => [inner, toHostBindings(bindings)]),
 			]),
 			Networks: Object.fromEntries(
-				networks.map(([network, settings]) => {
-					const networkWhere = `${where}: networks: ${network}`;
-					const address = settings === null ? {} : expectObject(settings, networkWhere, "must be an object or empty");
-					return [
-						network,
-						{
-							IPAddress: expectText(address["ipv4_address"], networkWhere),
-							GlobalIPv6Address: expectText(address["ipv6_address"], networkWhere),
-						},
-					];
-				}),
+				networks.map(([network, settings]) => [
+					network,
+					toNetworkAddresses(settings, `${where}: networks: ${network}`),
+				]),
 			),
 		},
+	};
+}
+
+/** Converts the bindings of one port to Docker's format, and leaves out those without a host port. */
+function toHostBindings(bindings: readonly DeclaredPort[]): readonly Fields[] {
+	return bindings.filter(({ HostPort }) => HostPort !== "").map(({ HostIp, HostPort }) => ({ HostIp, HostPort }));
+}
+
+/** Converts a service's settings for one network to Docker's format. */
+function toNetworkAddresses(settings: unknown, where: string): Fields {
+	const addresses = settings === null ? {} : expectObject(settings, where, "must be an object or empty");
+	return {
+		IPAddress: expectText(addresses["ipv4_address"], where),
+		GlobalIPv6Address: expectText(addresses["ipv6_address"], where),
 	};
 }
 

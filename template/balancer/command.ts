@@ -88,15 +88,15 @@ export async function balancerCommand(
 	const {
 		values: commandLineValues,
 		inOrder,
-		rest,
+		rest: positionals,
 		help: wantsHelp,
 	} = parseFlags(args, { ...optionSpecs, ...balancerFlags });
 	if (wantsHelp) {
 		print(helpText());
 		return 0;
 	}
-	if (rest.length > 0)
-		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${rest[0]}"; options are written as -name value`);
+	if (positionals.length > 0)
+		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${positionals[0]}"; options are written as -name value`);
 
 	// Flags on the command line take precedence over environment variables.
 	const values = { ...parseFlags(flagsFromVariables(variables), balancerFlags).values, ...commandLineValues };
@@ -109,33 +109,31 @@ export async function balancerCommand(
 	const dir = values.eject === undefined ? files.paths.run : resolve(values.eject);
 	const [templatePath, configPath] = [join(dir, `${kind}.ctmpl`), join(dir, "balancer.hcl")];
 	const source = resolve(values.source ?? templatePath);
-	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
+	const renderedPath = resolve(values.destination ?? join(files.paths.run, builtIn.file));
 
 	// Generate the configuration for disco-template.
 	const program = values.program ?? findProgram(kind);
-	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
+	const blocks = builtIn.blocks({ program, file: renderedPath, master: files.paths.master });
 	const partials = partialsDir === undefined ? undefined : [join(partialsDir, "*.tpl")];
 	// The built-in template for `-by-name` relies on the `haproxy` block to change servers without a reload.
 	const needsHaproxyBlock = config.byName && !values.source;
-	const text = [
-		formatHclBlock("routes", { ...routesBlock, program, config: file }),
-		formatHclBlock("template", { source, destination: file, perms: "0600", partials, ...blocks.template }),
-		...(needsHaproxyBlock ? [formatHclBlock("haproxy", { socket: files.paths.socket, config: file })] : []),
+	const configText = [
+		formatHclBlock("routes", { ...routesBlock, program, config: renderedPath }),
+		formatHclBlock("template", { source, destination: renderedPath, perms: "0600", partials, ...blocks.template }),
+		...(needsHaproxyBlock ? [formatHclBlock("haproxy", { socket: files.paths.socket, config: renderedPath })] : []),
 		formatHclBlock("exec", blocks.exec),
 		partials === undefined ? "" : "watch_templates = true\n",
 	].join("\n");
 
 	if (values.eject !== undefined) {
-		const existingPath = [templatePath, configPath].find((path) => existsSync(path));
-		if (existingPath !== undefined)
-			throw new DiscoError("FILE_EXISTS", `${existingPath} already exists; move it, or choose another directory`);
+		rejectExistingFiles([templatePath, configPath]);
 		makeDirs(dir);
 	}
 
 	files.prepare();
 	for (const [name, content] of Object.entries(builtIn.others)) writeFileSync(join(files.paths.run, name), content);
 	if (values.source === undefined) writeFileSync(source, builtInTemplate(config));
-	writeFileSync(configPath, `${text.trimEnd()}\n`, { mode: 0o600 });
+	writeFileSync(configPath, `${configText.trimEnd()}\n`, { mode: 0o600 });
 
 	if (values.eject !== undefined) {
 		print(`Wrote ${source}. Run it with:\n\n  disco-template -config ${configPath}\n`);
@@ -147,6 +145,13 @@ export async function balancerCommand(
 		.filter(({ name }) => !Object.hasOwn(balancerFlags, name))
 		.map(({ name, alias = name, text }) => `-${alias}=${text}`);
 	return render(["-config", configPath, ...forwardedFlags]);
+}
+
+/** Keeps `-eject` from overwriting files that the user may have edited. Error: `FILE_EXISTS`. */
+function rejectExistingFiles(paths: readonly string[]): void {
+	const existingPath = paths.find((path) => existsSync(path));
+	if (existingPath !== undefined)
+		throw new DiscoError("FILE_EXISTS", `${existingPath} already exists; move it, or choose another directory`);
 }
 
 /**

@@ -32,11 +32,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const [firstHost] = hosts;
 	if (firstHost === undefined && !hasMultiports) return { routes: [] };
 
-	const labels = new Map(
-		Object.entries(container.labels).flatMap(([name, value]) =>
-			name.startsWith(labelPrefix) ? [[name.slice(labelPrefix.length), unquote(value)] as const] : [],
-		),
-	);
+	const labels = readNginxProxyLabels(container);
 	const findings = [checkLabels(table.nginxVariables, variables), checkLabels(table.nginxLabels, labels)];
 	const problems = findings.flatMap((each) => each.problems);
 	if (firstHost === undefined) {
@@ -46,17 +42,9 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const certificateHosts = splitList(
 		`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase(),
 	);
+	const hasCertificate = (host: string) => variable("CERT_NAME") !== undefined || coversHost(certificateHosts, host);
 	const method = variable("HTTPS_METHOD")?.toLowerCase();
-	// Returns the scheme prefixes of a host's addresses. An empty prefix means HTTPS.
-	const schemesForHost = (host: string) => {
-		const hasCertificate =
-			variable("CERT_NAME") !== undefined ||
-			certificateHosts.includes(host) ||
-			certificateHosts.includes(host.replace(/^[^.]+/, "*"));
-		if (method === "nohttp") return [""];
-		if (!hasCertificate || method === "nohttps") return ["http://"];
-		return method === "noredirect" ? ["", "http://"] : [""];
-	};
+	const schemesForHost = (host: string) => schemePrefixes(method, hasCertificate(host));
 
 	const path = variable("VIRTUAL_PATH") ?? "/";
 	const isPlainPath = /^\/[^\s,]*$/.test(path);
@@ -92,15 +80,12 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const warnings = [
 		...(httpsMethods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD must be one of ${httpsMethods.join(", ")}`]),
 		...findings.flatMap((each) => each.warnings),
-		...[...variables.keys()].flatMap((name) => {
-			const upperCased = name.toUpperCase();
-			return name !== upperCased && knownNames.includes(upperCased) ? [`${name} is ignored; use ${upperCased}`] : [];
-		}),
+		...wrongCaseWarnings(variables),
 	];
 
 	return {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
-		name: `${firstHost.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
+		name: deriveServiceName(firstHost, suffix),
 		// The balancer uses these values to find out which of nginx-proxy's files would have applied to the route.
 		meta: encodeNginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),
@@ -112,6 +97,41 @@ export function nginxProxyRoutes(container: Container): Translation {
 			`if ${firstHost} was protected by files in nginx-proxy's certs, htpasswd or vhost.d directories, mount these directories under /etc/nginx in the balancer's container`,
 		],
 	};
+}
+
+/** Returns whether a list of hosts contains this host, or the wildcard that covers it. */
+function coversHost(hosts: readonly string[], host: string): boolean {
+	return hosts.includes(host) || hosts.includes(host.replace(/^[^.]+/, "*"));
+}
+
+/** Returns the scheme prefixes of a host's addresses for a value of `HTTPS_METHOD`. An empty prefix means HTTPS. */
+function schemePrefixes(method: string | undefined, hostHasCertificate: boolean): readonly string[] {
+	if (method === "nohttp") return [""];
+	if (!hostHasCertificate || method === "nohttps") return ["http://"];
+	return method === "noredirect" ? ["", "http://"] : [""];
+}
+
+/** Returns a warning for each known variable that is ignored because its name is not in upper case. */
+function wrongCaseWarnings(variables: ReadonlyMap<string, string>): readonly string[] {
+	return [...variables.keys()].flatMap((name) => {
+		const upperCased = name.toUpperCase();
+		return name !== upperCased && knownNames.includes(upperCased) ? [`${name} is ignored; use ${upperCased}`] : [];
+	});
+}
+
+/** Derives a service name from an address. For example, `*.example.com/api` becomes `any-example-com-api`. */
+function deriveServiceName(host: string, path: string): string {
+	const address = `${host.replace("*", "any")}${path}`;
+	return address.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, "");
+}
+
+/** Returns nginx-proxy's labels, keyed by their names without the prefix. */
+function readNginxProxyLabels(container: Container): ReadonlyMap<string, string> {
+	return new Map(
+		Object.entries(container.labels).flatMap(([name, value]) =>
+			name.startsWith(labelPrefix) ? [[name.slice(labelPrefix.length), unquote(value)] as const] : [],
+		),
+	);
 }
 
 /** Returns the non-empty variables that nginx-proxy recognizes, or that were probably meant for it. */

@@ -3,6 +3,13 @@ import { isFalse, parsePort, type Settings, type TranslatedCheck, type Translati
 
 const prefix = "loadbalancer.healthcheck.";
 
+/** A path consists of printable ASCII characters other than the space. */
+const pathPattern = /^[!-~]+$/;
+const methodPattern = /^[a-z]*$/i;
+const hostHeaderPattern = /^[\w.:-]*$/;
+/** Matches a 2xx status, or 0, which means that no particular status is expected. */
+const successStatusPattern = /^(?:2\d\d|0)$/;
+
 /**
  * Translates the health check of a Traefik service, or returns undefined if it has none. If the check cannot be
  * translated exactly, returns the reason as a string, because a check that probes differently could take healthy
@@ -30,14 +37,13 @@ export function translateHealthCheck(
 		hasCheck(servicePort) && "the container has its own SERVICE_CHECK",
 		keys.some((key) => key.startsWith(`${prefix}headers.`)) && "it has headers",
 		mode !== "http" && mode !== "grpc" && "its mode is neither http nor grpc",
-		mode === "http" && !/^[!-~]+$/.test(path ?? "") && "it has no valid path",
+		mode === "http" && !pathPattern.test(path ?? "") && "it has no valid path",
 		mode === "http" && scheme !== "http" && scheme !== "https" && "its scheme is neither http nor https",
-		!/^[a-z]*$/i.test(method ?? "") && "its method is not valid",
-		!/^[\w.:-]*$/.test(hostHeader ?? "") && "its hostname is not valid",
-		!/^(?:2\d\d|0)$/.test(get("status") ?? "0") && "its status is not between 200 and 299",
+		!methodPattern.test(method ?? "") && "its method is not valid",
+		!hostHeaderPattern.test(hostHeader ?? "") && "its hostname is not valid",
+		!successStatusPattern.test(get("status") ?? "0") && "its status is not between 200 and 299",
 		isFalse(get("followredirects")) && "it does not follow redirects",
-		[interval, timeout].some((text) => !((tryParseDurationMs(text) ?? 0) > 0)) &&
-			"its interval or timeout is not a duration such as 10s",
+		![interval, timeout].every(isPositiveDuration) && "its interval or timeout is not a duration such as 10s",
 		port === undefined && "its port is not valid",
 		port !== servicePort &&
 			!internal &&
@@ -54,4 +60,8 @@ export function translateHealthCheck(
 		port: port === servicePort ? undefined : port,
 		hostHeader: mode === "http" ? hostHeader : undefined,
 	};
+}
+
+function isPositiveDuration(text: string): boolean {
+	return (tryParseDurationMs(text) ?? 0) > 0;
 }

@@ -20,6 +20,9 @@ const valueBytesMax = 512;
 /** Matches the request header options whose values are known not to be secrets, so that they can be stored in Meta. */
 const publicRequestHeaderPattern =
 	/^request_header_(?:host|x_(?:forwarded_(?:proto|scheme|ssl|host|port|prefix)|script_name|scheme))$/;
+const middlewareNamePattern = /^\w[\w.-]*$/;
+/** Matches the middleware types that restrict access, such as basicauth, ipallowlist and redirectscheme. */
+const restrictingKindPattern = /auth$|list$|scheme$/;
 
 type Context = Omit<MiddlewareLabel, "key" | "value">;
 type Outcome = { readonly options: Options; readonly warnings: readonly string[] } | { readonly problem: string };
@@ -49,7 +52,9 @@ export function translateMiddlewares(
 ): Middlewares {
 	let options: Options = {};
 	let redirectsToHttps = false;
+	// The option sets and partials that stand in for middlewares which cannot be translated.
 	const use = new Set<string>();
+	// The same names, together with marks for forward auth and for a path change, in the order in which they apply.
 	const order = new Set<string>();
 	const warnings: string[] = [];
 	/** The last middleware so far that changes the path. */
@@ -58,7 +63,7 @@ export function translateMiddlewares(
 	const findMiddleware = (key: string) => defined.get(key) ?? unlessBasicAuth(router.neighbours?.middleware(key));
 	const members = expandChains(names, findMiddleware);
 	for (const { name, settings } of members ?? []) {
-		if (!/^\w[\w.-]*$/.test(name)) {
+		if (!middlewareNamePattern.test(name)) {
 			const problem = "a middleware name is not valid; separate names with commas, without quotes";
 			return { options: {}, redirectsToHttps, problem, warnings: [] };
 		}
@@ -74,26 +79,27 @@ export function translateMiddlewares(
 			continue;
 		}
 
-		const { https_only: redirects, ...rest } = outcome.options;
-		redirectsToHttps ||= redirects !== undefined;
-		options = { ...options, ...rest };
-		if ("forward_auth" in rest) order.add(orderMarks.login);
-		if (changesPath(rest)) {
+		const { https_only: httpsOnly, ...addedOptions } = outcome.options;
+		redirectsToHttps ||= httpsOnly !== undefined;
+		options = { ...options, ...addedOptions };
+
+		const isForwardAuth = "forward_auth" in addedOptions;
+		if (isForwardAuth) order.add(orderMarks.login);
+		if (changesPath(addedOptions)) {
 			order.add(orderMarks.path);
 			pathChange = settings;
 		}
 
-		if (pathChange !== undefined && "forward_auth" in rest) {
+		if (pathChange !== undefined && isForwardAuth) {
 			// In Traefik, the forward auth service saw the path after an earlier middleware had changed it, and its rules
 			// depend on that. A stripped prefix can be reproduced with `without`, but an added prefix cannot.
-			const prefixes = splitList(pathChange.get("stripprefix.prefixes")).flatMap(
-				(each) => each.replace(/\/$/, "") || [],
-			);
+			const prefixes = strippedPrefixes(pathChange);
 			if (pathChange.has("addprefix.prefix")) {
 				const problem = `the forward auth middleware ${name} must see the path after addPrefix; put it first, and adapt its rules`;
 				return { options, redirectsToHttps, problem, warnings };
 			}
-			if (prefixes.length > 0) options = { ...options, forward_auth: `${rest["forward_auth"]} without ${prefixes}` };
+			if (prefixes.length > 0)
+				options = { ...options, forward_auth: `${addedOptions["forward_auth"]} without ${prefixes}` };
 		}
 		warnings.push(...outcome.warnings.map((text) => `middleware ${name}: ${text}`));
 	}
@@ -110,6 +116,13 @@ export function translateMiddlewares(
 			members === undefined ? `it has more than ${middlewaresMax} middlewares, or a chain contains itself` : undefined,
 		warnings,
 	};
+}
+
+/** Returns the prefixes that a stripPrefix middleware removes, without trailing slashes. */
+function strippedPrefixes(settings: Settings): readonly string[] {
+	return splitList(settings.get("stripprefix.prefixes"))
+		.map((prefix) => prefix.replace(/\/$/, ""))
+		.filter((prefix) => prefix !== "");
 }
 
 /**
@@ -131,11 +144,11 @@ function expandChains(names: readonly string[], find: (key: string) => Settings 
 	for (let count = 0; pending.length > 0; count++) {
 		if (count + pending.length > middlewaresMax) return undefined;
 
-		const [reference = "", ...rest] = pending;
+		const [reference = "", ...laterReferences] = pending;
 		const key = reference.toLowerCase().replace(/@docker$/, "");
 		const settings = find(key);
 		const chain = settings?.size === 1 ? settings.get("chain.middlewares") : undefined;
-		pending = [...splitList(chain), ...rest];
+		pending = [...splitList(chain), ...laterReferences];
 		if (chain === undefined) members.set(key, { name: reference.replace(/@.*/, ""), settings });
 	}
 
@@ -149,15 +162,7 @@ export function translateMiddleware(context: Context): Outcome {
 	const [kind] = kinds;
 	if (kind === undefined) return { problem: "it is empty" };
 
-	if (kinds.size === 1 && isDavDiscovery(settings, kind)) {
-		const isWholeHost = context.isSecure && context.paths?.every((path) => path === "");
-		const target = isWholeHost ? davTarget(settings) : undefined;
-		if (target !== undefined) return { options: { dav_target: target }, warnings: [] };
-		return {
-			options: {},
-			warnings: [`${kind} is not translated: the container itself serves /.well-known/caldav and carddav`],
-		};
-	}
+	if (kinds.size === 1 && isDavDiscovery(settings, kind)) return translateDavDiscovery(context, kind);
 
 	const { problems, warnings } = checkLabels(table.middleware, settings);
 	if (problems[0] !== undefined) return { problem: problems[0] };
@@ -177,9 +182,11 @@ export function translateMiddleware(context: Context): Outcome {
 	}
 
 	// A middleware that restricts access, such as basicauth or ipallowlist, must not silently translate to nothing.
-	if (Object.keys(options).length === 0 && /auth$|list$|scheme$/.test(kind))
+	if (Object.keys(options).length === 0 && restrictingKindPattern.test(kind))
 		return { problem: `its ${kind} is incomplete` };
-	if (Number(settings.get("ratelimit.average")) > 1 && !settings.has("ratelimit.burst"))
+
+	const reliesOnDefaultBurst = Number(settings.get("ratelimit.average")) > 1 && !settings.has("ratelimit.burst");
+	if (reliesOnDefaultBurst)
 		return {
 			options,
 			warnings: [
@@ -188,6 +195,18 @@ export function translateMiddleware(context: Context): Outcome {
 			],
 		};
 	return { options, warnings };
+}
+
+/** Translates a middleware that applies only to the well-known CalDAV and CardDAV addresses. */
+function translateDavDiscovery({ settings, isSecure, paths }: Context, kind: string): Outcome {
+	const servesWholeHostWithHttps = isSecure && paths?.every((path) => path === "");
+	const target = servesWholeHostWithHttps ? davTarget(settings) : undefined;
+	if (target !== undefined) return { options: { dav_target: target }, warnings: [] };
+
+	return {
+		options: {},
+		warnings: [`${kind} is not translated: the container itself serves /.well-known/caldav and carddav`],
+	};
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 	isStartPage,
 	lacksProtection,
 } from "../../../lib/routes/router-comparison.ts";
-import { plainHttpWarning, type RouterMatch } from "../../../lib/routes/translated-routers.ts";
+import { plainHttpWarning, type Router, type RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { davRoute, optionsAtHost } from "./traefik-redirects.ts";
 import type { TranslatedRouter } from "./traefik-router.ts";
 import type { Options, TranslatedRoute } from "./translation.ts";
@@ -135,9 +135,7 @@ export function buildRouterRoutes(
 		// `disabledBy` is a router that protects all of these requests, so this route must be disabled. `except` lists the
 		// paths that other routers protect, which this route must not serve.
 		const { disabledBy, except } = compareRouters(router, match, all);
-		const cause = all.find((other) => other === disabledBy)?.problem;
-		const problem =
-			router.problem ?? (disabledBy && `${disabledByRouterText(router, disabledBy)}${cause ? ` (${cause})` : ""}`);
+		const problem = router.problem ?? describeDisablingRouter(router, disabledBy, all);
 
 		const matchOptions: Options = {
 			...optionsAtHost(router.options, match.host),
@@ -151,8 +149,7 @@ export function buildRouterRoutes(
 		routes.set(key, { port, addresses: [...(routes.get(key)?.addresses ?? []), address], options, problem, warnings });
 
 		// Add a route for the CalDAV and CardDAV redirects, unless a router already handles those paths.
-		const hasDavRouter = all.some(({ matches }) => matches.some(({ path }) => /^\/\.well-known\/ca/i.test(path)));
-		const skipsDav = Boolean(problem) || hasDavRouter || "redirect" in matchOptions;
+		const skipsDav = Boolean(problem) || all.some(handlesDavPaths) || "redirect" in matchOptions;
 		const dav = skipsDav ? undefined : davRoute(match.host, router.options);
 		if (dav === undefined) continue;
 
@@ -161,4 +158,21 @@ export function buildRouterRoutes(
 	}
 
 	return [...routes.values()];
+}
+
+/** Explains that `disabledBy` disables a route of `router`. Includes the problem of `disabledBy`, if it has one. */
+function describeDisablingRouter(
+	router: TranslatedRouter,
+	disabledBy: Router | undefined,
+	all: readonly TranslatedRouter[],
+): string | undefined {
+	if (disabledBy === undefined) return undefined;
+
+	const cause = all.find((other) => other === disabledBy)?.problem;
+	return `${disabledByRouterText(router, disabledBy)}${cause ? ` (${cause})` : ""}`;
+}
+
+/** Returns whether a router has a path such as `/.well-known/caldav` or `/.well-known/carddav`. */
+function handlesDavPaths({ matches }: TranslatedRouter): boolean {
+	return matches.some(({ path }) => /^\/\.well-known\/ca/i.test(path));
 }

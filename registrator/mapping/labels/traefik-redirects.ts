@@ -45,28 +45,41 @@ export function davRoute(host: string, { dav_target: redirect, ...options }: Opt
 	};
 }
 
+/** Matches the expression `http://(.*)`. */
+const anyHttpUrlPattern = /^http:\/\/\(\.[*+]\)$/;
+/** Matches the expressions `.*` and `(.*)`. */
+const anyUrlPattern = /^(?:\.\*|\(\.\*\))$/;
+/** Matches an expression such as `https?://www.(.*)`. Captures the scheme, the start of the host, and any slash. */
+const hostPrefixPattern = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/;
+/** Matches a replacement that is a complete URL, without references such as `$1`. */
+const fixedTargetPattern = /^https?:\/\/[^$\s/]+\/[^$\s]*$/;
+
+function isWildcardOrPattern(host: string): boolean {
+	return /^[*~]/.test(host);
+}
+
 /**
  * Translates a redirect from HTTP to HTTPS, of all requests to one URL, or of one host to another. Returns undefined
  * for any other redirect.
  */
 export function translateRedirectRegex({ settings, hosts, isSecure }: MiddlewareLabel): Options | undefined {
 	const { regex, target } = readRegexAndTarget(settings, "redirectregex");
-	if (/^http:\/\/\(\.[*+]\)$/.test(regex) && target === "https://$1") return { https_only: "true" };
+	if (anyHttpUrlPattern.test(regex) && target === "https://$1") return { https_only: "true" };
 
-	const isFixedTarget = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
-	if (/^(?:\.\*|\(\.\*\))$/.test(regex)) return isFixedTarget ? { redirect: target } : undefined;
+	const isFixedTarget = fixedTargetPattern.test(target);
+	if (anyUrlPattern.test(regex)) return isFixedTarget ? { redirect: target } : undefined;
 
 	// The only other supported form is a scheme, the start of a host and a wildcard, as in `https?://www.(.*)`.
-	const [, scheme, hostPrefix, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
+	const [, scheme, hostPrefix, slash] = hostPrefixPattern.exec(regex) ?? [];
 	if (hostPrefix === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
 
 	// The expression must match exactly one of the router's hosts. Wildcards and host patterns might match too, so they
 	// prevent the translation.
 	const [host, secondHost] = new Set(
-		hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(hostPrefix + slash)),
+		hosts.filter((each) => isWildcardOrPattern(each) || `${each}/`.startsWith(hostPrefix + slash)),
 	);
 	if (host === undefined) return {};
-	if (secondHost !== undefined || /^[*~]/.test(host)) return undefined;
+	if (secondHost !== undefined || isWildcardOrPattern(host)) return undefined;
 
 	// Apply the replacement to a sample URL, in which `#` stands for the path. If the result is an origin followed by the
 	// unchanged path, redirect to that origin, because ROUTE_REDIRECT keeps the path if its URL has none.
@@ -81,8 +94,8 @@ export function translateRedirectRegex({ settings, hosts, isSecure }: Middleware
  * keeps `redirect` only if it applies to this host.
  */
 export function optionsAtHost(
-	{ redirect, redirected_host: redirectedHost, dav_target: _, ...rest }: Options,
+	{ redirect, redirected_host: redirectedHost, dav_target: _, ...otherOptions }: Options,
 	host: string,
 ): Options {
-	return redirect !== undefined && (redirectedHost ?? host) === host ? { ...rest, redirect } : rest;
+	return redirect !== undefined && (redirectedHost ?? host) === host ? { ...otherOptions, redirect } : otherOptions;
 }

@@ -64,18 +64,12 @@ export function translateRouter(
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
 
-	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map(
-		(each) => entryPointAliases?.get(each) ?? each,
-	);
-	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
-	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
-	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
-	const otherEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
+	const { entryPoints, hasTls, isSecure, isOnPlain, otherEntryPoint } = readEntryPoints(settings, entryPointAliases);
 
 	const tlsSets = splitList(settings.get("tls.options")).map((each) => `${tlsSetName(each)}@file`);
-	const names = [...tlsSets, ...splitList(settings.get("middlewares")), ...service.middlewares];
+	const middlewareNames = [...tlsSets, ...splitList(settings.get("middlewares")), ...service.middlewares];
 	const [hosts, paths] = [rule.matches.map(({ host }) => host), rule.matches.map(({ path }) => path)];
-	const middlewares = translateMiddlewares(names, defined, { hosts, paths, isSecure, neighbours });
+	const middlewares = translateMiddlewares(middlewareNames, defined, { hosts, paths, isSecure, neighbours });
 
 	const findings = checkLabels(table.router, settings);
 	const priority = settings.get("priority") ?? "0";
@@ -126,6 +120,32 @@ export function translateRouter(
 		isLocal: rule.isBroken,
 		isSchemeUnknown: !hasTls && entryPoints.length === 0,
 		redirectsToHttps: middlewares.redirectsToHttps,
+	};
+}
+
+/** How clients reach a router. An entry point is a named port on which Traefik listens. */
+interface RouterEntryPoints {
+	readonly entryPoints: readonly string[];
+	/** Whether the router's own labels turn on TLS. */
+	readonly hasTls: boolean;
+	/** Whether the router has TLS, or uses the entry point for HTTPS. */
+	readonly isSecure: boolean;
+	/** Whether the router uses the entry point for plain HTTP. */
+	readonly isOnPlain: boolean;
+	/** The first entry point that does not have one of the usual names. */
+	readonly otherEntryPoint: string | undefined;
+}
+
+function readEntryPoints(settings: Settings, aliases: RouterContext["entryPointAliases"]): RouterEntryPoints {
+	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map((each) => aliases?.get(each) ?? each);
+	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
+
+	return {
+		entryPoints,
+		hasTls,
+		isSecure: hasTls || entryPoints.some((each) => secureEntryPoint.test(each)),
+		isOnPlain: entryPoints.some((each) => plainEntryPoint.test(each)),
+		otherEntryPoint: entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each)),
 	};
 }
 

@@ -20,6 +20,9 @@ const matchesMax = 100;
 /** A longer host pattern is treated as matching every host. */
 const patternLengthMax = 300;
 
+const quotedTokenPattern = /^[`"]./s;
+const hostNamePattern = /^[^\s,/{~]+$/;
+
 const matchAll = [{ host: anyHost, path: "" }];
 /** Matchers that Traefik supports, but that restrict neither the host nor the path. */
 const otherMatcherPattern = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
@@ -52,7 +55,12 @@ export function parseRule(text: string, isV3 = false): Rule {
 		return markUnsupported(reason);
 	};
 
-	const consume = (token: string) => tokens[position] === token && ++position > 0;
+	// Skips the next token if it is the expected one, and returns whether it did.
+	const consume = (token: string): boolean => {
+		if (tokens[position] !== token) return false;
+		position++;
+		return true;
+	};
 
 	const parseOr = (): readonly RuleMatch[] => {
 		const matches = [...parseAnd()];
@@ -94,15 +102,26 @@ export function parseRule(text: string, isV3 = false): Rule {
 		return matches;
 	};
 
+	// Reads the values of a matcher and the closing parenthesis. Returns undefined if either is missing.
+	const parseValues = (): readonly string[] | undefined => {
+		const values: string[] = [];
+		do {
+			if (quotedTokenPattern.test(tokens[position] ?? "")) values.push(tokens[position++]?.slice(1, -1) ?? "");
+		} while (consume(","));
+		return consume(")") && values.length > 0 ? values : undefined;
+	};
+
+	// Parses a matcher, which is a single condition such as Host(`example.com`).
 	const parseMatcher = (): readonly RuleMatch[] => {
 		const name = tokens[position++] ?? "";
-		const values: string[] = [];
 		if (!consume("(")) return markBroken(/^["']/.test(name) ? "it is in quotes" : "its syntax is invalid");
-		do {
-			if (/^[`"]./s.test(tokens[position] ?? "")) values.push(tokens[position++]?.slice(1, -1) ?? "");
-		} while (consume(","));
-		if (!consume(")") || values.length === 0) return markBroken("its syntax is invalid; put each value in backticks");
 
+		const values = parseValues();
+		if (values === undefined) return markBroken("its syntax is invalid; put each value in backticks");
+		return translateMatcher(name, values);
+	};
+
+	const translateMatcher = (name: string, values: readonly string[]): readonly RuleMatch[] => {
 		const kind = name.toLowerCase();
 		// Traefik 3 drops a router whose matcher has several hosts or paths, and treats the braces in a pattern as literal
 		// text.
@@ -110,7 +129,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 		if (isV3 && kind === "hostregexp" && values.some((value) => v2PlaceholderPattern.test(value))) return [];
 
 		if (kind === "host" || kind === "hostheader") {
-			if (values.some((value) => !/^[^\s,/{~]+$/.test(value)))
+			if (values.some((value) => !hostNamePattern.test(value)))
 				return markBroken(`a value of ${name} is not a host name`);
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
@@ -125,10 +144,11 @@ export function parseRule(text: string, isV3 = false): Rule {
 
 		// An unsupported matcher disables the router, but its matches are still estimated, so that other routes do not
 		// serve the requests that it protects.
-		if (kind !== "pathprefix" && kind !== "path") markUnsupported(`${name.slice(0, 40)} is not supported`);
+		const isPathMatcher = kind === "pathprefix" || kind === "path";
+		if (!isPathMatcher) markUnsupported(`${name.slice(0, 40)} is not supported`);
 		if (kind === "hostregexp") return values.map(hostPatternMatch);
 		if (kind === "pathregexp") return values.map((value) => pathMatch(literalPrefix(value)));
-		if (kind !== "pathprefix" && kind !== "path") return otherMatcherPattern.test(kind) ? matchAll : markBroken("");
+		if (!isPathMatcher) return otherMatcherPattern.test(kind) ? matchAll : markBroken("");
 
 		if (values.some((value) => !value.startsWith("/"))) return markBroken(`a value of ${name} does not begin with /`);
 		if (values.some((value) => value.includes("{"))) markUnsupported(`a value of ${name} is not a plain path`);

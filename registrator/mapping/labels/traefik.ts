@@ -30,17 +30,8 @@ const entryPointNote =
  * between the routers are then resolved.
  */
 export function traefikRoutes(container: Container, context: TranslationContext): Translation {
-	const written = new Map(
-		Object.entries(container.labels).flatMap(([name, value]) => {
-			const key = /^traefik\.(.*)$/s.exec(name.trim().toLowerCase())?.[1];
-			return key === undefined ? [] : [[key, value] as const];
-		}),
-	);
-
-	const isDisabled = isFalse(written.get("enable")?.trim().replaceAll(/["']/g, ""));
-	const labels = new Map(
-		isDisabled ? [] : [...written].map(([key, value]) => [key, value.trim()] as const).sort(byKey),
-	);
+	const untrimmedLabels = readTraefikLabels(container);
+	const labels = normalizeLabels(untrimmedLabels);
 
 	const enable = labels.get("enable");
 	// The routers from Traefik's configuration files that lead to this container, in the form of labels.
@@ -53,8 +44,8 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	});
 	if (enable !== undefined && !isTrue(enable)) return failWith("traefik.enable must be true or false, without quotes");
 
-	const others = [...labels].filter(([key]) => !sectionLabelPattern.test(key));
-	const generalWarnings = checkLabels(table.container, others).warnings.map((text) => `traefik.${text}`);
+	const generalLabels = [...labels].filter(([key]) => !sectionLabelPattern.test(key));
+	const generalWarnings = checkLabels(table.container, generalLabels).warnings.map((text) => `traefik.${text}`);
 	const defined = withDefaultRule(labels, container, context);
 	if (typeof defined === "string") return failWith(defined);
 	const fileRouters = groupSections(imported, "routers");
@@ -69,13 +60,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 
 	if (defined.size + fileRouters.size > routersMax) return failWith(`it has more than ${routersMax} Traefik routers`);
 	if (defined.size + fileRouters.size === 0) {
-		const noRule =
-			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
-		// Having no router is not a mistake if the container is enabled only to define middlewares for other containers.
-		const isMeantToBeServed =
-			groupSections(labels, "services").size > 0 ||
-			(enable !== undefined && groupSections(labels, "middlewares").size === 0);
-		const problem = generalWarnings[0] ?? (isMeantToBeServed ? noRule : undefined);
+		const problem = generalWarnings[0] ?? findMissingRouterProblem(labels);
 		return problem === undefined ? { routes: [] } : failWith(problem);
 	}
 
@@ -86,9 +71,11 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	const routerContext = { neighbours, entryPointAliases: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
 	const translated = [...defined].map(([name, settings]) => {
 		// Use the untrimmed rule, because its length is Traefik's default priority.
-		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""));
+		const ruleBytes = Buffer.byteLength(
+			untrimmedLabels.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""),
+		);
 		const routerLabels = {
-			name: displayName(name).replaceAll(/[[\]]/g, "-"),
+			name: formatRouterName(name),
 			settings,
 			ruleBytes,
 			strayLabelProblem: findStrayProblem(name),
@@ -100,7 +87,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	for (const [name, settings] of fileRouters) {
 		const ruleBytes = Buffer.byteLength(settings.get("rule") ?? "");
 		const routerLabels = {
-			name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`,
+			name: `${formatRouterName(name)}.file`,
 			settings,
 			ruleBytes,
 			strayLabelProblem: undefined,
@@ -123,6 +110,42 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		network: network.name,
 		meta: enable === undefined && defined.size > 0 ? { [notEnabledMetaKey]: "true" } : {},
 	};
+}
+
+/** Returns the `traefik.*` labels, keyed by the rest of their names in lower case. */
+function readTraefikLabels(container: Container): Settings {
+	return new Map(
+		Object.entries(container.labels).flatMap(([name, value]) => {
+			const key = /^traefik\.(.*)$/s.exec(name.trim().toLowerCase())?.[1];
+			return key === undefined ? [] : [[key, value] as const];
+		}),
+	);
+}
+
+/** Trims the values and sorts the labels by key. Returns no labels if `traefik.enable` is false. */
+function normalizeLabels(labels: Settings): Settings {
+	const isDisabled = isFalse(labels.get("enable")?.trim().replaceAll(/["']/g, ""));
+	if (isDisabled) return new Map<string, string>();
+
+	return new Map([...labels].map(([key, value]) => [key, value.trim()] as const).sort(byKey));
+}
+
+/**
+ * Returns the problem of a container that has no router. Having no router is not a mistake if the container is enabled
+ * only to define middlewares for other containers.
+ */
+function findMissingRouterProblem(labels: Settings): string | undefined {
+	const isMeantToBeServed =
+		groupSections(labels, "services").size > 0 ||
+		(labels.has("enable") && groupSections(labels, "middlewares").size === 0);
+	if (!isMeantToBeServed) return undefined;
+
+	return "it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
+}
+
+/** Returns a router's name for messages, with square brackets replaced by hyphens. */
+function formatRouterName(name: string): string {
+	return displayName(name).replaceAll(/[[\]]/g, "-");
 }
 
 /**
@@ -183,14 +206,7 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 	const unroutedWarnings = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
 
 	const checks = new Map(routers.flatMap(({ port, check }) => (check === undefined ? [] : [[port, check] as const])));
-	const hasUnusedCheck = ({ port, check }: TranslatedRouter) =>
-		check !== undefined && JSON.stringify(check) !== JSON.stringify(checks.get(port));
-	const unusedCheckWarnings = routers
-		.filter(hasUnusedCheck)
-		.map(
-			({ name }) =>
-				`Traefik router ${name}: its health check is not translated, because its port already has a different check`,
-		);
+	const unusedCheckWarnings = findUnusedCheckWarnings(routers, checks);
 
 	// Warnings that belong to no particular route are attached to the first one.
 	routes[0] = {
@@ -204,22 +220,46 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 		],
 	};
 
-	const ports = new Set(routes.map(({ port }) => port));
+	const servesWithoutProtection = (router: TranslatedRouter) =>
+		router.protections.length === 0 && !withoutRoute.includes(router);
 	return {
 		routes,
 		checks,
-		// Balancers compare these routers with those of other containers. Only routers that serve or protect something
-		// matter.
-		routers: routers.flatMap((router) => {
-			const matches = router.matches.filter(({ host }) => !router.isLocal || host !== anyHost);
-			const isRelevant = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
-			const port = ports.has(router.port) ? router.port : first.port;
-			return isRelevant && matches.length > 0 ? [{ ...router, matches, port }] : [];
-		}),
-		notes: routers.some((each) => each.protections.length === 0 && !withoutRoute.includes(each))
-			? [entryPointNote]
-			: [],
+		routers: selectRoutersToPublish(routers, new Set(routes.map(({ port }) => port)), first.port),
+		notes: routers.some(servesWithoutProtection) ? [entryPointNote] : [],
 	};
+}
+
+/** A port can have only one check. Returns a warning for each router whose check differs from that of its port. */
+function findUnusedCheckWarnings(
+	routers: readonly TranslatedRouter[],
+	checksByPort: ReadonlyMap<number, TranslatedRouter["check"]>,
+): readonly string[] {
+	const hasUnusedCheck = ({ port, check }: TranslatedRouter) =>
+		check !== undefined && JSON.stringify(check) !== JSON.stringify(checksByPort.get(port));
+	return routers
+		.filter(hasUnusedCheck)
+		.map(
+			({ name }) =>
+				`Traefik router ${name}: its health check is not translated, because its port already has a different check`,
+		);
+}
+
+/**
+ * Selects the routers that balancers compare with those of other containers. Only routers that serve or protect
+ * something matter. Only routed ports get Meta, so a router on any other port is published under `fallbackPort`.
+ */
+function selectRoutersToPublish(
+	routers: readonly TranslatedRouter[],
+	routedPorts: ReadonlySet<number>,
+	fallbackPort: number,
+): readonly TranslatedRouter[] {
+	return routers.flatMap((router) => {
+		const matches = router.matches.filter(({ host }) => !router.isLocal || host !== anyHost);
+		const isRelevant = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
+		const port = routedPorts.has(router.port) ? router.port : fallbackPort;
+		return isRelevant && matches.length > 0 ? [{ ...router, matches, port }] : [];
+	});
 }
 
 function byKey([a]: readonly [string, string], [b]: readonly [string, string]): number {

@@ -106,29 +106,36 @@ export function metaByPort({
 	routers = [],
 	meta: extraMeta = {},
 }: Translation): ReadonlyMap<number, TranslatedPort> {
+	const ports = new Set(routes.map(({ port }) => port));
 	return new Map(
-		[...new Set(routes.map(({ port }) => port))].map((port) => {
-			const portRoutes = routes.filter((route) => route.port === port);
-			const meta = new Map<string, string>();
-			const warnings = new Map<string, string>();
-
-			for (const [index, { addresses, options, problem, warnings: texts }] of portRoutes.entries()) {
-				const prefix = index === 0 ? "route" : `route_${index + 1}`;
-				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
-				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
-
-				const { order, ...rest } = options;
-				for (const [name, value] of Object.entries(rest)) meta.set(`${prefix}_${name}`, value);
-				// The order of middlewares is stored under a separate key rather than as a route option, because an older
-				// balancer would not know that option, and would disable the route.
-				if (order !== undefined) warnings.set(orderMetaKey(prefix), order);
-				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
-			}
-
+		[...ports].map((port) => {
+			const { meta, warnings } = encodeRoutes(routes.filter((route) => route.port === port));
 			const routerMeta = encodeRoutersMeta(routers.filter((router) => router.port === port));
 			return [port, { meta: new Map([...meta, ...routerMeta, ...Object.entries(extraMeta)]), warnings }];
 		}),
 	);
+}
+
+/** Converts the routes of one port to Meta keys. */
+function encodeRoutes(routes: readonly TranslatedRoute[]): TranslatedPort {
+	const meta = new Map<string, string>();
+	const warnings = new Map<string, string>();
+
+	for (const [index, { addresses, options, problem, warnings: routeWarnings }] of routes.entries()) {
+		const prefix = index === 0 ? "route" : `route_${index + 1}`;
+		if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
+		if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
+
+		const { order, ...routeOptions } = options;
+		for (const [name, value] of Object.entries(routeOptions)) meta.set(`${prefix}_${name}`, value);
+
+		// The order of middlewares is stored under a separate key rather than as a route option, because an older
+		// balancer would not know that option, and would disable the route.
+		if (order !== undefined) warnings.set(orderMetaKey(prefix), order);
+		if (routeWarnings.length > 0) warnings.set(`warning_${prefix}`, warningText(routeWarnings));
+	}
+
+	return { meta, warnings };
 }
 
 function warningText(texts: readonly string[]): string {

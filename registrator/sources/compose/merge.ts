@@ -24,15 +24,21 @@ export function mergeService(base: Fields, overrides: Fields): Fields {
 		const before = tag === undefined ? base[name] : undefined;
 
 		if (tag === "reset") delete merged[name];
-		else if (pairFields.has(name) && typeof value === "object") merged[name] = mergePairs(before, value);
-		else if (before === undefined || before === null || replacedFields.has(name)) merged[name] = value;
-		else if (value === null || value === undefined) merged[name] = before;
-		else if (listFields.has(name)) merged[name] = distinct([...toList(before), ...toList(value)]);
-		else if (name === "networks") merged[name] = mergeMaps(networkMap(before), networkMap(value));
-		else merged[name] = mergeValues(before, value);
+		else merged[name] = mergeField(name, before, value);
 	}
 
 	return merged;
+}
+
+/** Merges two values of one service field. The field's name determines the rule. */
+function mergeField(name: string, before: unknown, after: unknown): unknown {
+	if (pairFields.has(name) && typeof after === "object") return mergePairs(before, after);
+	if (before === undefined || before === null || replacedFields.has(name)) return after;
+	if (after === null || after === undefined) return before;
+
+	if (listFields.has(name)) return distinct([...toList(before), ...toList(after)]);
+	if (name === "networks") return mergeMaps(networkMap(before), networkMap(after));
+	return mergeValues(before, after);
 }
 
 /**

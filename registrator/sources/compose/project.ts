@@ -106,28 +106,41 @@ async function collectServices(
 		const { path } = file;
 		for (const document of file.documents) {
 			const declared = await readDirectServices(path, document, context);
-			for (const [name, service] of await readIncludedServices(path, document, context)) {
-				if (declared.has(name)) {
-					const problem = invalid(`${path}: services: ${name}: an included file has a service with the same name`);
-					declared.set(name, { ...service, problem });
-				} else declared.set(name, service);
-			}
+			const included = await readIncludedServices(path, document, context);
+			addIncludedServices(declared, included, path);
 
 			// A service with the tag `!reset` or `!override` discards its definition from earlier files.
 			for (const { name, tag } of Object.keys(serviceMap(path, document)).map(parseTaggedKey)) {
 				if (tag !== undefined) servicesByName.delete(name);
 			}
 
-			// Merge each service into its earlier definition. A problem in either one makes the result invalid.
 			for (const [name, service] of declared) {
-				const before = servicesByName.get(name);
-				const problem = before?.problem ?? service.problem;
-				const fields = mergeService(before?.fields ?? {}, service.fields);
-				servicesByName.set(name, { ...service, fields, ...(problem === undefined ? {} : { problem }) });
+				servicesByName.set(name, mergeDefinitions(servicesByName.get(name), service));
 			}
 		}
 	}
 	return servicesByName;
+}
+
+/** Adds included services to those that the file at `path` declares. A service that is in both gets a problem. */
+function addIncludedServices(
+	declared: Map<string, ProjectService>,
+	included: ReadonlyMap<string, ProjectService>,
+	path: string,
+): void {
+	for (const [name, service] of included) {
+		if (declared.has(name)) {
+			const problem = invalid(`${path}: services: ${name}: an included file has a service with the same name`);
+			declared.set(name, { ...service, problem });
+		} else declared.set(name, service);
+	}
+}
+
+/** Merges a service into its earlier definition. A problem in either definition makes the result invalid. */
+function mergeDefinitions(earlier: ProjectService | undefined, service: ProjectService): ProjectService {
+	const problem = earlier?.problem ?? service.problem;
+	const fields = mergeService(earlier?.fields ?? {}, service.fields);
+	return problem === undefined ? { ...service, fields } : { ...service, fields, problem };
 }
 
 /** Returns the services that a document defines itself, as opposed to those that it includes. */
@@ -232,10 +245,7 @@ async function readIncludedServices(
 			throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 
-		const directory = entry["project_directory"];
-		const dir = typeof directory === "string" ? resolve(context.dir, directory) : dirname(main);
-		const listedEnvFiles = toList(entry["env_file"]).map((file) => resolve(context.dir, String(file)));
-		const envFiles = listedEnvFiles.length === 0 ? [resolve(dir, ".env")] : listedEnvFiles;
+		const { dir, envFiles } = resolveIncludePaths(entry, main, context.dir);
 		const nestedContext: FileContext = {
 			...context,
 			dir,
@@ -243,12 +253,22 @@ async function readIncludedServices(
 			includeChain: [...includeChain, main],
 		};
 
-		for (const [name, service] of await collectServices(await loadFiles(paths, loadDocuments), nestedContext)) {
+		const includedFiles = await loadFiles(paths, loadDocuments);
+		for (const [name, service] of await collectServices(includedFiles, nestedContext)) {
 			servicesByName.set(name, await withEnvironment(service, nestedContext.lookup, context.projectLookup, files));
 		}
 	}
 
 	return servicesByName;
+}
+
+/** Returns the directory and the env files of an included project. By default, both are next to its first file. */
+function resolveIncludePaths(entry: Fields, firstFile: string, parentDir: string): { dir: string; envFiles: string[] } {
+	const directory = entry["project_directory"];
+	const dir = typeof directory === "string" ? resolve(parentDir, directory) : dirname(firstFile);
+
+	const listedEnvFiles = toList(entry["env_file"]).map((file) => resolve(parentDir, String(file)));
+	return { dir, envFiles: listedEnvFiles.length === 0 ? [resolve(dir, ".env")] : listedEnvFiles };
 }
 
 /**

@@ -96,12 +96,13 @@ export class AcmeSource implements CertificateSource {
 	}
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
-		const { settings, store, copies, imported, runtime } = this.#deps;
+		const { settings, copies, imported, runtime } = this.#deps;
 
 		// Delete expired copies that no host needs any more.
 		for (const [host, { notAfterMs }] of copies.entries()) {
-			if (notAfterMs <= runtime.clock.nowMs() && !this.#requestedHosts.has(host) && !this.#domainSubjects.has(host))
-				await copies.set(host, undefined);
+			const isExpired = notAfterMs <= runtime.clock.nowMs();
+			const isNeeded = this.#requestedHosts.has(host) || this.#domainSubjects.has(host);
+			if (isExpired && !isNeeded) await copies.set(host, undefined);
 		}
 
 		// The orderer uses the shared secret, so stop it if that has changed. It is restarted below.
@@ -109,19 +110,14 @@ export class AcmeSource implements CertificateSource {
 		if (sharing === undefined) return;
 
 		// If the imported certificates have changed, decide again which hosts need an order.
-		if (await imported.update(sharing.secret, runtime.clock.nowMs()))
-			for (const host of this.#requestedHosts) this.acquire(host, runtime.clock.nowMs());
+		const haveImportsChanged = await imported.update(sharing.secret, runtime.clock.nowMs());
+		if (haveImportsChanged) for (const host of this.#requestedHosts) this.acquire(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
 
-		for (const subject of this.#domainSubjects) {
-			if (this.#isCoveredByImport(subject, runtime.clock.nowMs())) this.#subjects.delete(subject);
-			else this.#subjects.add(subject);
-		}
+		this.#updateDomainSubjects();
 
 		// Load the orderer only if it has work. That includes other balancers' orders, which are visible in the KV store.
-		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
-		const hasWork = () => this.#subjects.size > 0 || [...store.keys()].some(isOrderKey);
-		if (this.#ordering === undefined && hasWork()) {
+		if (this.#ordering === undefined && this.#hasOrderingWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
 			const orderingDependencies = {
@@ -145,6 +141,20 @@ export class AcmeSource implements CertificateSource {
 		// A different secret may be able to decrypt the damaged certificates.
 		this.#damaged.clear();
 		await ordering?.orderer.close();
+	}
+
+	/** Marks each subject from `-acme-wildcards` for ordering, unless imported certificates still cover it. */
+	#updateDomainSubjects(): void {
+		const { runtime } = this.#deps;
+		for (const subject of this.#domainSubjects) {
+			if (this.#isCoveredByImport(subject, runtime.clock.nowMs())) this.#subjects.delete(subject);
+			else this.#subjects.add(subject);
+		}
+	}
+
+	#hasOrderingWork(): boolean {
+		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
+		return this.#subjects.size > 0 || [...this.#deps.store.keys()].some(isOrderKey);
 	}
 
 	/**

@@ -171,31 +171,47 @@ async function callApi(
 	const headers = { ...authHeaders(isZoneListing, deps), "Content-Type": "application/json" };
 	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, deps);
 
-	const { status } = reply;
 	const json = parseObject(reply.text);
 	// The response to a deletion may contain only `result`, so a missing `success` field does not count as a failure.
-	if (status < 300 && json["success"] !== false && json["result"]) return json;
+	if (reply.status < 300 && json["success"] !== false && json["result"]) return json;
 
-	const errors = asList(json["errors"])
-		.flatMap((each) => [each, ...asList(asObject(each)["error_chain"])])
-		.map(asObject);
+	const errors = listErrors(json);
 	if (errors.some(({ code }) => ignoredCodes.includes(code))) return json;
 
+	throw toApiError(reply, errors, isZoneListing, clock);
+}
+
+/** Returns the errors in a response, including the underlying ones in each `error_chain`. */
+function listErrors(json: JsonObject): readonly JsonObject[] {
+	return asList(json["errors"])
+		.flatMap((each) => [each, ...asList(asObject(each)["error_chain"])])
+		.map(asObject);
+}
+
+/** Builds the error for a failed call. Depending on the cause, it includes a time to retry or advice for the user. */
+function toApiError(
+	reply: Awaited<ReturnType<typeof request>>,
+	errors: readonly JsonObject[],
+	isZoneListing: boolean,
+	clock: ProviderDependencies["clock"],
+): Error {
+	const { status } = reply;
 	const reasons = errors.map(({ message, code }) => `${asString(message)} (${asNumber(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
+
 	if (status === 429) {
 		const retryAfterMsMax = 12 * rateLimitWindowMs;
 		const retryAtMs = parseRetryAfter(reply, clock.nowMs(), retryAfterMsMax) ?? clock.nowMs() + rateLimitWindowMs;
-		throw new DnsError(text, retryAtMs);
+		return new DnsError(text, retryAtMs);
 	}
-	if (status >= 500) throw outageError(text, clock);
+	if (status >= 500) return outageError(text, clock);
 	if (errors.some(({ code }) => code === malformedCredentialCode))
-		throw new DnsError(
+		return new DnsError(
 			`${text}; set CF_DNS_API_TOKEN to a token, CF_DNS_API_TOKEN_FILE to a path, or CF_API_KEY to the global key`,
 		);
 
 	const advice = `; check the token, which needs the permission ${isZoneListing ? "Zone:Read" : "DNS:Edit"}`;
-	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
+	return new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
 
 /**

@@ -39,11 +39,9 @@ export async function callRoute53(
 		service: "route53",
 		region: "us-east-1",
 		body: body ?? "",
+		headers: { "Content-Type": "application/xml" },
 	};
-	const signed = aws4.sign(
-		{ ...unsigned, headers: { "Content-Type": "application/xml" } },
-		await resolveCredentials(deps),
-	);
+	const signed = aws4.sign(unsigned, await resolveCredentials(deps));
 
 	for (let attempt = 0; ; attempt++) {
 		const { status, text } = await request(
@@ -56,21 +54,30 @@ export async function callRoute53(
 		const [result] = findElements(document, `${action}Response`);
 		if (status === 200 && result !== undefined) return result;
 
-		const code =
-			textIn(document, "Code") ?? findElements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
-		// Keep only the first line, because the rest of a signature error repeats the request, including its session token.
-		const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
+		const { code, reason } = readError(document);
 		const message = `the API returned ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
 
 		if (code === "InvalidChangeBatch") throw new RejectedChangeError(message);
-		const isThrottled = status === 429 || /^(?:Throttling|PriorRequestNotComplete)/.test(code);
-		const isTemporary = status >= 500 || isThrottled;
-		if (!isTemporary) throw new DnsError(message);
+		if (!isTemporaryFailure(status, code)) throw new DnsError(message);
 
 		const pauseMs = busyPausesMs[attempt];
 		if (pauseMs === undefined) throw outageError(message, clock);
 		await pause(pauseMs, clock, new AbortController().signal);
 	}
+}
+
+/** Returns the error code and the explanation in an error response. */
+function readError(document: Xml): { readonly code: string; readonly reason: string | undefined } {
+	const code =
+		textIn(document, "Code") ?? findElements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
+	// Keep only the first line, because the rest of a signature error repeats the request, including its session token.
+	const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
+	return { code, reason };
+}
+
+function isTemporaryFailure(status: number, code: string): boolean {
+	const isThrottled = status === 429 || /^(?:Throttling|PriorRequestNotComplete)/.test(code);
+	return status >= 500 || isThrottled;
 }
 
 function resolveCredentials({ variables }: ProviderDependencies) {

@@ -11,6 +11,15 @@ interface Entry {
 	readonly host: string;
 }
 
+/** Matches the key of an internal name. The groups capture the scope, the URL, and the host within that URL. */
+const internalKeyPattern = /^(?:([\w.-]+)@)?(https?:\/\/([^/]+\.internal)\/.*)$/;
+
+/** Parses a key of the route map. Returns undefined if it is not for an internal name. */
+function parseInternalKey(key: string): Entry | undefined {
+	const [, scope, url, host] = internalKeyPattern.exec(key) ?? [];
+	return url === undefined || host === undefined ? undefined : { key, scope, url, host };
+}
+
 /**
  * Adds the entries to HAProxy's route map that enforce `ROUTE_CALLERS`. `entries` must already contain the restricted
  * routes under keys of the form `PROJECT@URL`, which no request matches directly. The new entries are:
@@ -20,10 +29,7 @@ interface Entry {
  * - `URL`: `forbidden`, which rejects all other clients.
  */
 export function addCallerEntries(entries: Map<string, string>, { routesByCaller }: CallerAccess): void {
-	const internalEntries = [...entries.keys()].flatMap((key): Entry[] => {
-		const [, scope, url, host] = /^(?:([\w.-]+)@)?(https?:\/\/([^/]+\.internal)\/.*)$/.exec(key) ?? [];
-		return url === undefined || host === undefined ? [] : [{ key, scope, url, host }];
-	});
+	const internalEntries = [...entries.keys()].map(parseInternalKey).filter((entry) => entry !== undefined);
 	const byScopeAndHost = groupBy(internalEntries, ({ scope = "", host }) => `${scope}@${host}`);
 
 	for (const [{ addresses }, routes] of routesByCaller) {
@@ -32,10 +38,14 @@ export function addCallerEntries(entries: Map<string, string>, { routesByCaller 
 
 		// The map matches by prefix, so a permitted path would also cover the longer paths of other routes on that host. To
 		// prevent that, first forbid all of the project's routes on the host, and then copy the unrestricted routes.
-		for (const { host, scope } of httpRoutes.map(({ address }) => address))
-			for (const { url } of byScopeAndHost.get(`${scope}@${host}`) ?? []) callerEntries.set(url, "forbidden");
-		for (const { address } of httpRoutes)
-			for (const { url, key } of byScopeAndHost.get(`@${address.host}`) ?? []) callerEntries.set(url, entries.get(key));
+		for (const { address } of httpRoutes) {
+			const projectEntries = byScopeAndHost.get(`${address.scope}@${address.host}`) ?? [];
+			for (const { url } of projectEntries) callerEntries.set(url, "forbidden");
+		}
+		for (const { address } of httpRoutes) {
+			const unrestrictedEntries = byScopeAndHost.get(`@${address.host}`) ?? [];
+			for (const { url, key } of unrestrictedEntries) callerEntries.set(url, entries.get(key));
+		}
 
 		// Then add the caller's own routes, which overwrite those entries.
 		for (const { key, address } of routes) {
@@ -47,11 +57,13 @@ export function addCallerEntries(entries: Map<string, string>, { routesByCaller 
 			if (entries.get(`${address.scope}@${httpUrl}`) === "https") callerEntries.set(httpUrl, "https");
 		}
 
+		// Publish the result under each of the caller's IP addresses.
 		for (const address of addresses) {
 			for (const [url, value] of callerEntries) if (value !== undefined) entries.set(`call://${address}/${url}`, value);
 			entries.set(`caller://${address}/`, "known");
 		}
 	}
 
+	// Reject all other clients, unless the URL also has an unrestricted route.
 	for (const { url } of internalEntries) if (!entries.has(url)) entries.set(url, "forbidden");
 }

@@ -54,6 +54,7 @@ export class InternalNames {
 	 * restricted to certain callers.
 	 */
 	computeState(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
+		// A route's scope is the Compose project in which its name is valid. Only routes with `ROUTE_CALLERS` have one.
 		const scopedRoutes = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
 		const { gateway = "", callers = [] } = local ?? {};
 
@@ -63,12 +64,10 @@ export class InternalNames {
 		this.#listeners = [...requiredPorts].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
 		if (scopedRoutes.length === 0) return undefined;
 
-		const ports = this.#ports.free.flatMap(({ host, port }) =>
-			host === gateway && requiredPorts.has(port) ? port : [],
-		);
-		// A port that is neither free nor known to have a problem has not been tested yet.
-		const withoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.problemOf(frontend));
-		const isPending = ports.length < withoutProblem.length;
+		const ports = this.#ports.free
+			.filter(({ host, port }) => host === gateway && requiredPorts.has(port))
+			.map(({ port }) => port);
+		const isPending = this.#hasUntestedPorts(ports.length);
 		if (isPending) this.#wake.abort();
 
 		const access = computeAccess(scopedRoutes, callers);
@@ -85,5 +84,11 @@ export class InternalNames {
 				problems.set(key, "this balancer cannot identify callers; ROUTE_CALLERS requires disco-edge");
 
 		return { access, gateway, ports, problems, isPending };
+	}
+
+	/** A port that is neither free nor known to have a problem has not been tested yet. */
+	#hasUntestedPorts(freePortCount: number): boolean {
+		const listenersWithoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.problemOf(frontend));
+		return freePortCount < listenersWithoutProblem.length;
 	}
 }

@@ -37,8 +37,8 @@ export function parseUsers(text: string): UserList {
 	const lineProblems: string[] = [];
 
 	const lines = stripByteOrderMark(text).split(/\r\n?|\n/);
-	for (const [at, raw] of lines.entries()) {
-		const line = raw.trim();
+	for (const [index, rawLine] of lines.entries()) {
+		const line = rawLine.trim();
 		if (line === "" || line.startsWith("#")) continue;
 
 		const [, name = "", hash = ""] = /^([^:]*):(.*)$/.exec(line) ?? [];
@@ -50,7 +50,7 @@ export function parseUsers(text: string): UserList {
 			// If the user appears twice, remove the earlier entry too, because we cannot tell which of the two passwords is
 			// the outdated one.
 			users.delete(name);
-			lineProblems.push(`line ${at + 1} ${problem}`);
+			lineProblems.push(`line ${index + 1} ${problem}`);
 		}
 	}
 

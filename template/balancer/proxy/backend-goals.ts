@@ -40,10 +40,18 @@ export class BackendGoals {
 	}
 
 	/** Updates the goals from a snapshot, and returns the backends whose goals have changed. */
-	update({ backends, context, link }: Snapshot): readonly string[] {
+	update(snapshot: Snapshot): readonly string[] {
 		const changed: string[] = [];
+		this.#updateDeliveryGoals(snapshot, changed);
+		this.#updateRouteGoals(snapshot, changed);
+		return changed;
+	}
 
-		// The backends that deliver requests from other balancers to local containers.
+	/**
+	 * Updates the backends that deliver requests from other balancers to local containers. Appends the names of those
+	 * whose goals have changed to `changed`.
+	 */
+	#updateDeliveryGoals({ link }: Snapshot, changed: string[]): void {
 		for (const [name, servers] of Object.entries(link?.deliveries ?? {})) {
 			const previousGoal = this.#goals.get(name);
 			if (isDeepStrictEqual(previousGoal?.servers, servers)) continue;
@@ -51,8 +59,11 @@ export class BackendGoals {
 			this.#goals.set(name, { source: undefined, servers, options: noOptions, mayAdd: true, generation });
 			changed.push(name);
 		}
+	}
 
-		// The backends of routes. Each route has a number, which stays the same when its backend's name changes.
+	/** Updates the backends of routes. Appends the names of those whose goals have changed to `changed`. */
+	#updateRouteGoals({ backends, context }: Snapshot, changed: string[]): void {
+		// Each route has a number, which stays the same when its backend's name changes.
 		for (const [number, name] of this.#numbered) {
 			const { route, backend } = backends.get(number) ?? {};
 			const previousGoal = this.#goals.get(name);
@@ -83,8 +94,6 @@ export class BackendGoals {
 			});
 			changed.push(name);
 		}
-
-		return changed;
 	}
 
 	get byName(): ReadonlyMap<string, BackendGoal> {

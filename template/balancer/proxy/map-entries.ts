@@ -37,7 +37,7 @@ const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}
  * The map also holds flags that the template looks up under keys with made-up schemes, such as `guarded://HOST/`.
  */
 export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: PublicPorts): ReadonlyMap<string, string> {
-	const { table, backends, certificates, link, inside } = snapshot;
+	const { table, backends, link, inside } = snapshot;
 	const entries = new Map<string, string>();
 
 	for (const route of table.routes.values()) {
@@ -45,18 +45,7 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 		const value = entryValue(route, backends.get(number)?.backend.name, loaded, ports);
 		if (value !== undefined) entries.set(key, value);
 		if (address.scheme.startsWith("http") && guardsPaths(route)) entries.set(`guarded://${address.host}/`, "guarded");
-
-		// Add an entry for the other scheme, unless that has its own route.
-		if (address.scheme === "https") {
-			// Plain HTTP is redirected to HTTPS, or straight to the target if the route itself redirects.
-			const httpAddressKey = httpKey(route);
-			const httpValue = route.redirectTo === undefined ? "https" : (value ?? "https");
-			if (!table.routes.has(httpAddressKey)) entries.set(httpAddressKey, httpValue);
-		} else if (address.scheme === "http" && (isProtected(route.options) || !route.isAvailable)) {
-			// Otherwise the path could be reached over HTTPS through a route with a shorter path.
-			const httpsAddressKey = routeMapKey({ ...address, scheme: "https" });
-			if (!table.routes.has(httpsAddressKey)) entries.set(httpsAddressKey, "unavailable");
-		}
+		addOtherSchemeEntry(entries, route, value, table);
 	}
 
 	for (const route of table.routes.values())
@@ -68,16 +57,43 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
 
-	// Respond to the HTTP-01 challenges for each HTTPS host, once an ACME account exists.
-	if (certificates.thumbprint === undefined) return entries;
+	addChallengeEntries(entries, snapshot);
+	return entries;
+}
+
+/**
+ * Adds the HTTP entry for an HTTPS route, or the HTTPS entry for an HTTP route, unless that address has its own route.
+ * `routeValue` is the map value of the route itself.
+ */
+function addOtherSchemeEntry(
+	entries: Map<string, string>,
+	route: Route,
+	routeValue: string | undefined,
+	table: Snapshot["table"],
+): void {
+	const { address } = route;
+	if (address.scheme === "https") {
+		// Plain HTTP is redirected to HTTPS, or straight to the target if the route itself redirects.
+		const httpAddressKey = httpKey(route);
+		const httpValue = route.redirectTo === undefined ? "https" : (routeValue ?? "https");
+		if (!table.routes.has(httpAddressKey)) entries.set(httpAddressKey, httpValue);
+	} else if (address.scheme === "http" && (isProtected(route.options) || !route.isAvailable)) {
+		// Reject HTTPS requests, which could otherwise reach this path through a route with a shorter path.
+		const httpsAddressKey = routeMapKey({ ...address, scheme: "https" });
+		if (!table.routes.has(httpsAddressKey)) entries.set(httpsAddressKey, "unavailable");
+	}
+}
+
+/** Adds the entries that respond to the HTTP-01 challenges for each HTTPS host, once an ACME account exists. */
+function addChallengeEntries(entries: Map<string, string>, { table, certificates }: Snapshot): void {
+	if (certificates.thumbprint === undefined) return;
+
 	const acmeValue = `acme:${certificates.thumbprint}`;
 	for (const { address } of table.routes.values()) {
 		if (address.scheme !== "https" || address.host.startsWith("*")) continue;
 		for (const prefix of ownTokenPrefixes(certificates, address.host))
 			entries.set(challengeKey(address) + prefix.toLowerCase(), acmeValue);
 	}
-
-	return entries;
 }
 
 /**
