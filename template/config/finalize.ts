@@ -69,38 +69,16 @@ export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig
 	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
 
 	const etcdAddress = parseEtcdSource(layer.source);
-	if (etcdAddress !== undefined && dedup !== undefined) {
-		throw new DiscoError(
-			"CONFIG_UNSUPPORTED",
-			"deduplicate does not work with etcd as the source, because it needs an agent's sessions",
-		);
-	}
-	if (etcdAddress !== undefined && layer.routes !== undefined) {
-		throw new DiscoError(
-			"CONFIG_UNSUPPORTED",
-			"the routes block does not work with etcd as the source, because it needs services",
-		);
-	}
+	if (etcdAddress !== undefined) rejectUnsupportedWithEtcd(layer, dedup);
 
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
 	const isOneOffPreview = isPreview && (mode.once || mode.parseOnly);
 	const httpAddress = isOneOffPreview ? undefined : layer.http;
 	const pidFile = isPreview ? undefined : layer.pidFile;
 
-	// Even with `-once`, the process keeps running for as long as the program that it has started.
-	const startsProgram = exec !== undefined && !mode.dry;
-	const keepsRunning = !mode.parseOnly && (!mode.once || startsProgram);
-
 	return Object.freeze({
 		consul: consulConfig(layer.consul ?? {}, mode),
-		secrets: {
-			vault: layer.vault ?? {},
-			autoAuth: layer.autoAuth,
-			once: mode.once,
-			keepsRunning,
-			dry: mode.dry,
-			compat: mode.compat,
-		},
+		secrets: secretsConfig(layer, mode, exec),
 		nomad: layer.nomad ?? {},
 		nomadRetry: retryConfig(nomadRetryLayer(layer), mode),
 		showSecrets: mode.showSecrets ?? false,
@@ -137,6 +115,36 @@ export function finalizeConfig(layer: ConfigLayer, mode: RunMode): RuntimeConfig
 		haproxy,
 		routes: layer.routes && routesConfig(layer.routes),
 	});
+}
+
+function rejectUnsupportedWithEtcd(layer: ConfigLayer, dedup: DedupConfig | undefined): void {
+	if (dedup !== undefined) {
+		throw new DiscoError(
+			"CONFIG_UNSUPPORTED",
+			"deduplicate does not work with etcd as the source, because it needs an agent's sessions",
+		);
+	}
+	if (layer.routes !== undefined) {
+		throw new DiscoError(
+			"CONFIG_UNSUPPORTED",
+			"the routes block does not work with etcd as the source, because it needs services",
+		);
+	}
+}
+
+function secretsConfig(layer: ConfigLayer, mode: RunMode, exec: ExecConfig | undefined): RuntimeConfig["secrets"] {
+	// Even with `-once`, the process keeps running for as long as the program that it has started.
+	const startsProgram = exec !== undefined && !mode.dry;
+	const keepsRunning = !mode.parseOnly && (!mode.once || startsProgram);
+
+	return {
+		vault: layer.vault ?? {},
+		autoAuth: layer.autoAuth,
+		once: mode.once,
+		keepsRunning,
+		dry: mode.dry,
+		compat: mode.compat,
+	};
 }
 
 function parseAnnounce(text = "state"): RuntimeConfig["announce"] {

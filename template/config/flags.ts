@@ -172,52 +172,39 @@ export interface CommandLine {
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
 	const { values, inOrder, help } = parseOptions(args);
-	const validatedSignal = (name: "kill-signal" | "reload-signal" | "exec-kill-signal" | "exec-reload-signal") => {
-		const text = values[name];
-		if (text !== undefined) parseSignal(text, `option -${name}`);
-		return text;
+	const layer = buildConfigLayer(values, inOrder);
+
+	// Even without a `-template`, this call rejects a misplaced `-check` or `-verify`.
+	if (values.template === undefined) parseTemplateLayers(inOrder);
+	rejectInvalidCombinations(values);
+
+	return {
+		layer,
+		warnings: [...ignoredOptionWarnings(inOrder, optionSpecs), ...overriddenCheckWarnings(inOrder)],
+		configPaths: values.config ?? [],
+		// `-diff` renders once, and its exit status reports whether there are changes.
+		once: values.once ?? values.diff ?? false,
+		dry: values.dry ?? false,
+		diff: values.diff ?? false,
+		...(values["show-secrets"] === true ? { showSecrets: true } : {}),
+		noCommands: values["no-commands"] ?? false,
+		...(values.timeout === undefined ? {} : { timeoutMs: values.timeout }),
+		parseOnly: values["parse-only"] ?? false,
+		compat: values.compat ?? false,
+		version: (values.v ?? false) || (values.version ?? false),
+		help,
 	};
+}
 
-	const authText = values["consul-auth"];
-	const auth = authText === undefined ? undefined : { enabled: true, ...parseAuth(authText) };
-	const consul: ConsulLayer = withoutUndefined({
-		address: values["consul-addr"],
-		token: values["consul-token"],
-		tokenFile: values["consul-token-file"],
-		auth,
-		retry: optionalLayer({
-			enabled: values["consul-retry"],
-			attempts: values["consul-retry-attempts"],
-			backoffMs: values["consul-retry-backoff"] ?? values.retry,
-			maxBackoffMs: values["consul-retry-max-backoff"],
-		}),
-		ssl: optionalLayer<SslLayer>({
-			enabled: values["consul-ssl"],
-			verify: values["consul-ssl-verify"],
-			cert: values["consul-ssl-cert"],
-			key: values["consul-ssl-key"],
-			caCert: values["consul-ssl-ca-cert"],
-			caPath: values["consul-ssl-ca-path"],
-			serverName: values["consul-ssl-server-name"],
-		}),
-	});
+type ParsedOptions = ReturnType<typeof parseOptions>;
+type OptionValues = ParsedOptions["values"];
 
-	const exec: ExecLayer = withoutUndefined({
-		command: values.exec === undefined ? undefined : { text: values.exec },
-		environment: optionalLayer<EnvironmentLayer>({
-			pristine: values["exec-env-pristine"],
-			custom: values["exec-env-custom"],
-			allowlist: values["exec-env-allowlist"],
-			denylist: values["exec-env-denylist"],
-		}),
-		mode: values["exec-mode"],
-		killSignal: validatedSignal("exec-kill-signal"),
-		killTimeoutMs: values["exec-kill-timeout"],
-		reloadSignal: validatedSignal("exec-reload-signal"),
-		splayMs: values["exec-splay"],
-	});
+/** Returns the options as a layer: a partial configuration that contains only the settings that were specified. */
+function buildConfigLayer(values: OptionValues, inOrder: ParsedOptions["inOrder"]): ConfigLayer {
+	const consul = buildConsulLayer(values);
+	const exec = buildExecLayer(values);
 
-	const layer: ConfigLayer = withoutUndefined({
+	return withoutUndefined({
 		consul: nonEmpty(consul),
 		vault: vaultFlagsToLayer(values),
 		exec: nonEmpty(exec),
@@ -243,8 +230,8 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			left: values["default-left-delimiter"],
 			right: values["default-right-delimiter"],
 		}),
-		killSignal: validatedSignal("kill-signal"),
-		reloadSignal: validatedSignal("reload-signal"),
+		killSignal: validatedSignal(values, "kill-signal"),
+		reloadSignal: validatedSignal(values, "reload-signal"),
 		logLevel: values["log-level"],
 		logFormat: values["log-format"],
 		maxStaleMs: values["max-stale"],
@@ -252,9 +239,63 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		retriesCommands: values["command-retry"],
 		templateErrorFatal: values["template-error-fatal"],
 	});
+}
 
-	// Even without a `-template`, this call rejects a misplaced `-check` or `-verify`.
-	if (values.template === undefined) parseTemplateLayers(inOrder);
+function buildConsulLayer(values: OptionValues): ConsulLayer {
+	const authText = values["consul-auth"];
+	const auth = authText === undefined ? undefined : { enabled: true, ...parseAuth(authText) };
+
+	return withoutUndefined({
+		address: values["consul-addr"],
+		token: values["consul-token"],
+		tokenFile: values["consul-token-file"],
+		auth,
+		retry: optionalLayer({
+			enabled: values["consul-retry"],
+			attempts: values["consul-retry-attempts"],
+			backoffMs: values["consul-retry-backoff"] ?? values.retry,
+			maxBackoffMs: values["consul-retry-max-backoff"],
+		}),
+		ssl: optionalLayer<SslLayer>({
+			enabled: values["consul-ssl"],
+			verify: values["consul-ssl-verify"],
+			cert: values["consul-ssl-cert"],
+			key: values["consul-ssl-key"],
+			caCert: values["consul-ssl-ca-cert"],
+			caPath: values["consul-ssl-ca-path"],
+			serverName: values["consul-ssl-server-name"],
+		}),
+	});
+}
+
+function buildExecLayer(values: OptionValues): ExecLayer {
+	return withoutUndefined({
+		command: values.exec === undefined ? undefined : { text: values.exec },
+		environment: optionalLayer<EnvironmentLayer>({
+			pristine: values["exec-env-pristine"],
+			custom: values["exec-env-custom"],
+			allowlist: values["exec-env-allowlist"],
+			denylist: values["exec-env-denylist"],
+		}),
+		mode: values["exec-mode"],
+		killSignal: validatedSignal(values, "exec-kill-signal"),
+		killTimeoutMs: values["exec-kill-timeout"],
+		reloadSignal: validatedSignal(values, "exec-reload-signal"),
+		splayMs: values["exec-splay"],
+	});
+}
+
+/** Returns the text of a signal option unchanged. Throws if it is not the name of a signal. */
+function validatedSignal(
+	values: OptionValues,
+	name: "kill-signal" | "reload-signal" | "exec-kill-signal" | "exec-reload-signal",
+): string | undefined {
+	const text = values[name];
+	if (text !== undefined) parseSignal(text, `option -${name}`);
+	return text;
+}
+
+function rejectInvalidCombinations(values: OptionValues): void {
 	if (values.diff === true && values.dry !== true) {
 		throw new DiscoError("FLAG_COMBINATION", "option -diff needs -dry, because it only shows changes");
 	}
@@ -264,23 +305,6 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	if (values.timeout !== undefined && values.once !== true && values.dry !== true) {
 		throw new DiscoError("FLAG_COMBINATION", "option -timeout needs -once");
 	}
-
-	return {
-		layer,
-		warnings: [...ignoredOptionWarnings(inOrder, optionSpecs), ...overriddenCheckWarnings(inOrder)],
-		configPaths: values.config ?? [],
-		// `-diff` renders once, and its exit status reports whether there are changes.
-		once: values.once ?? values.diff ?? false,
-		dry: values.dry ?? false,
-		diff: values.diff ?? false,
-		...(values["show-secrets"] === true ? { showSecrets: true } : {}),
-		noCommands: values["no-commands"] ?? false,
-		...(values.timeout === undefined ? {} : { timeoutMs: values.timeout }),
-		parseOnly: values["parse-only"] ?? false,
-		compat: values.compat ?? false,
-		version: (values.v ?? false) || (values.version ?? false),
-		help,
-	};
 }
 
 function parseOptions(args: readonly string[]) {

@@ -15,6 +15,7 @@ import { block, to } from "./rows.ts";
  */
 const dataDirLengthMax = 75;
 const tcpPortsMax = 1_000;
+const userNamePattern = /^\w[\w.-]*$/;
 
 const setting =
 	<Kind extends FlagSpec["kind"]>(kind: Kind) =>
@@ -112,7 +113,7 @@ export function routesConfig(layer: RoutesLayer) {
 	if (file === undefined) throw invalid("config", "is missing; specify the destination of the balancer's template");
 	if (tags !== "" && tags !== "fabio")
 		throw invalid("tags", `"${tags}" is not supported; the only valid value is fabio`);
-	if (layer.user !== undefined && !/^\w[\w.-]*$/.test(layer.user))
+	if (layer.user !== undefined && !userNamePattern.test(layer.user))
 		throw invalid("user", `"${layer.user}" is not a valid user name`);
 
 	const namesOnly = layer["names-only"] ?? false;
@@ -139,33 +140,14 @@ export function routesConfig(layer: RoutesLayer) {
 		/** The balancer's configuration file, which one of the templates must write. */
 		file,
 		dataDir,
-		bind: (layer.bind ?? ["0.0.0.0"]).map((address) => {
-			if (parseIpAddress(address) === undefined) throw invalid("bind", `"${address}" is not an IP address`);
-			return address;
-		}),
+		bind: (layer.bind ?? ["0.0.0.0"]).map(validateBindAddress),
 		httpPort,
 		httpsPort,
 		http3: layer.http3 === true && !namesOnly,
-		tlsCiphers: (layer["tls-ciphers"] ?? []).flatMap((name) => {
-			const ciphers = resolveCipherName(name);
-			if (ciphers === undefined)
-				throw invalid(
-					"tls_ciphers",
-					`"${name}" is not one of ${[allCiphers, ...knownCiphers].join(", ")}; separate several with commas`,
-				);
-			return ciphers;
-		}),
+		tlsCiphers: (layer["tls-ciphers"] ?? []).flatMap(parseCipherName),
 		tcpPorts,
 		linkPort: layer["link-port"] ? validatePort(layer["link-port"], "link_port") : 0,
-		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap((value) => {
-			const network = namedNetworks.get(value.toLowerCase()) ?? parseNetwork(value);
-			if (network === undefined)
-				throw invalid(
-					"trusted_proxies",
-					`"${value}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
-				);
-			return network;
-		}),
+		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap(parseTrustedProxy),
 		user: layer.user,
 		accessLog: parseAccessLogFormat(layer["access-log"] || "false", kind),
 		partialsDir: layer.partials && resolve(layer.partials),
@@ -175,6 +157,33 @@ export function routesConfig(layer: RoutesLayer) {
 		acme: acmeConfig(layer, httpPort),
 		readsFabioTags: tags === "fabio",
 	} as const;
+}
+
+function validateBindAddress(address: string): string {
+	if (parseIpAddress(address) === undefined) throw invalid("bind", `"${address}" is not an IP address`);
+	return address;
+}
+
+/** Returns the ciphers that one entry of `tls_ciphers` stands for. */
+function parseCipherName(name: string) {
+	const ciphers = resolveCipherName(name);
+	if (ciphers === undefined)
+		throw invalid(
+			"tls_ciphers",
+			`"${name}" is not one of ${[allCiphers, ...knownCiphers].join(", ")}; separate several with commas`,
+		);
+	return ciphers;
+}
+
+/** Parses one entry of `trusted_proxies`: an address, a network, or the name of a list of networks. */
+function parseTrustedProxy(value: string) {
+	const network = namedNetworks.get(value.toLowerCase()) ?? parseNetwork(value);
+	if (network === undefined)
+		throw invalid(
+			"trusted_proxies",
+			`"${value}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
+		);
+	return network;
 }
 
 /** Returns the format of the access log; empty if it is off. */

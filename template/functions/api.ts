@@ -112,7 +112,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	const read = <T>(argument: string, dependency: (text: string) => Dependency, placeholder: T): T =>
 		argument === "" ? placeholder : ((context.data(dependency(argument)) as T | undefined) ?? placeholder);
 
-	/** Like `read`, but for functions whose argument is optional, so it also reads if the argument is empty. */
+	/** Like `readData`, but for functions whose argument is optional, so it also reads if the argument is empty. */
 	const readWithOptionalArgument = <T>(
 		parts: readonly string[],
 		dependency: (text: string) => Dependency,
@@ -146,7 +146,9 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 		}),
 		keyOrDefault: fn("func(string, string) (string, error)", (key: string, fallback: string) => {
 			if (key === "") return fallback;
-			return (context.data(dependencyFor.optionalKey(key)) as string | null | undefined) || fallback;
+			const value = context.data(dependencyFor.optionalKey(key)) as string | null | undefined;
+			// The fallback also replaces an empty value.
+			return value || fallback;
 		}),
 		ls: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
 			directChildren(read(prefix, dependencyFor.keyList, noPairs)),

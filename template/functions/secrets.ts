@@ -108,31 +108,44 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 			const dependency = isWrite ? secretWriteDependency(path, args) : secretDependency(path, required);
 			const secret = context.data(dependency) as Secret | null | undefined;
 			if (secret === undefined) return null;
-			return goPointer(secretType, secret && { ...secret, Data: secretData(secret, dependency.id, context) });
+			if (secret === null) return goPointer(secretType, null);
+			return goPointer(secretType, { ...secret, Data: secretData(secret, dependency.id, context) });
 		}),
-		secretExists: goFunc("func(string) (bool, error)", (path: string) =>
-			Boolean(path !== "" && context.data(secretDependency(path, optional))),
-		),
+
+		secretExists: goFunc("func(string) (bool, error)", (path: string) => {
+			if (path === "") return false;
+			return Boolean(context.data(secretDependency(path, optional)));
+		}),
+
 		secrets: goFunc("func(string) ([]string, error)", (path: string) => {
 			const names = path === "" ? undefined : (context.data(secretListDependency(path)) as string[] | undefined);
 			// consul-template returns nil for an empty list, and the difference is visible in `toJSON`.
 			return names?.length === 0 ? undefined : names;
 		}),
+
 		pkiCert: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
 			if (path === undefined || mustWaitForReads()) return null;
 			const pems = context.data(certificateDependency(path, args, certificateFile(context)));
 			return pems === undefined ? null : goValue(pemType, pems);
 		}),
+
 		caRoots: goFunc("func(...string) ([]*api.CARoot, error)", () => context.data(rootsDependency), {
 			"api.CARoot": rootType,
 		}),
+
 		caLeaf: goFunc("func(...string) (any, error)", (service = "") => {
 			const leaf = service === "" ? undefined : (context.data(leafDependency(service)) as Record<string, string>);
 			if (leaf === undefined) return null;
-			const timeField = (name: string) => ({ [name]: { ms: Date.parse(leaf[name] ?? "") } });
-			return goPointer(leafType, { ...leaf, ...timeField("ValidAfter"), ...timeField("ValidBefore") });
+			const ValidAfter = parseTime(leaf["ValidAfter"]);
+			const ValidBefore = parseTime(leaf["ValidBefore"]);
+			return goPointer(leafType, { ...leaf, ValidAfter, ValidBefore });
 		}),
 	};
+}
+
+/** Converts a timestamp into the raw value of a Go `time.Time`. */
+function parseTime(text: string | undefined): { readonly ms: number } {
+	return { ms: Date.parse(text ?? "") };
 }
 
 /**

@@ -59,13 +59,7 @@ export function assignServers(
 
 	// Match servers without an instance by address, and then by name.
 	const unmatched = previous.filter(({ key, name }) => key === undefined && !takenNames.has(name));
-	const byEndpoint = new Map(unmatched.map((placement) => [endpointKey(placement), placement]));
-	const byName = new Map(unmatched.map((placement) => [placement.name, placement]));
-	for (const findPlacement of [
-		(instance: Instance) => byEndpoint.get(endpointKey(instance)),
-		({ longLabel }: Instance) => byName.get(longLabel),
-		({ label }: Instance) => byName.get(label),
-	]) {
+	for (const findPlacement of createPlacementFinders(unmatched)) {
 		for (const instance of [...unassigned.values()]) {
 			const placement = findPlacement(instance);
 			if (placement !== undefined && !takenNames.has(placement.name)) claim(instance, placement);
@@ -73,19 +67,46 @@ export function assignServers(
 	}
 
 	// Give the remaining instances a free slot or a new server.
-	const free = previous.filter(({ name, slot }) => slot && !takenNames.has(name)).values();
-	const names = new Set([...reserved, ...previous.map(({ name }) => name)]);
+	const availableSlots = previous.filter(({ name, slot }) => slot && !takenNames.has(name)).values();
+	const existingNames = new Set([...reserved, ...previous.map(({ name }) => name)]);
 	const unplaced: Instance[] = [];
 	for (const instance of unassigned.values()) {
-		const slot = free.next().value;
+		const slot = availableSlots.next().value;
 		if (slot !== undefined) claim(instance, slot);
 		else if (canAdd) {
-			const name = unusedName(instance, names);
-			names.add(name);
+			const name = unusedName(instance, existingNames);
+			existingNames.add(name);
 			claim(instance, { name, slot: false, address: instance.address, port: instance.port });
 		} else unplaced.push(instance);
 	}
 
+	return { placements: listPlacements(previous, instances, placementByKey, takenNames), unplaced };
+}
+
+/** Returns the functions that look up an existing server for an instance, in order of preference. */
+function createPlacementFinders(
+	placements: readonly Placement[],
+): readonly ((instance: Instance) => Placement | undefined)[] {
+	const byEndpoint = new Map(placements.map((placement) => [endpointKey(placement), placement]));
+	const byName = new Map(placements.map((placement) => [placement.name, placement]));
+
+	return [
+		(instance) => byEndpoint.get(endpointKey(instance)),
+		({ longLabel }) => byName.get(longLabel),
+		({ label }) => byName.get(label),
+	];
+}
+
+/**
+ * Returns the free slots, followed by the assigned servers with the keys and addresses of their instances. Servers that
+ * are neither slots nor assigned are dropped.
+ */
+function listPlacements(
+	previous: readonly Placement[],
+	instances: readonly Instance[],
+	placementByKey: ReadonlyMap<string, Placement>,
+	takenNames: ReadonlySet<string>,
+): readonly Placement[] {
 	const keyByName = new Map([...placementByKey].map(([key, { name }]) => [name, key]));
 	const instanceByKey = new Map(instances.map((instance) => [instance.key, instance]));
 	const withInstanceIfAssigned = (placement: Placement): Placement[] => {
@@ -101,8 +122,7 @@ export function assignServers(
 	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...placement }) => placement);
 
 	// Slots are reused in this order, so a slot that has just become free is reused last.
-	const placements = [...alreadyFree, ...justFreed, ...all.flatMap(withInstanceIfAssigned)];
-	return { placements, unplaced };
+	return [...alreadyFree, ...justFreed, ...all.flatMap(withInstanceIfAssigned)];
 }
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;

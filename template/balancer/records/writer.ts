@@ -23,7 +23,7 @@ const nameLengthMax = 253;
  * - `correct`: its records are as they should be.
  * - `foreign`: it has records that this cluster did not create.
  * - `blocked`: its records cannot be managed, for example because it belongs to another zone.
- * - `hostsByReason`: a request to the provider has failed.
+ * - `failed`: a request to the provider has failed.
  */
 const recheckMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
@@ -105,23 +105,16 @@ export class RecordWriter {
 	 * ledger as the caller last read it. Throws if the lock cannot be confirmed.
 	 */
 	async update(goal: RecordGoal, lastLedger: RecordLedger): Promise<boolean> {
-		const { coordinator, clock, random, domains } = this.#deps;
+		const { coordinator, random } = this.#deps;
 		const { addresses, adoptions } = goal;
 		if (addresses.length === 0) return false;
-
-		const findDomain = (name: string) => withParents(name).find((each) => domains.includes(each));
-		const goalKey = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
 
 		// Hosts that are only in the ledger have lost their route, so their records must be deleted.
 		const allNames = new Set([...lastLedger.Names, ...goal.names.keys()]);
 		for (const name of this.#results.keys()) if (!allNames.has(name)) this.#results.delete(name);
 
-		const due = [...allNames].filter((name) => {
-			const last = this.#results.get(name);
-			const isOutdated = last?.key !== goalKey(name) || last.dueMs <= clock.monotonicMs();
-			return isOutdated && findDomain(name) !== undefined;
-		});
-		if (due.length === 0 && addresses.join() === lastLedger.Addresses.join()) return false;
+		const dueNames = [...allNames].filter((name) => this.#isDue(name, goal));
+		if (dueNames.length === 0 && addresses.join() === lastLedger.Addresses.join()) return false;
 
 		// Store the addresses before any record uses them, because only records with a `Known` address count as ours.
 		const ledger = await coordinator.updateLedger(({ Owner, Known }) => ({
@@ -130,26 +123,19 @@ export class RecordWriter {
 			Known: [...Known.filter((each) => !addresses.includes(each)), ...addresses].slice(-knownAddressesMax),
 		}));
 
-		const saveResult = (name: string, result: HostResult) => {
-			// Round the due time up to a multiple of the interval. Each round lists the whole zone, so it is cheaper if many
-			// hosts become due together.
-			const intervalMs = recheckMs[result.kind];
-			const dueMs = (Math.floor(clock.monotonicMs() / intervalMs) + 1) * intervalMs;
-			this.#results.set(name, { ...result, key: goalKey(name), dueMs });
-		};
-
-		const isShortEnough = (name: string) => markName(name).length <= nameLengthMax;
-		for (const name of due)
+		for (const name of dueNames)
 			if (!isShortEnough(name))
-				saveResult(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
+				this.#saveResult(name, { kind: "blocked", reason: "the name is too long for its TXT record" }, goal);
 
-		for (const domain of new Set(due.flatMap((name) => findDomain(name) ?? []))) {
-			const names = due.filter((name) => findDomain(name) === domain && isShortEnough(name));
+		const dueDomains = new Set(dueNames.flatMap((name) => this.#findDomain(name) ?? []));
+		for (const domain of dueDomains) {
+			const names = dueNames.filter((name) => this.#findDomain(name) === domain && isShortEnough(name));
 			try {
-				for (const [name, result] of await this.#updateDomain(domain, names, goal, ledger)) saveResult(name, result);
+				const results = await this.#updateDomain(domain, names, goal, ledger);
+				for (const [name, result] of results) this.#saveResult(name, result, goal);
 			} catch (error) {
 				if (!(error instanceof DnsError)) throw error;
-				for (const name of names) saveResult(name, { kind: "failed", reason: error.message });
+				for (const name of names) this.#saveResult(name, { kind: "failed", reason: error.message }, goal);
 			}
 		}
 
@@ -159,6 +145,26 @@ export class RecordWriter {
 		}));
 		for (const name of adoptions) if (this.#results.get(name)?.kind === "correct") await coordinator.endAdoption(name);
 		return true;
+	}
+
+	/** Returns the managed domain that contains a host, or undefined if the host is outside all of them. */
+	#findDomain(name: string): string | undefined {
+		return withParents(name).find((candidate) => this.#deps.domains.includes(candidate));
+	}
+
+	/** Returns whether a host in a managed domain must be checked, because its goal has changed or its result is old. */
+	#isDue(name: string, goal: RecordGoal): boolean {
+		const lastResult = this.#results.get(name);
+		const isOutdated = lastResult?.key !== goalKey(name, goal) || lastResult.dueMs <= this.#deps.clock.monotonicMs();
+		return isOutdated && this.#findDomain(name) !== undefined;
+	}
+
+	#saveResult(name: string, result: HostResult, goal: RecordGoal): void {
+		// Round the due time up to a multiple of the interval. Each round lists the whole zone, so it is cheaper if many
+		// hosts become due together.
+		const intervalMs = recheckMs[result.kind];
+		const dueMs = (Math.floor(this.#deps.clock.monotonicMs() / intervalMs) + 1) * intervalMs;
+		this.#results.set(name, { ...result, key: goalKey(name, goal), dueMs });
 	}
 
 	async #updateDomain(
@@ -216,6 +222,16 @@ export class RecordWriter {
 	#hostsWithResult(resultKind: HostResult["kind"]): readonly string[] {
 		return [...this.#results].filter(([, { kind }]) => kind === resultKind).map(([name]) => name);
 	}
+}
+
+/** Returns a string that changes whenever the goal for this host changes. */
+function goalKey(name: string, goal: RecordGoal): string {
+	return [goal.names.get(name), goal.adoptions.includes(name), goal.addresses].join();
+}
+
+/** Returns whether the name of the host's TXT marker fits the length limit of DNS. */
+function isShortEnough(name: string): boolean {
+	return markName(name).length <= nameLengthMax;
 }
 
 function toHostResult({ host, foreign }: HostPlan, rejection: string | undefined): HostResult {

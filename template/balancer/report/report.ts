@@ -97,12 +97,70 @@ function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observati
 
 function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, redirectTo } = route;
-	const isUsed = inUsePredicate(route);
 	const primaryInstance = findPrimary(route.claims, route.primary)?.instance;
-	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
+	const backendName = snapshot.backends.get(route.number)?.backend?.name ?? "";
+
+	const instances = buildInstanceReports(route, snapshot, observed);
+	const readyCount = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
+	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateStatus(route, snapshot, observed);
+	// Without a ready instance, failing requests are only a consequence of the instances' problems.
+	const failure = readyCount === 0 ? undefined : observed.traffic.failure(key);
+	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
+
+	// A missing primary is left to `primaryFindings`, which explains it better.
+	const isPrimaryMissing = route.primary !== undefined && primaryInstance === undefined;
+	const isAllDraining =
+		readyCount === 0 && instances.length > 0 && !isPrimaryMissing && instances.every(({ Problem }) => Problem === "");
+	const isVacant = route.vacantSinceMs !== undefined;
+
+	const unsortedFindings = [
+		finding("not-loaded", observed.outage, fatal),
+		partialFindings(route, backendName, observed.partialFailures),
+		isVacant ? finding("no-instance", "no instance has this address any more", fatal) : [],
+		primaryFindings(route),
+		(options.forwardAuth ?? []).flatMap(({ service }) => forwardAuthFinding(service, snapshot, observed)),
+		instances.flatMap((instance) => instanceFinding(instance, readyCount)),
+		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", fatal) : [],
+		finding("invalid", snapshot.inside?.problems.get(key), notFatal),
+		loadingFinding(route, backendName, observed),
+		finding(failureCause, failure?.text, failure?.isDown === true),
+		finding("certificate", certificateProblem, isUnusable),
+		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
+	].flat();
+
+	// The first finding determines the route's state and cause, so the fatal ones come first.
+	const findings = withFatalFirst(unsortedFindings);
+	const [mainFinding] = findings;
+
+	const warnings = collectWarnings(route, snapshot, primaryInstance);
+	const optionTexts = describeOptions(route);
+
+	return {
+		Address: routeAddressText(address),
+		...(address.scope !== undefined && { Project: address.scope }),
+		...(address.wholePath !== undefined && { WholePath: address.wholePath }),
+		Service: route.service,
+		State: routeState(mainFinding),
+		Ready: readyCount,
+		Total: instances.length,
+		Problems: findings.map(({ text }) => text),
+		...(mainFinding && { Cause: mainFinding.cause }),
+		...(failure && mainFinding?.cause === failureCause && { Since: failure.since }),
+		...(warnings.length > 0 && { Warnings: warnings }),
+		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
+		...(Certificate && { Certificate }),
+		Traffic: observed.traffic.stats(key),
+		Instances: instances,
+	};
+}
+
+/** Returns a report for each instance of a route, taking into account which ones are ejected or on standby. */
+function buildInstanceReports(route: Route, snapshot: Snapshot, observed: Observations): RouteInstanceReport[] {
+	const isUsed = inUsePredicate(route);
+	const { servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
 	const serversBySuffix = new Map(servers.map((server) => [serverNameSuffix(server.name), server]));
 
-	const instances = route.claims.map((claim): RouteInstanceReport => {
+	return route.claims.map((claim): RouteInstanceReport => {
 		const suffix = serverSuffix(claim.instance);
 		const server = serversBySuffix.get(suffix);
 		const report = instanceReport(claim, route, server, observed);
@@ -120,64 +178,27 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 		// soon as it is needed.
 		return isOnStandby && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
+}
 
-	const readyCount = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
-	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateStatus(route, snapshot, observed);
-	// Without a ready instance, failing requests are only a consequence of the instances' problems.
-	const failure = readyCount === 0 ? undefined : observed.traffic.failure(key);
-	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
+/** Returns a finding if the instance has a problem. The finding is fatal if the route has no ready instance. */
+function instanceFinding(
+	{ ID, Node, State, Problem, Ejected }: RouteInstanceReport,
+	readyCount: number,
+): readonly Finding[] {
+	if (Problem === "") return [];
 
-	// A missing primary is left to `primaryFindings`, which explains it better.
-	const isPrimaryMissing = route.primary !== undefined && primaryInstance === undefined;
-	const isAllDraining =
-		readyCount === 0 && instances.length > 0 && !isPrimaryMissing && instances.every(({ Problem }) => Problem === "");
-	const isVacant = route.vacantSinceMs !== undefined;
+	const cause = Ejected ? "ejected" : instanceCauses[State];
+	const isFatal = readyCount === 0;
+	return finding(cause, `${shortInstanceName({ ID, Node })}: ${Problem}`, isFatal);
+}
 
-	const found = [
-		finding("not-loaded", observed.outage, fatal),
-		partialFindings(route, name, observed.partialFailures),
-		isVacant ? finding("no-instance", "no instance has this address any more", fatal) : [],
-		primaryFindings(route),
-		(options.forwardAuth ?? []).flatMap(({ service }) => forwardAuthFinding(service, snapshot, observed)),
-		instances.flatMap(({ ID, Node, State, Problem, Ejected }) =>
-			finding(
-				Ejected ? "ejected" : instanceCauses[State],
-				Problem === "" ? undefined : `${shortInstanceName({ ID, Node })}: ${Problem}`,
-				readyCount === 0,
-			),
-		),
-		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", fatal) : [],
-		finding("invalid", snapshot.inside?.problems.get(key), notFatal),
-		loadingFinding(route, name, observed),
-		finding(failureCause, failure?.text, failure?.isDown === true),
-		finding("certificate", certificateProblem, isUnusable),
-		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
-	].flat();
+function withFatalFirst(findings: readonly Finding[]): readonly Finding[] {
+	return [...findings.filter(({ isFatal }) => isFatal), ...findings.filter(({ isFatal }) => !isFatal)];
+}
 
-	// The first finding determines the route's state and cause, so the fatal ones come first.
-	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
-	const [mainFinding] = findings;
-
-	const warnings = collectWarnings(route, snapshot, primaryInstance);
-	const optionTexts = describeOptions(route);
-
-	return {
-		Address: routeAddressText(address),
-		...(address.scope !== undefined && { Project: address.scope }),
-		...(address.wholePath !== undefined && { WholePath: address.wholePath }),
-		Service: route.service,
-		State: mainFinding === undefined ? "ok" : mainFinding.isFatal ? "down" : "degraded",
-		Ready: readyCount,
-		Total: instances.length,
-		Problems: findings.map(({ text }) => text),
-		...(mainFinding && { Cause: mainFinding.cause }),
-		...(failure && mainFinding?.cause === failureCause && { Since: failure.since }),
-		...(warnings.length > 0 && { Warnings: warnings }),
-		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
-		...(Certificate && { Certificate }),
-		Traffic: observed.traffic.stats(key),
-		Instances: instances,
-	};
+function routeState(mainFinding: Finding | undefined): RouteReport["State"] {
+	if (mainFinding === undefined) return "ok";
+	return mainFinding.isFatal ? "down" : "degraded";
 }
 
 /** Returns the remarks about a route that do not affect its state. */

@@ -41,27 +41,43 @@ export class RouteDates {
 }
 
 function withDates(report: RouteReport, known: DatedReport | undefined, now: string): DatedReport {
-	const before = known?.dated;
+	const Since = findProblemStart(report, known?.dated, now);
+	const { hasServed, responses } = assessTraffic(report.Traffic, known);
+	const ServedAt = hasServed ? now : known?.dated.ServedAt;
+
+	const dated = { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
+	return { original: report, dated, responses };
+}
+
+/** Returns when the route's current problem began, or undefined if it has no problem. */
+function findProblemStart(report: RouteReport, before: RouteReport | undefined, now: string): string | undefined {
+	if (report.State === "ok") return undefined;
 
 	// An outage keeps its start time when its cause changes. But a new outage must not inherit the time of an old
 	// warning, or of the wait for a certificate.
 	const isOutage = report.State === "down" && before?.Cause !== "certificate";
 	const isSameProblem = before?.State === report.State && (isOutage || before.Cause === report.Cause);
 	const previousSince = isSameProblem ? before.Since : undefined;
-	// Use the earlier of the two times. ISO timestamps sort chronologically.
-	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, previousSince ?? now].sort();
+
+	// ISO timestamps sort chronologically.
+	const [earliest] = [report.Since ?? now, previousSince ?? now].sort();
+	return earliest;
+}
+
+/**
+ * Returns whether the route has served visitors since the last reading, and the new value of `DatedReport.responses`.
+ */
+function assessTraffic(traffic: RouteTraffic, known: DatedReport | undefined) {
+	const { finished, failed, clientErrors } = trafficDelta(known?.dated.Traffic ?? noTraffic, traffic);
+	const mostSucceed = finished > 2 * failed;
+	const mostFail = failed > 0 && !mostSucceed;
+	const responses = mostFail ? 0 : (known?.responses ?? 0) + finished - failed;
 
 	// A 2xx or 3xx response shows that the site works. A broken site may still return 404, so 4xx responses only count
 	// once there are many of them.
-	const { finished, failed, clientErrors } = trafficDelta(before?.Traffic ?? noTraffic, report.Traffic);
-	const mostSucceed = finished > 2 * failed;
-	const responses = failed > 0 && !mostSucceed ? 0 : (known?.responses ?? 0) + finished - failed;
 	const hasRealSuccess = finished - failed > clientErrors;
 	const hasServed = mostSucceed && (hasRealSuccess || responses >= inconclusiveResponsesMin);
-
-	const ServedAt = hasServed ? now : before?.ServedAt;
-	const dated = { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
-	return { original: report, dated, responses: hasServed ? 0 : responses };
+	return { hasServed, responses: hasServed ? 0 : responses };
 }
 
 /** Counts the requests that have finished between two readings. */

@@ -55,15 +55,19 @@ const causesByRule: Readonly<Record<string, string>> = {
 
 const noRoute = "no route has this address";
 
+/** Matches the name of a server that is reached over the mTLS link. */
+const linkServerPattern = /\.link-[0-9a-f]{16}\./;
+
+/**
+ * Matches the termination states that are not failures: a normal end (`--`), a response from HAProxy itself (`L`), and
+ * a client that leaves during the transfer, as it may with streams and downloads.
+ */
+const normalTerminationPattern = /^(?:--|L.|[Cc][DL])$/;
+
 /** Returns why a request failed or was refused, or an empty string if it succeeded. */
 export function describeCause(line: LogLine, route: Route | undefined): string {
-	const { termination, status, server, backend, rule } = line;
-
-	if (rule === "login" && status < 400) return "";
-	if (rule === "login" && status >= 500)
-		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
-	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
-	if (rule !== "") return causesByRule[rule] ?? `refused by the rule ${rule}`;
+	const { termination, status, backend, rule } = line;
+	if (rule !== "") return describeRule(rule, status);
 
 	const endedBeforeRequest = line.scheme === "https" && line.method === "" && status === 0;
 	if (endedBeforeRequest)
@@ -79,18 +83,30 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 
 	// `PR` means that HAProxy has denied the request, and `L` that it has sent a response of its own.
 	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return describeRejection(line, route);
+	return describeAcceptedRequest(line);
+}
 
+/** Explains the rule that a request was logged with. Returns an empty string if forward auth did not refuse it. */
+function describeRule(rule: string, status: number): string {
+	if (rule === "login" && status < 400) return "";
+	if (rule === "login" && status >= 500)
+		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
+	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
+	return causesByRule[rule] ?? `refused by the rule ${rule}`;
+}
+
+/** Returns why a request that the balancer accepted has failed, or an empty string if it succeeded. */
+function describeAcceptedRequest({ termination, status, server }: LogLine): string {
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
 
-	const isBehindLink = /\.link-[0-9a-f]{16}\./.test(server);
+	const isBehindLink = linkServerPattern.test(server);
 	const linkCause = isBehindLink ? linkCausesByState[`${termination} ${status || 503}`] : undefined;
 	if (linkCause !== undefined) return linkCause;
 
-	// Besides `--` and HAProxy's own responses, two more endings are normal: clients may close streams and downloads at
-	// any time, and either side may close a WebSocket (status 101).
-	const hasEndedNormally = /^(?:--|L.|[Cc][DL])$/.test(termination) || status === 101;
+	// Either side may close a WebSocket (status 101) at any time.
+	const hasEndedNormally = normalTerminationPattern.test(termination) || status === 101;
 	if (hasEndedNormally) return status >= 500 ? "the application itself returned this status" : "";
 
 	return (

@@ -29,6 +29,11 @@ export interface LogLine {
 const pathLengthMax = 200;
 const methodLengthMax = 20;
 
+/** Matches a request's syslog line, and captures its time, its fields and the number of open requests. */
+const requestLinePattern = /^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/;
+/** Matches the placeholders that HAProxy logs for a field without a value. */
+const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
+
 /**
  * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
  *
@@ -38,22 +43,14 @@ const methodLengthMax = 20;
  * connection, 11 is the frontend and 12 the port.
  */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = "", open = 0] =
-		/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
-	const fields = record.split(" ").map((text) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(text) ? "" : text));
+	const [, time = "", record = "", openCount = 0] = requestLinePattern.exec(line) ?? [];
+	const fields = record.split(" ").map((text) => (emptyFieldPattern.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
 	const field = (position: number) => fields[position] ?? "";
 	const numberField = (position: number) => Math.max(Number(field(position)) || 0, 0);
 	const isConnection = field(10) === "tcp";
-
-	// Drop the query string, undo HAProxy's backslash escapes, and turn its `#XX` escapes into `%XX`.
-	const path = isConnection
-		? ""
-		: field(12)
-				.replace(/\?.*/, "")
-				.replaceAll(/\\(.)/g, "$1")
-				.replaceAll(/#(?=[0-9A-F]{2})/g, "%");
+	const path = isConnection ? "" : decodePath(field(12));
 
 	return {
 		time: new Date(time).toISOString(),
@@ -71,8 +68,16 @@ export function parseLogLine(line: string): LogLine | undefined {
 		method: isConnection ? "" : printable(field(11)).slice(0, methodLengthMax),
 		path: printable(path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}...` : path),
 		port: isConnection ? numberField(12) : 0,
-		backendOpen: Number(open),
+		backendOpen: Number(openCount),
 	};
+}
+
+/** Drops the query string, undoes HAProxy's backslash escapes, and turns its `#XX` escapes into `%XX`. */
+function decodePath(loggedPath: string): string {
+	return loggedPath
+		.replace(/\?.*/, "")
+		.replaceAll(/\\(.)/g, "$1")
+		.replaceAll(/#(?=[0-9A-F]{2})/g, "%");
 }
 
 /** Percent-encodes all bytes other than visible ASCII, so that no control characters reach readers of the log. */

@@ -4,6 +4,11 @@ import type { LogLine } from "./log-line.ts";
 /** A client that disconnects sooner than this has probably just clicked another link. */
 const abandonedAfterMs = 1_000;
 
+// These patterns match HAProxy's termination states, which are explained at `detectSymptom`.
+const clientLeftWhileWaiting = /^C[CHQ]$/;
+const endedByClient = /^[Cc]/;
+const serverGaveNoValidResponse = /^(?:[Ss][CH]|PH)$/;
+
 /**
  * Classifies a failed request. Returns undefined for a success, for a request that the balancer rejected on purpose,
  * and for a failure caused by the client.
@@ -16,17 +21,20 @@ export function detectSymptom({ termination, status, server, rule, method, durat
 	const hasWaited = durationMs >= abandonedAfterMs;
 
 	// The request has ended during forward auth.
-	if (rule === "login") return status >= 500 || (termination === "CR" && hasWaited) ? "login-failed" : undefined;
+	if (rule === "login") {
+		const hasClientGivenUp = termination === "CR" && hasWaited;
+		return status >= 500 || hasClientGivenUp ? "login-failed" : undefined;
+	}
 
-	const hasClientLeft = /^C[CHQ]$/.test(termination);
+	const hasClientLeft = clientLeftWhileWaiting.test(termination);
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	const foundNoInstance = server === "hold" || (server === "" && termination === "SC");
 	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
 	if (hasClientLeft) return hasWaited ? "abandoned" : undefined;
-	if (/^[Cc]/.test(termination) && status < 500) return undefined;
-	if (status >= 500 || /^(?:[Ss][CH]|PH)$/.test(termination)) return "failed";
+	if (endedByClient.test(termination) && status < 500) return undefined;
+	if (status >= 500 || serverGaveNoValidResponse.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;
 
 	// The status indicates a success, but the response may have been cut off. HAProxy also reports `SD` for a complete

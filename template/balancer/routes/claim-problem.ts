@@ -17,7 +17,8 @@ function findUnmetRequirement(
 	{ kind, tcpPorts, partials }: RouteSettings,
 ) {
 	const usedOptions = optionsIn(options);
-	if (usedOptions.length === 0 && address?.scheme.startsWith("http")) return undefined;
+	const isHttp = address?.scheme.startsWith("http") === true;
+	if (usedOptions.length === 0 && isHttp) return undefined;
 
 	// Some options only work together with another one, which `needs` names.
 	const incomplete = usedOptions.find(
@@ -25,9 +26,7 @@ function findUnmetRequirement(
 	);
 	if (incomplete !== undefined) return `ROUTE_${incomplete.label} is set, but ROUTE_${incomplete.needs} is missing`;
 
-	const httpOnlyOption = address?.scheme.startsWith("http")
-		? undefined
-		: usedOptions.find(({ worksWithTcp }) => !worksWithTcp);
+	const httpOnlyOption = isHttp ? undefined : usedOptions.find(({ worksWithTcp }) => !worksWithTcp);
 	// Option sets have been resolved by now, so a name that is still in `ROUTE_USE` is either a partial or unknown.
 	if (httpOnlyOption?.key === "use")
 		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
@@ -35,15 +34,19 @@ function findUnmetRequirement(
 
 	if (kind === "nginx") {
 		// The value 0 turns an option off.
-		const label = usedOptions.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;
-		const unsupported = address?.scheme.startsWith("http") ? label && `ROUTE_${label}` : `${address?.scheme}://`;
+		const haproxyOnlyLabel = usedOptions.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;
+
+		let unsupported: string | undefined;
+		if (!isHttp) unsupported = `${address?.scheme}://`;
+		else if (haproxyOnlyLabel !== undefined) unsupported = `ROUTE_${haproxyOnlyLabel}`;
 		if (unsupported !== undefined) return `${unsupported} needs HAProxy, but the balancer is nginx`;
 	}
 
 	if (address?.scheme === "tcp" && address.host === "" && !tcpPorts.includes(address.port))
 		return `port ${address.port} is not among the balancer's -tcp-ports`;
 
-	return usedOptions.flatMap(
+	const optionProblems = usedOptions.flatMap(
 		({ key, unmetRequirement }) => unmetRequirement?.(options[key], { users, partials, kind }) ?? [],
-	)[0];
+	);
+	return optionProblems[0];
 }

@@ -12,6 +12,7 @@ import type { Claim } from "./labels.ts";
 type Steps = readonly RouteOptions[];
 
 const changesPath = ({ strip, rewrite }: RouteOptions) => (strip ?? rewrite) !== undefined;
+const forwardAuthIn = (steps: Steps) => steps.flatMap((step) => step.forwardAuth ?? []);
 
 /**
  * Adjusts a claim from Traefik so that its forward auth services see the same path as they did there, or adds a problem
@@ -27,17 +28,8 @@ export function withForwardAuthOrder(
 	if (problem !== undefined || !isTranslated(instance.Meta) || !options.forwardAuth || !changesPath(options))
 		return claim;
 
-	// Collect the middlewares by name: one for each option set, plus those from the claim's own labels.
-	const { use = [], forwardAuth, ...rest } = own;
-	const stepsByName = new Map<string, Steps>(use.map((name) => [name, optionsOf(name)]));
-	const setSteps = [...stepsByName.values()].flat();
-	if (forwardAuth) stepsByName.set(orderMarks.login, [{ forwardAuth }]);
-	if (changesPath(own)) stepsByName.set(orderMarks.path, [rest]);
-
+	const { stepsByName, isMixed } = collectMiddlewares(own, optionsOf);
 	const isOrderKnown = [...stepsByName.keys()].every((name) => order.includes(name));
-	// If forward auth comes from a label and the path change from a set, or the other way around, only `order` can say
-	// which of them runs first.
-	const isMixed = setSteps.some((set) => (forwardAuth && changesPath(set)) || (set.forwardAuth && changesPath(own)));
 	if (isMixed && !isOrderKnown)
 		return {
 			...claim,
@@ -49,9 +41,8 @@ export function withForwardAuthOrder(
 	const names = isOrderKnown ? order : [...stepsByName.keys()];
 	const steps = [...defaults, ...names.flatMap((name) => stepsByName.get(name) ?? [])];
 	const pathChangeAt = steps.findIndex(changesPath);
-	const forwardAuthIn = (some: Steps) => some.flatMap((step) => step.forwardAuth ?? []);
-	const later = forwardAuthIn(steps.slice(pathChangeAt + 1));
-	if (later.length === 0) return claim;
+	const authAfterChange = forwardAuthIn(steps.slice(pathChangeAt + 1));
+	if (authAfterChange.length === 0) return claim;
 
 	// A prefix can be stripped from the path that a forward auth service sees, but none can be added.
 	if (options.rewrite !== undefined && options.rewrite !== "/")
@@ -61,9 +52,31 @@ export function withForwardAuthOrder(
 				"its forward auth service expects the path after addPrefix; put forward auth first, and adapt the service's rules",
 		};
 
-	// `without` lists the prefixes to strip from the path before it is sent to the service.
-	const without = options.strip?.join() ?? address.path;
-	const stripped = later.map((auth) => (without === "" ? auth : { ...auth, without: auth.without ?? without }));
-	const earlier = forwardAuthIn(steps.slice(0, pathChangeAt + 1));
-	return { ...claim, options: { ...options, forwardAuth: union(earlier, stripped) } };
+	// A service's `without` lists the prefixes to strip from the path before it is sent to that service.
+	const prefixes = options.strip?.join() ?? address.path;
+	const adjustedAuth = authAfterChange.map((auth) =>
+		prefixes === "" ? auth : { ...auth, without: auth.without ?? prefixes },
+	);
+	const authBeforeChange = forwardAuthIn(steps.slice(0, pathChangeAt + 1));
+	return { ...claim, options: { ...options, forwardAuth: union(authBeforeChange, adjustedAuth) } };
+}
+
+/**
+ * Returns a claim's middlewares by name: one for each option set, plus those from the claim's own labels.
+ *
+ * `isMixed` is true if forward auth comes from a label and the path change from a set, or the other way around. In that
+ * case, only `Claim.order` can say which of the two runs first.
+ */
+function collectMiddlewares(labelOptions: RouteOptions, optionsOf: (set: string) => Steps) {
+	const { use = [], forwardAuth, ...otherOptions } = labelOptions;
+	const stepsByName = new Map<string, Steps>(use.map((name) => [name, optionsOf(name)]));
+	const setSteps = [...stepsByName.values()].flat();
+
+	if (forwardAuth) stepsByName.set(orderMarks.login, [{ forwardAuth }]);
+	if (changesPath(labelOptions)) stepsByName.set(orderMarks.path, [otherOptions]);
+
+	const isMixed = setSteps.some(
+		(set) => (forwardAuth && changesPath(set)) || (set.forwardAuth && changesPath(labelOptions)),
+	);
+	return { stepsByName, isMixed };
 }

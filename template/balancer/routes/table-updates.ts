@@ -43,38 +43,59 @@ function rebuildAll(input: UpdateInput, last: TableState | undefined): TableStat
 	return { input, table, numbers: backendNumbersByKey(table), unsettled: unsettledPlaces(table) };
 }
 
-function rebuildChanged(
-	input: UpdateInput,
-	{ table, numbers: lastNumbers, unsettled, input: before }: TableState,
-): TableState {
-	// Find the affected hosts and their claims.
-	const places = new Set([...unsettled, ...placeNames(changedClaims(before.claims, input.claims))]);
-	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);
+function rebuildChanged(input: UpdateInput, last: TableState): TableState {
+	const { table } = last;
+
+	// Find the affected hosts, with their claims and routes.
+	const places = findAffectedPlaces(input, last);
 	const hosts = new Set([...places].map(hostOfPlace));
 	const claims = input.claims.filter(({ address }) => address === undefined || hosts.has(address.host));
+	const { affectedRoutes, otherRoutes: routes } = partitionRoutes(table, hosts);
 
-	// Separate their routes and owners from the ones that stay as they are.
-	const [previous, routes] = [new Map<string, Route>(), new Map<string, Route>()];
-	for (const route of table.routes.values()) (hosts.has(route.address.host) ? previous : routes).set(route.key, route);
-
-	const [recorded, owners] = [new Map<string, Owner>(), new Map(table.owners)];
-	for (const place of [...places, ...placeNames([...claims, ...previous.values()])]) {
+	// The owners of their places are decided again, starting from the stored owner records.
+	const recordedOwners = new Map<string, Owner>();
+	const owners = new Map(table.owners);
+	for (const place of [...places, ...placeNames([...claims, ...affectedRoutes.values()])]) {
 		const owner = input.records.owners.get(place);
-		if (owner !== undefined) recorded.set(place, owner);
+		if (owner !== undefined) recordedOwners.set(place, owner);
 		owners.delete(place);
 	}
 
 	// Build a table for these hosts only.
-	const numbers = new Map(lastNumbers);
-	const records = { ...input.records, owners: recorded };
-	const rebuilt = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
+	const numbers = new Map(last.numbers);
+	const rebuilt = buildTable({
+		...input,
+		claims,
+		records: { ...input.records, owners: recordedOwners },
+		previous: affectedRoutes,
+		numbers,
+		backendCount: table.backendCount,
+	});
 
 	// Merge it with the unaffected hosts.
 	for (const [key, route] of rebuilt.routes) routes.set(key, route);
 	for (const [place, owner] of rebuilt.owners) owners.set(place, owner);
-	for (const key of backendNumbersByKey({ ...table, routes: previous }).keys()) numbers.delete(key);
+	for (const key of backendNumbersByKey({ ...table, routes: affectedRoutes }).keys()) numbers.delete(key);
 	for (const [key, number] of backendNumbersByKey(rebuilt)) numbers.set(key, number);
 	return { input, table: { ...rebuilt, routes, owners }, numbers, unsettled: unsettledPlaces(rebuilt) };
+}
+
+/** Returns the places that are unsettled, whose claims have changed, or whose owner record the last table lacks. */
+function findAffectedPlaces(input: UpdateInput, last: TableState): ReadonlySet<string> {
+	const places = new Set([...last.unsettled, ...placeNames(changedClaims(last.input.claims, input.claims))]);
+	for (const place of input.records.owners.keys()) if (!last.table.owners.has(place)) places.add(place);
+	return places;
+}
+
+/** Splits a table's routes into two new maps: the routes of the affected hosts, and all others. */
+function partitionRoutes(table: RouteTable, affectedHosts: ReadonlySet<string>) {
+	const affectedRoutes = new Map<string, Route>();
+	const otherRoutes = new Map<string, Route>();
+	for (const route of table.routes.values()) {
+		if (affectedHosts.has(route.address.host)) affectedRoutes.set(route.key, route);
+		else otherRoutes.set(route.key, route);
+	}
+	return { affectedRoutes, otherRoutes };
 }
 
 /**

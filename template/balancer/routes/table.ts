@@ -66,27 +66,45 @@ export function buildTable(input: TableInput): RouteTable {
 		for (const claim of decision.refused) refused.push(claim);
 		if (decision.owner !== undefined) owners.set(name, decision.owner);
 
-		// If another service is waiting for a vacant route, the table must be rebuilt when that service may take over.
-		const [firstRoute] = decision.routes;
-		if (firstRoute?.vacantSinceMs === undefined || decision.refused.length === 0) continue;
-		const takeoverMs = newcomerTakesOverAtMs(firstRoute, nowMs);
-		if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
+		expiresAtMs = Math.min(expiresAtMs, nextTakeoverMs(decision.routes, decision.refused, nowMs));
 	}
 
 	refuseShadowingRoutes(routes, refused);
-
-	const authServices = new Map<string, number>();
-	for (const route of routes.values()) {
-		for (const { service } of route.options.forwardAuth ?? [])
-			if (!authServices.has(service)) authServices.set(service, numbers.assign(authKey(service)));
-
-		// A vacant route first stops holding requests, and is removed later.
-		if (route.vacantSinceMs === undefined) continue;
-		const changesAtMs = route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + keepVacantMs;
-		expiresAtMs = Math.min(expiresAtMs, changesAtMs);
-	}
+	const authServices = assignAuthBackends(routes, numbers);
+	for (const route of routes.values()) expiresAtMs = Math.min(expiresAtMs, nextVacancyChangeMs(route, nowMs));
 
 	return { routes, refused, authServices, backendCount: numbers.count(), owners, expiresAtMs };
+}
+
+/**
+ * Returns when another service that is waiting for a vacant place may take it over, because the table must be rebuilt
+ * then. Returns infinity if no takeover is ahead.
+ */
+function nextTakeoverMs(placeRoutes: readonly Route[], waitingClaims: readonly Claim[], nowMs: number): number {
+	const [firstRoute] = placeRoutes;
+	if (firstRoute?.vacantSinceMs === undefined || waitingClaims.length === 0) return Number.POSITIVE_INFINITY;
+
+	const takeoverMs = newcomerTakesOverAtMs(firstRoute, nowMs);
+	return takeoverMs > nowMs ? takeoverMs : Number.POSITIVE_INFINITY;
+}
+
+/**
+ * Returns when a vacant route changes next: it first stops holding requests, and is removed later. Returns infinity if
+ * the route is not vacant.
+ */
+function nextVacancyChangeMs(route: Route, nowMs: number): number {
+	if (route.vacantSinceMs === undefined) return Number.POSITIVE_INFINITY;
+	return route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + keepVacantMs;
+}
+
+/** Assigns a backend number to each forward auth service that the routes use. */
+function assignAuthBackends(routes: ReadonlyMap<string, Route>, numbers: BackendNumbers): Map<string, number> {
+	const numberByService = new Map<string, number>();
+	for (const route of routes.values()) {
+		for (const { service } of route.options.forwardAuth ?? [])
+			if (!numberByService.has(service)) numberByService.set(service, numbers.assign(authKey(service)));
+	}
+	return numberByService;
 }
 
 /**
@@ -217,33 +235,14 @@ function servedRoutes(
 	input: TableInput,
 	numbers: BackendNumbers,
 ): readonly Route[] {
-	const byKey = new Map<string, Claim[]>();
-	for (const claim of ownerClaims) {
-		const key = routeMapKey(claim.address as RouteAddress);
-		const claims = byKey.get(key) ?? [];
-		byKey.set(key, claims);
-		claims.push(checkClaim(claim, input.records.users, input.settings));
-	}
-
-	return [...byKey].map(([key, keyClaims]) => {
+	return [...checkAndGroupByKey(ownerClaims, input)].map(([key, keyClaims]) => {
 		const previous = input.previous.get(key);
 		// Reuse an unchanged route, because data derived from a route is cached by object identity.
-		const hasSameClaims =
-			previous?.claims.length === keyClaims.length && keyClaims.every((claim, at) => claim === previous.claims[at]);
-		if (hasSameClaims && (previous.primary === undefined || previous.primary === pinned)) return previous;
+		if (previous !== undefined && isRouteUnchanged(previous, keyClaims, pinned)) return previous;
 
 		const [{ address, instance }] = keyClaims as [Claim];
 		const claims = withoutDuplicates(keyClaims);
-
-		const ranked = rankClaims(claims);
-		// An internal TCP name is often a database, so it uses a single instance unless `ROUTE_BALANCE` is set.
-		const needsPrimary = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
-		const primary = needsPrimary ? (pinned ?? firstPrimary(claims)) : undefined;
-
-		// The route takes its options from one deciding claim, and adds the protection of the others. If there is a
-		// primary, it decides alone, because the labels of a standby instance must not change who can reach the primary.
-		const primaryClaim = findPrimary(claims, primary);
-		const [deciding, ...others] = primaryClaim === undefined ? ranked : rankClaims([primaryClaim]);
+		const { primary, deciding, others } = chooseDecidingClaim(claims, address, pinned);
 		const options = deciding === undefined ? (previous?.options ?? {}) : mergeProtection(deciding, others);
 
 		return {
@@ -260,6 +259,41 @@ function servedRoutes(
 			isAvailable: deciding !== undefined,
 		};
 	});
+}
+
+/** Groups claims by their map key, and adds a problem to each one that this balancer cannot serve. */
+function checkAndGroupByKey(claims: readonly Claim[], input: TableInput): ReadonlyMap<string, Claim[]> {
+	const byKey = new Map<string, Claim[]>();
+	for (const claim of claims) {
+		const key = routeMapKey(claim.address as RouteAddress);
+		const keyClaims = byKey.get(key) ?? [];
+		byKey.set(key, keyClaims);
+		keyClaims.push(checkClaim(claim, input.records.users, input.settings));
+	}
+	return byKey;
+}
+
+/** Returns whether a route has exactly these claims, and either has no primary or has the pinned one. */
+function isRouteUnchanged(route: Route, claims: readonly Claim[], pinned: Primary | undefined): boolean {
+	const hasSameClaims =
+		route.claims.length === claims.length && claims.every((claim, at) => claim === route.claims[at]);
+	return hasSameClaims && (route.primary === undefined || route.primary === pinned);
+}
+
+/**
+ * Chooses the claim that a route takes its options from (`deciding`), the claims that only add their protection
+ * (`others`), and the route's primary if it needs one. `deciding` is undefined if no eligible claim is valid.
+ */
+function chooseDecidingClaim(claims: readonly Claim[], address: RouteAddress | undefined, pinned: Primary | undefined) {
+	const ranked = rankClaims(claims);
+	// An internal TCP name is often a database, so it uses a single instance unless `ROUTE_BALANCE` is set.
+	const needsPrimary = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
+	const primary = needsPrimary ? (pinned ?? firstPrimary(claims)) : undefined;
+
+	// A primary decides alone, because the labels of a standby instance must not change who can reach the primary.
+	const primaryClaim = findPrimary(claims, primary);
+	const [deciding, ...others] = primaryClaim === undefined ? ranked : rankClaims([primaryClaim]);
+	return { primary, deciding, others };
 }
 
 /**

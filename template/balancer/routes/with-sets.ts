@@ -42,8 +42,9 @@ function resolveSets(names: RouteOptions["use"], sets: Sets, seen = new Set<stri
 	return (names ?? []).flatMap((name): NamedSets => {
 		const set = sets.get(name);
 		if (set === undefined || seen.has(name)) return [];
-		if (seen.add(name).size > setsMax)
-			return [[name, { options: {}, problem: `a route can use at most ${setsMax} sets` }]];
+
+		seen.add(name);
+		if (seen.size > setsMax) return [[name, { options: {}, problem: `a route can use at most ${setsMax} sets` }]];
 		return [...resolveSets(set.options.use, sets, seen), [name, set]];
 	});
 }
@@ -67,11 +68,11 @@ function applySets(claim: Claim, address: RouteAddress, allSets: Sets, partials:
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
 
 	const { options, origins } = mergeLayers([...layers, { from: "label", options: claim.options }], address);
-	const { use: names = [], ...others } = options;
+	const { use: usedNames = [], ...otherOptions } = options;
 	// Remove the sets from `use`, because they have been applied. A name that is neither a set nor a partial is kept, so
 	// that it disables the route.
-	const use = names.filter((name) => partials.has(name) || !allSets.has(name));
-	const result = { ...claim, options: { ...others, ...(use.length > 0 && { use }) }, origins };
+	const use = usedNames.filter((name) => partials.has(name) || !allSets.has(name));
+	const result = { ...claim, options: { ...otherOptions, ...(use.length > 0 && { use }) }, origins };
 
 	// These two steps only affect claims that were translated from Traefik.
 	const optionsOf = (name: string) => resolveSets([name], allSets).map(([, set]) => set.options);

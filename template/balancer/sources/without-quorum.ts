@@ -80,31 +80,36 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 	for (const service of local.services.values()) {
 		const instance = containerToInstance(service, local.node, checksByService.get(service.id) ?? []);
 		const withSameRules = byRules.get(routeRulesKey(instance)) ?? [];
-		const localWithSameRules = withSameRules.filter(isLocal);
 
-		// The container continues the instance with the same ID, or else one whose container is gone. It inherits that
-		// instance's indexes and weights, so that it keeps its rank among the instances.
-		const previous =
-			localWithSameRules.find(({ ID }) => ID === service.id) ??
-			localWithSameRules.find(({ ID }) => !local.services.has(ID));
-		const { ModifyIndex, Weights } = previous ?? withSameRules[0] ?? instance;
+		// The container inherits its predecessor's indexes and weights, so that it keeps its rank among the instances.
+		const predecessor = findPredecessor(service.id, withSameRules.filter(isLocal), local);
+		const { CreateIndex } = predecessor ?? instance;
+		const { ModifyIndex, Weights } = predecessor ?? withSameRules[0] ?? instance;
 
 		// Until the agent reports a result for its check, a known container keeps its last status.
-		const keepsLastResult = service.hasCheck && !checksByService.has(service.id);
-		const { Status, Failing } = keepsLastResult && previous?.ID === service.id ? previous : instance;
-		const { CreateIndex } = previous ?? instance;
+		const awaitsCheckResult = service.hasCheck && !checksByService.has(service.id);
+		const { Status, Failing } = awaitsCheckResult && predecessor?.ID === service.id ? predecessor : instance;
 
+		const updatedInstance = { ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing };
 		const hasKnownRoutes = withSameRules.length > 0;
-		(hasKnownRoutes ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
+		if (hasKnownRoutes) admitted.push(updatedInstance);
+		else waiting.push(updatedInstance);
 	}
 
 	// A known local instance is only dropped if an admitted container has the same routes. Otherwise it stays, so that
 	// its route is kept.
-	const served = new Set(admitted.map(routeRulesKey));
-	return {
-		instances: [...known.filter((each) => !isLocal(each) || !served.has(routeRulesKey(each))), ...admitted],
-		waiting,
-	};
+	const admittedRules = new Set(admitted.map(routeRulesKey));
+	const remaining = known.filter((instance) => !isLocal(instance) || !admittedRules.has(routeRulesKey(instance)));
+	return { instances: [...remaining, ...admitted], waiting };
+}
+
+/** Returns the instance that a container continues: the one with the same ID, or else one whose container is gone. */
+function findPredecessor(
+	containerId: string,
+	candidates: readonly RouteInstance[],
+	local: LocalView,
+): RouteInstance | undefined {
+	return candidates.find(({ ID }) => ID === containerId) ?? candidates.find(({ ID }) => !local.services.has(ID));
 }
 
 /** Returns a string that is equal for instances of the same service with the same route labels. */

@@ -99,7 +99,10 @@ interface Outlier {
 /** Decides from a series of readings which instances of one route are ejected. */
 export class Ejector {
 	#states: readonly InstanceState[] = [];
-	/** The instances that are not ejected, in the order of their counts in the windows. */
+	/**
+	 * The instances that are not ejected, in the order of their counts in the windows. A window contains each instance's
+	 * traffic during a recent period.
+	 */
 	#active: readonly InstanceState[] = [];
 	#windows = new Windows();
 	#cooldownUntilMs = -Infinity;
@@ -117,7 +120,7 @@ export class Ejector {
 		this.#trackBacklogs(outliers, nowMs);
 
 		const hasOutliers = outliers.size > 0;
-		this.#readmit(windows, hasOutliers, nowMs);
+		this.#reviewEjections(windows, hasOutliers, nowMs);
 		this.#ejectByProbes(windows, nowMs);
 		for (const [state, outlier] of outliers) this.#ejectOutlier(state, outlier, nowMs);
 		this.#restartWindows(nowMs);
@@ -196,7 +199,7 @@ export class Ejector {
 	}
 
 	/** Ends the ejections that have expired or should not continue, and confirms the trials that have passed. */
-	#readmit(windows: readonly Window[], hasOutliers: boolean, nowMs: number): void {
+	#reviewEjections(windows: readonly Window[], hasOutliers: boolean, nowMs: number): void {
 		// The windows restart at each ejection, so the longest one covers the time since then, up to `windowMsMax`.
 		const sinceEjection = windows[0] && routeCounts(windows[0]);
 
@@ -208,23 +211,36 @@ export class Ejector {
 			const probeDecision = decideReadmission(candidate.probes, this.#activeProbes());
 			const mustStayEjected = probeDecision === "no" && this.#surplus() >= 0;
 
-			// The instance is needed back early if the route is doing worse without it.
-			const isNeeded =
-				probeDecision === "now" ||
-				this.#surplus() < 0 ||
-				windows.some((window) => allFail(window, nowMs)) ||
-				othersServeFewer(ejection, sinceEjection);
-
+			const isNeeded = probeDecision === "now" || this.#isRouteWorseOff(ejection, windows, sinceEjection, nowMs);
 			const wasUseless = !mustStayEjected && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, sinceEjection);
 			if (wasUseless) this.#cooldownUntilMs = nowMs + cooldownMs;
 
-			if (!mustStayEjected && (isNeeded || wasUseless || nowMs >= ejection.untilMs)) {
+			const hasExpired = nowMs >= ejection.untilMs;
+			const shouldReadmit = !mustStayEjected && (isNeeded || wasUseless || hasExpired);
+			if (shouldReadmit) {
 				state.ejection = undefined;
 				state.readmittedAtMs = nowMs;
-			} else if (ejection.isTrial && (candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, sinceEjection))) {
-				state.ejection = { ...ejection, isTrial: false };
+			} else if (ejection.isTrial) {
+				const isConfirmed = candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, sinceEjection);
+				if (isConfirmed) state.ejection = { ...ejection, isTrial: false };
 			}
 		}
+	}
+
+	/**
+	 * Returns whether the route is doing worse without an ejected instance, so that the instance is needed back early.
+	 */
+	#isRouteWorseOff(
+		ejection: Ejection,
+		windows: readonly Window[],
+		sinceEjection: TrafficCounts | undefined,
+		nowMs: number,
+	): boolean {
+		return (
+			this.#surplus() < 0 ||
+			windows.some((window) => allFail(window, nowMs)) ||
+			othersServeFewer(ejection, sinceEjection)
+		);
 	}
 
 	/** Returns the probe states of the instances that are getting requests. */

@@ -66,7 +66,7 @@ export async function handleTrafficQuestion(
 	// Read the current HAProxy process before the old ones. If a reload happens in between, its requests are then found
 	// among the old processes instead of being missed.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
-	const previous = await openInPreviousProcesses(masterSocket, clock);
+	const oldProcessRows = await openInPreviousProcesses(masterSocket, clock);
 
 	return watches.map((watch) => {
 		if (watch === undefined) throw trafficUnknownError("HAProxy did not return its counters");
@@ -74,7 +74,7 @@ export async function handleTrafficQuestion(
 		const { route } = watch.served;
 		const probeState = (claim: Claim) =>
 			probeToken === undefined ? undefined : traffic.requestedProbes.startOrGet(probeToken, route, claim);
-		const Instances = instanceCounts(watch, previous, reachability, probeState);
+		const Instances = instanceCounts(watch, oldProcessRows, reachability, probeState);
 		const IsLoading = !traffic.isLoaded(watch.served);
 		return {
 			...routeIdentity(route),
@@ -99,12 +99,12 @@ function routeIdentity({ address, service }: Route): RouteTrafficDetail {
  */
 function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
-	previous: readonly Counters[],
+	oldProcessRows: readonly Counters[],
 	reachability: Reachability,
 	probeState: (claim: Claim) => InstanceProbe | undefined,
 ): readonly InstanceTraffic[] {
 	const { route, backend } = served;
-	const routeRows = previous.filter((row) => backendNumber(row.backend) === route.number);
+	const routeRows = oldProcessRows.filter((row) => backendNumber(row.backend) === route.number);
 	const servers = new Map(backend.servers.map((server) => [serverNameSuffix(server.name), server]));
 
 	return route.claims.map((claim) => {
@@ -113,13 +113,15 @@ function instanceCounts(
 		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
 		const counts = tally?.total.counts ?? noCounts;
 
-		const instanceRows = routeRows.filter(({ server: name = "" }) => instanceSuffix(name, backend.servers) === suffix);
-		const Open = instanceRows.reduce((sum, { open }) => sum + open, counts.Open);
+		const Open = counts.Open + countOpenRequests(routeRows, suffix, backend.servers);
 
 		const server = servers.get(suffix);
-		// A redirect needs no connection to its instance.
+		// A redirect needs no connection to its instance, so the instance counts as reachable.
 		const isRedirect = route.options.redirect !== undefined;
-		const problem = isRedirect ? "" : server && reachability.connectError(server);
+		// This is empty if the instance is reachable, and undefined if that is not known.
+		let connectError: string | undefined;
+		if (isRedirect) connectError = "";
+		else if (server !== undefined) connectError = reachability.connectError(server);
 
 		// The reason for an ejection is empty during a trial, which is reported as standby and not as an ejection.
 		const isOnTrial = ejected?.get(suffix) === "";
@@ -132,12 +134,18 @@ function instanceCounts(
 			InRotation: inRotation,
 			Ejected: Boolean(ejected?.get(suffix)),
 			StandsBy: isRedirect || isOnTrial || isSpare,
-			...(problem !== undefined && { Reachable: problem === "" }),
+			...(connectError !== undefined && { Reachable: connectError === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 			...(Probe && { Probe }),
 			Role: instance.Gate?.Role ?? "none",
 		};
 	});
+}
+
+/** Sums the open requests in the rows that belong to the instance whose server name ends in `suffix`. */
+function countOpenRequests(rows: readonly Counters[], suffix: string, servers: readonly Server[]): number {
+	const instanceRows = rows.filter(({ server: name = "" }) => instanceSuffix(name, servers) === suffix);
+	return instanceRows.reduce((sum, { open }) => sum + open, 0);
 }
 
 const trafficUnknownError = (reason: string) => new DiscoError("TRAFFIC_UNKNOWN", reason);

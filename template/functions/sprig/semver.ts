@@ -103,15 +103,18 @@ function satisfies(version: Version, constraint: string): boolean {
 	});
 }
 
+/** Splits a comparison into its optional operator and its version. */
+const comparisonPattern = /^(==|!=|>=|=>|<=|=<|~>|=|>|<|~|\^)?v?(.*)$/;
+/** Matches the wildcards at the end of a version, such as `.x.x` in `1.x.x`. */
+const trailingWildcardsPattern = /(?:^|\.)[xX*](?:\.[xX*])*$/;
+
 /**
  * Returns whether a version satisfies one comparison, such as `>=1.2`. The complete `constraint` is only used in
  * errors.
  */
 function satisfiesPart(version: Version, part: string, constraint: string): boolean {
-	const match = /^(==|!=|>=|=>|<=|=<|~>|=|>|<|~|\^)?v?(.*)$/.exec(part);
-	const operator = match?.[1] ?? "";
-	const operand = match?.[2] ?? "";
-	const withoutWildcards = operand.replace(/(?:^|\.)[xX*](?:\.[xX*])*$/, "");
+	const [, operator = "", operand = ""] = comparisonPattern.exec(part) ?? [];
+	const withoutWildcards = operand.replace(trailingWildcardsPattern, "");
 	const isOnlyWildcards = withoutWildcards === "" && operand !== "";
 	if (isOnlyWildcards) return version.prerelease === "" && operator !== "!=";
 
@@ -124,7 +127,11 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 
 	// A pre-release satisfies only constraints that contain a pre-release.
 	if (version.prerelease !== "" && bound.prerelease === "") return false;
+	return applyOperator(version, operator, bound);
+}
 
+/** Returns whether `VERSION OPERATOR BOUND` is true, as in `1.2.5 >= 1.2`. */
+function applyOperator(version: Version, operator: string, bound: Version): boolean {
 	const order = compareVersions(version, bound);
 	const sharesLeadingNumbers = (count: number) =>
 		bound.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);

@@ -131,21 +131,8 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		return goValue(sliceOf(pointerTo(serviceType)), entries);
 	}
 
-	/**
-	 * Returns the address to write, or the reason why it cannot be used. Returns undefined while the host name is being
-	 * resolved.
-	 */
-	function resolveEndpoint(kind: AddressKind, address: string, port: number) {
-		const connection = validateEndpoint(kind, address, port);
-		if ("problem" in connection || kind !== "resolved" || isIP(address) !== 0) return connection;
-
-		const host = context.data(hostAddressDependency(address)) as string | undefined;
-		if (host === undefined) return undefined;
-		return host === "" ? { problem: `address ${JSON.stringify(address)} does not resolve` } : { host, port };
-	}
-
 	function instanceEntries(target: string, list: readonly ServiceInstanceRecord[]): GoValue {
-		const { address, servesClients, instances: rule } = findTarget(target);
+		const { address: addressKind, servesClients, instances: rule } = findTarget(target);
 		const endpoints = new Map<ServiceInstanceRecord, string>();
 		const describe = ({ ID = "", Name = "", Node = "" }: Partial<ServiceInstanceRecord>) =>
 			`instance ${JSON.stringify(ID)} of service ${JSON.stringify(Name)} on node ${JSON.stringify(Node)}`;
@@ -156,7 +143,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			if (servesClients === true && !mayServe(instance, context.data, warnLeftOut)) continue;
 
 			// Test fixtures may omit fields.
-			const connection = resolveEndpoint(address, instance.Address ?? "", instance.Port ?? 0);
+			const connection = resolveEndpoint(addressKind, instance.Address ?? "", instance.Port ?? 0, context);
 			if (connection === undefined) continue;
 			if ("problem" in connection) warnLeftOut(connection.problem);
 			else endpoints.set(instance, formatHostPort(connection.host, connection.port));
@@ -171,20 +158,6 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		return goValue(sliceOf(pointerTo(instanceType)), entries);
 	}
 
-	// Returns whether the target's syntax can represent the value. If it cannot, this logs a warning.
-	function canRepresentValue(target: string, key: string, value: string): boolean {
-		const { quote } = findTarget(target);
-		if (quote === undefined) return true;
-
-		try {
-			quotes[quote](value);
-			return true;
-		} catch (error) {
-			context.warnOnce(`${target}: key ${JSON.stringify(key)} is left out: ${(error as Error).message}`);
-			return false;
-		}
-	}
-
 	function pairEntries<Pair extends { readonly Key: string; readonly Value: string }>(
 		target: string,
 		type: StructType,
@@ -195,7 +168,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		const dirs = nestsKeys === true ? new Set(list.flatMap(({ Key }) => parentDirs(Key))) : new Set();
 
 		const representable = list.filter(({ Key, Value }) => {
-			if (Key === "" || Key.endsWith("/") || !canRepresentValue(target, Key, Value)) return false;
+			if (Key === "" || Key.endsWith("/") || !canRepresentValue(target, Key, Value, context)) return false;
 			if (!dirs.has(Key)) return true;
 			context.warnOnce(`${target}: key ${JSON.stringify(Key)} is left out because other keys are nested under it`);
 			return false;
@@ -215,7 +188,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 
 	return {
 		entriesFor: goFunc("func(string, any) (any, error)", (target: string, list: GoValue) => {
-			const { address, servesClients } = findTarget(target);
+			const { address: addressKind, servesClients } = findTarget(target);
 			const { elem, raw } = inspectList(list);
 
 			switch (elem) {
@@ -225,7 +198,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 					return getOrCompute(target, raw, () => serviceEntries(target, raw as readonly ServiceNameRecord[]));
 				case "*dependency.HealthService": {
 					const records = raw as readonly ServiceInstanceRecord[];
-					const needsLookup = address === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
+					const needsLookup = addressKind === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
 					// The result cannot be cached if it also depends on DNS lookups or on the protection of routes.
 					const dependsOnOtherData = needsLookup || (servesClients === true && records.some(hasRoute));
 					return dependsOnOtherData
@@ -243,12 +216,12 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		}),
 
 		endpointFor: goFunc("func(string, string) (any, error)", (target: string, text: string) => {
-			const { address } = findTarget(target);
+			const { address: addressKind } = findTarget(target);
 			const endpoint = splitHostPort(text.trim());
 			const connection =
 				endpoint === undefined
 					? { problem: "expected ADDRESS:PORT" }
-					: resolveEndpoint(address, endpoint.host, endpoint.port);
+					: resolveEndpoint(addressKind, endpoint.host, endpoint.port, context);
 
 			if (connection === undefined) return null;
 			if ("problem" in connection) {
@@ -260,6 +233,33 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			return goPointer(endpointType, { Address: host, Port: port, HostPort: formatHostPort(host, port) });
 		}),
 	};
+}
+
+/**
+ * Returns the address to write, or the reason why it cannot be used. Returns undefined while the host name is being
+ * resolved.
+ */
+function resolveEndpoint(kind: AddressKind, address: string, port: number, context: FunctionContext) {
+	const connection = validateEndpoint(kind, address, port);
+	if ("problem" in connection || kind !== "resolved" || isIP(address) !== 0) return connection;
+
+	const host = context.data(hostAddressDependency(address)) as string | undefined;
+	if (host === undefined) return undefined;
+	return host === "" ? { problem: `address ${JSON.stringify(address)} does not resolve` } : { host, port };
+}
+
+/** Returns whether the target's syntax can represent the value. If it cannot, this logs a warning. */
+function canRepresentValue(target: string, key: string, value: string, context: FunctionContext): boolean {
+	const { quote } = findTarget(target);
+	if (quote === undefined) return true;
+
+	try {
+		quotes[quote](value);
+		return true;
+	} catch (error) {
+		context.warnOnce(`${target}: key ${JSON.stringify(key)} is left out: ${(error as Error).message}`);
+		return false;
+	}
 }
 
 /**
