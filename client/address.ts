@@ -21,6 +21,13 @@ export const defaultAddress = "127.0.0.1:8500";
 /** The port to use if an address specifies only a host. */
 const defaultPort = 8500;
 
+const schemePattern = /^([a-z][a-z0-9+.-]*):\/\//i;
+/** Matches `user@` or `user:password@` before the host. */
+const credentialsPattern = /^[^/?#]*@/;
+const barePortPattern = /^\d{1,5}$/;
+/** Captures the host (in brackets for IPv6), the port and the path of `host:port/path`. Each part is optional. */
+const hostPortPathPattern = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i;
+
 /**
  * Parses `host:port`, `host`, `http://host:port/prefix`, `https://...` or `unix:///path`. With `tls`, an address
  * without a scheme or with `http://` uses HTTPS, as in Consul's programs.
@@ -29,7 +36,7 @@ const defaultPort = 8500;
  */
 export function parseAgentAddress(input: string, options: { readonly tls?: boolean } = {}): AgentAddress {
 	const text = input.trim();
-	const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(text)?.[1]?.toLowerCase();
+	const scheme = schemePattern.exec(text)?.[1]?.toLowerCase();
 	if (scheme === "unix") return parseSocketAddress(text);
 	if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
 		throw invalidAddress(text, `unknown scheme ${scheme}://`);
@@ -37,24 +44,32 @@ export function parseAgentAddress(input: string, options: { readonly tls?: boole
 
 	const protocol = scheme === "https" || options.tls === true ? "https" : "http";
 	const address = scheme === undefined ? text : text.slice(`${scheme}://`.length);
-	if (/^[^/?#]*@/.test(address))
+	if (credentialsPattern.test(address))
 		throw invalidAddress(text, "it must not contain a user or password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
 
 	// A host name cannot consist of digits only, so a bare number such as `8500` is treated as a port.
-	const rest = scheme === undefined && /^\d{1,5}$/.test(address) ? `:${address}` : address;
-	const match = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
+	const isBarePort = scheme === undefined && barePortPattern.test(address);
+	const rest = isBarePort ? `:${address}` : address;
+	const match = hostPortPathPattern.exec(rest);
 	if (match === null) return parseBareIpv6(rest, protocol) ?? throwInvalidFormat(text);
 
 	const [, hostText = "", portText = "", path = ""] = match;
-	const host = hostText.replace(/^\[|\]$/g, "") || "127.0.0.1";
-
-	// Without a port, a URL uses its scheme's standard port, and a plain host uses the agent's default port.
-	const standardPort = scheme === "https" ? 443 : 80;
-	const impliedPort = scheme === undefined ? defaultPort : standardPort;
-	const port = portText === "" ? impliedPort : Number(portText);
+	const host = withoutBrackets(hostText) || "127.0.0.1";
+	const port = portText === "" ? impliedPort(scheme) : Number(portText);
 	if (port < 1 || port > 65535) throw invalidAddress(text, `port ${port} is not between 1 and 65535`);
 
-	return tcpAddress(protocol, host, port, path.replace(/\/+$/, ""));
+	const pathPrefix = path.replace(/\/+$/, "");
+	return tcpAddress(protocol, host, port, pathPrefix);
+}
+
+function withoutBrackets(host: string): string {
+	return host.replace(/^\[|\]$/g, "");
+}
+
+/** Without a port, a URL uses its scheme's standard port, and a plain host uses the agent's default port. */
+function impliedPort(scheme: string | undefined): number {
+	if (scheme === undefined) return defaultPort;
+	return scheme === "https" ? 443 : 80;
 }
 
 function parseSocketAddress(text: string): AgentAddress {

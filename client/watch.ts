@@ -93,7 +93,9 @@ export async function* watch<T>(
 
 	while (!signal.aborted) {
 		const startedAtMs = options.clock.monotonicMs();
-		const queryIndex: number = wasUnreachable || wasCutOff ? 0 : index;
+		// A query with index 0 returns immediately.
+		const mustNotBlock: boolean = wasUnreachable || wasCutOff;
+		const queryIndex: number = mustNotBlock ? 0 : index;
 		wasCutOff = false;
 
 		let response: ReadResult<T>;
@@ -113,9 +115,7 @@ export async function* watch<T>(
 
 			failures++;
 			const retryInMs = retryDelayMs(failures, options);
-			const defaultDecision = error.retryable ? "retry" : "stop";
-			const decision = options.onError?.({ error, attempt: failures, retryInMs }) ?? defaultDecision;
-			if (decision === "stop") throw error;
+			if (shouldStop({ error, attempt: failures, retryInMs }, options)) throw error;
 			await pause(retryInMs, options.clock, signal);
 			continue;
 		}
@@ -140,10 +140,23 @@ export async function* watch<T>(
 		index = wentBackwards ? 0 : response.index;
 		if (wentBackwards) yieldedIndex = -1;
 
-		if (response.index === 0) await pause(pollPauseMs, options.clock, signal);
-		else if (quickResponses > quickResponsesMax)
-			await pause(options.burstPauseMs ?? burstPauseMsDefault, options.clock, signal);
+		const pauseMs = pauseBeforeNextReadMs(response.index, quickResponses, options);
+		if (pauseMs !== undefined) await pause(pauseMs, options.clock, signal);
 	}
+}
+
+/** Lets `onError` decide whether a failure stops the loop. By default, only errors that are not retryable stop it. */
+function shouldStop(failure: WatchFailure, options: WatchOptions): boolean {
+	const defaultDecision = failure.error.retryable ? "retry" : "stop";
+	const decision = options.onError?.(failure) ?? defaultDecision;
+	return decision === "stop";
+}
+
+/** Returns how long to pause after a successful read, or undefined if the next read can start immediately. */
+function pauseBeforeNextReadMs(responseIndex: number, quickCount: number, options: WatchOptions): number | undefined {
+	if (responseIndex === 0) return pollPauseMs;
+	if (quickCount > quickResponsesMax) return options.burstPauseMs ?? burstPauseMsDefault;
+	return undefined;
 }
 
 /** Returns the delay after the given number of consecutive failures. Jitter shortens it by up to half. */

@@ -66,7 +66,7 @@ export interface Config {
 	readonly reloadSignal: NodeJS.Signals | undefined;
 	/** How long to wait for changes to settle before each start. */
 	readonly wait: { readonly minMs: number; readonly maxMs: number } | undefined;
-	/** How failed reads are retried. `retriesToAttempts` applies only with `once`. */
+	/** How failed reads are retried. `attemptsMax` applies only with `once`. */
 	readonly retry: { readonly attemptsMax: number; readonly firstMs: number; readonly maxMs: number };
 	/**
 	 * Maximum age of a stale response. If the responding server has been out of contact with the leader for longer, the
@@ -126,8 +126,6 @@ export function buildConfig(
 	},
 ): Config {
 	const { environment, compat } = options;
-	const filter = layer.exec?.env;
-	const retry = layer.consul?.retry;
 
 	const sources = parseSources(layer, environment, compat);
 	const file = parseOutputFile(layer);
@@ -170,12 +168,7 @@ export function buildConfig(
 		},
 		keepExisting: layer.keep_existing ?? false,
 		pristine: layer.pristine ?? false,
-		filter: {
-			pristine: filter?.pristine ?? false,
-			custom: filter?.custom ?? [],
-			allow: [...(filter?.allowlist ?? []), ...(filter?.whitelist ?? [])],
-			deny: [...(filter?.denylist ?? []), ...(filter?.blacklist ?? [])],
-		},
+		filter: buildEnvironmentFilter(layer),
 		command,
 		onChange,
 		retriesCommands: layer.command_retry ?? true,
@@ -192,11 +185,7 @@ export function buildConfig(
 		killSignal: optionalSignal(layer.kill_signal ?? "SIGINT", "kill_signal"),
 		reloadSignal: optionalSignal(layer.reload_signal ?? "SIGHUP", "reload_signal"),
 		wait: resolveWait(layer.wait),
-		retry: {
-			attemptsMax: retry?.enabled === false ? 1 : retriesToAttempts(retry?.attempts ?? 12),
-			firstMs: retry?.backoff ?? layer.retry ?? 250,
-			maxMs: retry?.max_backoff ?? 60_000,
-		},
+		retry: buildRetryConfig(layer),
 		maxStaleMs: layer.max_stale ?? 2_000,
 		logLevel: requireLogLevel(layer.log_level ?? environmentLogLevel ?? defaultLogLevel),
 		logFormat: parseLogFormat(layer.log_format ?? "text", "log_format"),
@@ -204,6 +193,25 @@ export function buildConfig(
 		pidFile: layer.pid_file || undefined,
 		http: layer.http || undefined,
 		compat,
+	};
+}
+
+function buildEnvironmentFilter(layer: Layer): EnvironmentFilter {
+	const filter = layer.exec?.env;
+	return {
+		pristine: filter?.pristine ?? false,
+		custom: filter?.custom ?? [],
+		allow: [...(filter?.allowlist ?? []), ...(filter?.whitelist ?? [])],
+		deny: [...(filter?.denylist ?? []), ...(filter?.blacklist ?? [])],
+	};
+}
+
+function buildRetryConfig(layer: Layer): Config["retry"] {
+	const retry = layer.consul?.retry;
+	return {
+		attemptsMax: retry?.enabled === false ? 1 : retriesToAttempts(retry?.attempts ?? 12),
+		firstMs: retry?.backoff ?? layer.retry ?? 250,
+		maxMs: retry?.max_backoff ?? 60_000,
 	};
 }
 
@@ -362,14 +370,9 @@ function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<C
  * configuration takes precedence.
  */
 function buildClientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
-	const { address, transport } = layer.consul ?? {};
+	const { address } = layer.consul ?? {};
 	const ssl = layer.consul?.ssl ?? layer.ssl;
-	const auth = layer.consul?.auth ?? layer.auth;
-	const basicAuth =
-		auth === undefined || auth.enabled === false || auth.username === undefined
-			? undefined
-			: parseBasicAuth(`${auth.username}:${auth.password ?? ""}`);
-	const idleMs = transport?.disable_keep_alives === true ? 0 : transport?.idle_conn_timeout;
+	const basicAuth = configuredBasicAuth(layer);
 
 	const environmentToken = {
 		...(token === undefined ? {} : { token }),
@@ -382,9 +385,25 @@ function buildClientOptions(layer: Layer, { token, tokenFile, ...environment }: 
 		...tokenOptions(layer, environmentToken),
 		...(basicAuth === undefined ? {} : { basicAuth }),
 		...(ssl?.enabled === undefined ? {} : { tlsEnabled: ssl.enabled }),
+		...configuredTransportOptions(layer),
+		tls: { ...environment.tls, ...configuredTlsOptions(ssl) },
+	};
+}
+
+/** Returns the credentials from the `auth` block, or undefined if it is missing, disabled or has no user name. */
+function configuredBasicAuth(layer: Layer): ClientOptions["basicAuth"] {
+	const auth = layer.consul?.auth ?? layer.auth;
+	if (auth === undefined || auth.enabled === false || auth.username === undefined) return undefined;
+	return parseBasicAuth(`${auth.username}:${auth.password ?? ""}`);
+}
+
+/** Returns the timeouts that the `transport` block sets. An idle timeout of 0 disables keep-alive. */
+function configuredTransportOptions(layer: Layer): Pick<ClientOptions, "connectTimeoutMs" | "idleConnectionMs"> {
+	const transport = layer.consul?.transport;
+	const idleMs = transport?.disable_keep_alives === true ? 0 : transport?.idle_conn_timeout;
+	return {
 		...(transport?.dial_timeout === undefined ? {} : { connectTimeoutMs: transport.dial_timeout }),
 		...(idleMs === undefined ? {} : { idleConnectionMs: idleMs }),
-		tls: { ...environment.tls, ...configuredTlsOptions(ssl) },
 	};
 }
 

@@ -133,27 +133,45 @@ async function collectOutput(
 			if (kind === "ack") {
 				acknowledged.add(node);
 				options.progress(`${node} has started the command`);
-			} else if (kind === "exit") exitCodes.set(node, kvText(pair));
-			else for (const line of kvText(pair).split("\n")) io.stdout(`    ${node}: ${line}\n`);
+			} else if (kind === "exit") {
+				exitCodes.set(node, kvText(pair));
+			} else {
+				printOutputChunk(io, node, kvText(pair));
+			}
 		}
 
-		for (const [node, code] of exitCodes) {
-			if (reportedNodes.has(node)) continue;
-			reportedNodes.add(node);
-			io.stdout(`==> ${node}: finished with exit code ${code}\n`);
-		}
+		printNewExitCodes(io, exitCodes, reportedNodes);
 
 		// Wait twice as long while a command is still running, because it may print nothing for some time.
-		const quietMsMax = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
+		const isStillRunning = acknowledged.size > exitCodes.size;
+		const quietMsMax = isStillRunning ? waitMs * 2 : waitMs;
 		// Measure up to the start of the last poll, not up to now. Otherwise, if this process was suspended after the poll,
 		// it would give up without reading the output that arrived in the meantime.
 		if (polledAtMs - lastOutputAtMs >= quietMsMax) break;
 		await sleep(pollIntervalMs);
 	}
 
-	io.stdout(`${exitCodes.size} / ${acknowledged.size} node(s) completed / acknowledged\n`);
-	if (acknowledged.size === 0) {
+	printSummary(io, exitCodes.size, acknowledged.size);
+	const hasFailed = [...exitCodes.values()].some((code) => code !== "0");
+	return hasFailed ? exitCodeCommandFailed : 0;
+}
+
+function printOutputChunk(io: CommandIo, node: string, text: string): void {
+	for (const line of text.split("\n")) io.stdout(`    ${node}: ${line}\n`);
+}
+
+/** Prints the exit code of each node that is not yet in `reportedNodes`, and adds the node to that set. */
+function printNewExitCodes(io: CommandIo, exitCodes: ReadonlyMap<string, string>, reportedNodes: Set<string>): void {
+	for (const [node, code] of exitCodes) {
+		if (reportedNodes.has(node)) continue;
+		reportedNodes.add(node);
+		io.stdout(`==> ${node}: finished with exit code ${code}\n`);
+	}
+}
+
+function printSummary(io: CommandIo, completedCount: number, acknowledgedCount: number): void {
+	io.stdout(`${completedCount} / ${acknowledgedCount} node(s) completed / acknowledged\n`);
+	if (acknowledgedCount === 0) {
 		io.stderr("No agent ran the command. Agents run it only if their configuration has disable_remote_exec = false\n");
 	}
-	return [...exitCodes.values()].some((code) => code !== "0") ? exitCodeCommandFailed : 0;
 }

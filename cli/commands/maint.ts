@@ -30,11 +30,13 @@ export const maint = simpleCommand({
 		const { enable = false, disable = false, reason, service, node } = values;
 		if (enable && disable) throw invalid("specify either -enable or -disable, not both");
 		if (!enable && reason !== undefined) throw invalid("-reason needs -enable");
-		if (!enable && !disable && service !== undefined) throw invalid("-service needs -enable or -disable");
-		if (!enable && !disable && node !== undefined) throw invalid("-node needs -enable or -disable");
+
+		const onlyLists = !enable && !disable;
+		if (onlyLists && service !== undefined) throw invalid("-service needs -enable or -disable");
+		if (onlyLists && node !== undefined) throw invalid("-node needs -enable or -disable");
 
 		return withClient(values, io, async (client) => {
-			if (!enable && !disable) {
+			if (onlyLists) {
 				const found = await listMaintenance(client.agent);
 				if (found.length === 0) io.stderr("Neither the node nor any of its services is in maintenance\n");
 				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(formatEntry).join("\n"));
@@ -50,13 +52,17 @@ export const maint = simpleCommand({
 				});
 			}
 
-			const nodeSubject = node === undefined ? "Node" : `Node ${node}`;
-			const subject = service === undefined ? nodeSubject : `Service ${service}`;
-			io.stdout(`${subject} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
+			io.stdout(`${describeTarget(node, service)} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
 			return 0;
 		});
 	},
 });
+
+/** Names the service or, without one, the node whose maintenance mode was changed. */
+function describeTarget(node: string | undefined, service: string | undefined): string {
+	if (service !== undefined) return `Service ${service}`;
+	return node === undefined ? "Node" : `Node ${node}`;
+}
 
 function setRemoteMaintenance(
 	agents: Client["agents"],

@@ -193,8 +193,8 @@ async function findLosses(
 	// When disco exports a snapshot for Consul, this header lists what it left out, as `KIND=COUNT,...`.
 	const leftOutHeader = response.headers["x-disco-left-out"];
 	if (typeof leftOutHeader === "string" || to.isConsul) {
-		const counts = typeof leftOutHeader === "string" ? leftOutHeader.split(",").map((each) => each.split("=")) : [];
-		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
+		const leftOut = typeof leftOutHeader === "string" ? parseLeftOutHeader(leftOutHeader) : new Map<string, number>();
+		return { leftOut, unusable: [] };
 	}
 
 	// The new servers run disco, so read the snapshot to find the records that disco would drop or could not use.
@@ -207,6 +207,11 @@ async function findLosses(
 	} finally {
 		await rm(dir, { recursive: true, force: true });
 	}
+}
+
+function parseLeftOutHeader(header: string): OmittedRecords {
+	const pairs = header.split(",").map((each) => each.split("="));
+	return new Map(pairs.map(([kind = "", count]) => [kind, Number(count)]));
 }
 
 function definedVariables({ env }: CommandIo): Readonly<Record<string, string>> {

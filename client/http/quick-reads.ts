@@ -13,6 +13,14 @@ import {
 /** Maximum number of idle connections, as in `node:http`. */
 const idleConnectionsMax = 256;
 
+/** Matches a path that consists of printable ASCII without spaces. */
+const plainPathPattern = /^\/[!-~]*$/;
+/** Matches text that consists of printable ASCII, spaces and tabs. */
+const plainTextPattern = /^[\t -~]*$/;
+const headerNamePattern = /^[\w-]+$/;
+/** Matches the headers that control the connection or the transfer of the body, which the caller may not set here. */
+const transferHeaderPattern = /^(?:host|connection|expect|content-length)$/i;
+
 /**
  * A minimal client for read-only requests over plain HTTP. Without it, a program that sends a thousand requests and
  * exits would spend most of its time in `node:http`. Requests and responses that it does not support are left to
@@ -85,26 +93,33 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 function serializeRequest(address: AgentAddress, request: TransportRequest): string | undefined {
 	const { method, target, headers, body } = request;
 	const path = address.pathPrefix + target;
-	// The path must be printable ASCII without spaces.
-	if (!/^\/[!-~]*$/.test(path)) return undefined;
+	if (!plainPathPattern.test(path)) return undefined;
 
 	// The request is sent as Latin-1, one byte per character, so the body must be plain ASCII.
-	if (body !== undefined && (typeof body !== "string" || !/^[\t -~]*$/.test(body))) return undefined;
+	if (body !== undefined && (typeof body !== "string" || !plainTextPattern.test(body))) return undefined;
 
 	let text = `${method} ${path} HTTP/1.1\r\n`;
 	const entries = Object.entries(headers);
 	// If two header names differ only in case, `node:http` sends just the last one (for example, the caller's token
 	// instead of the client's). Leave such requests to it, so that both clients behave alike.
-	if (new Set(entries.map(([name]) => name.toLowerCase())).size < entries.length) return undefined;
+	if (hasDuplicateNames(entries)) return undefined;
 	for (const [name, value] of entries) {
-		const isValid = /^[\w-]+$/.test(name) && /^[\t -~]*$/.test(value);
-		const controlsTransfer = /^(?:host|connection|expect|content-length)$/i.test(name);
-		if (!isValid || controlsTransfer) return undefined;
+		if (!isSupportedHeader(name, value)) return undefined;
 		text += `${name}: ${value}\r\n`;
 	}
 
 	if (body !== undefined) text += `Content-Length: ${body.length}\r\n`;
 	return `${text}Host: ${hostHeader(address)}\r\nConnection: keep-alive\r\n\r\n${body ?? ""}`;
+}
+
+function hasDuplicateNames(headers: readonly (readonly [name: string, value: string])[]): boolean {
+	const distinctNames = new Set(headers.map(([name]) => name.toLowerCase()));
+	return distinctNames.size < headers.length;
+}
+
+function isSupportedHeader(name: string, value: string): boolean {
+	const isValid = headerNamePattern.test(name) && plainTextPattern.test(value);
+	return isValid && !transferHeaderPattern.test(name);
 }
 
 function hostHeader({ host, port, socketPath }: AgentAddress): string {

@@ -26,6 +26,8 @@ const chunkLineMax = 16;
 const statusLinePrefix = "HTTP/1.1 ";
 /** Matches a status line followed by `name: value` header lines. */
 const headPattern = /^HTTP\/1\.1 ([2-5]\d\d)(?: [^\r\n]*)?(?:\r\n[\w-]+:[^\r\n]*)*$/;
+/** Matches the line that begins a chunk, and captures the chunk's size in hexadecimal. */
+const chunkSizePattern = /^([\da-f]{1,10})\r\n$/i;
 const lineFeed = 0x0a;
 const headEnd = Buffer.from("\r\n\r\n");
 
@@ -124,11 +126,7 @@ export class QuickResponse {
 
 			if (this.#state === "body" || this.#state === "chunk") {
 				if (this.#bodyBytes + this.#remainingBytes > this.#bytesMax) return "too large";
-				const part = data.subarray(offset, offset + this.#remainingBytes);
-				this.#bodyParts.push(Buffer.from(part));
-				this.#bodyBytes += part.length;
-				this.#remainingBytes -= part.length;
-				offset += part.length;
+				offset += this.#appendBodyBytes(data, offset);
 
 				if (this.#remainingBytes > 0) return "incomplete";
 				if (this.#state === "body") return this.#complete(data, offset);
@@ -146,16 +144,26 @@ export class QuickResponse {
 			this.#line = "";
 
 			if (this.#state === "chunk size") {
-				const size = /^([\da-f]{1,10})\r\n$/i.exec(line)?.[1];
+				const size = chunkSizePattern.exec(line)?.[1];
 				if (size === undefined) return "unusual";
 				this.#remainingBytes = Number.parseInt(size, 16);
 				this.#state = this.#remainingBytes === 0 ? "final line" : "chunk";
 			} else {
+				// The states `chunk end` and `final line` both expect an empty line.
 				if (line !== "\r\n") return "unusual";
 				if (this.#state === "final line") return this.#complete(data, offset);
 				this.#state = "chunk size";
 			}
 		}
+	}
+
+	/** Copies the bytes that belong to the body or the current chunk, starting at `offset`, and returns their count. */
+	#appendBodyBytes(data: Buffer, offset: number): number {
+		const part = data.subarray(offset, offset + this.#remainingBytes);
+		this.#bodyParts.push(Buffer.from(part));
+		this.#bodyBytes += part.length;
+		this.#remainingBytes -= part.length;
+		return part.length;
 	}
 
 	/** Completes the response. Any bytes after it are unexpected and make the connection unusable. */

@@ -13,6 +13,9 @@ export interface ServerSentEvent {
 
 /** Maximum size of an event, the same as the default maximum size of a response. */
 const eventBytesMax = 256 * 1024 * 1024;
+const lineFeed = 0x0a;
+/** Captures the name and the value in a line of the form `NAME: VALUE`. The colon and the value are optional. */
+const fieldPattern = /^([^:]*)(?:: ?([\s\S]*))?$/;
 
 /**
  * Parses a stream of server-sent events (WHATWG HTML section 9.2.6), however it is split into chunks. An incomplete
@@ -24,10 +27,12 @@ export async function* parseServerSentEvents(
 	const decoder = new TextDecoder("utf-8");
 	// The text after the last line break, kept in pieces so that a long line is not joined again for every chunk.
 	let pendingText: string[] = [];
+
+	// These describe the event that is being read. Only `id` carries over to the next event.
 	let sizeBytes = 0;
 	let event = "";
 	let id = "";
-	let data: string[] = [];
+	let dataLines: string[] = [];
 
 	for await (const chunk of body) {
 		sizeBytes += chunk.length;
@@ -36,7 +41,7 @@ export async function* parseServerSentEvents(
 		}
 
 		pendingText.push(decoder.decode(chunk, { stream: true }));
-		if (!chunk.includes(0x0a)) continue;
+		if (!chunk.includes(lineFeed)) continue;
 
 		const lines = pendingText.join("").split("\n");
 		pendingText = [lines.pop() ?? ""];
@@ -44,18 +49,18 @@ export async function* parseServerSentEvents(
 			const line = rawLine.endsWith("\r") ? rawLine.slice(0, -1) : rawLine;
 			// An empty line ends the event.
 			if (line === "") {
-				if (data.length > 0) yield { event: event === "" ? "message" : event, id, data: data.join("\n") };
+				if (dataLines.length > 0) yield { event: event === "" ? "message" : event, id, data: dataLines.join("\n") };
 				event = "";
-				data = [];
+				dataLines = [];
 				sizeBytes = 0;
 				continue;
 			}
 
-			// A line has the form `NAME: VALUE`. If it starts with the colon, it is a comment.
-			const [, name = "", value = ""] = /^([^:]*)(?:: ?([\s\S]*))?$/.exec(line) ?? [];
+			// A line that starts with the colon has no name, and is a comment.
+			const [, name = "", value = ""] = fieldPattern.exec(line) ?? [];
 			if (name === "") yield { event: "comment", id, data: value };
 			else if (name === "event") event = value;
-			else if (name === "data") data.push(value);
+			else if (name === "data") dataLines.push(value);
 			else if (name === "id") id = value;
 		}
 	}

@@ -107,9 +107,11 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
 	const localProcess = dataDir === "" ? undefined : await inspectProcess(dataDir);
 	const hasLeader = leader !== "";
 	// Without a leader, only stale reads work.
-	const read = { ...timeout, ...(hasLeader ? {} : { consistency: "stale" as const }) };
+	const read = hasLeader ? { ...timeout } : { ...timeout, consistency: "stale" as const };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
+	const shouldReadKeyrings = options.isThorough && isEncrypted && hasLeader;
 
+	// `gaps` collects the things that could not be read or checked, so that one failed request does not stop the rest.
 	const gaps = new Gaps();
 	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
 		readServers(client, members, { hasLeader, ...timeout }).catch(toFailure),
@@ -117,7 +119,7 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
 		readCatalog(client, { agentChecks: checks, read, gaps }),
 		options.isThorough ? readServerClocks(client, members, self, options.nowMs) : [],
 		readServedCertificates(client, self, members, gaps),
-		options.isThorough && isEncrypted && hasLeader ? readKeyringsIfAllowed(client, gaps) : [],
+		shouldReadKeyrings ? readKeyringsIfAllowed(client, gaps) : [],
 	]);
 
 	const nodes =
@@ -130,20 +132,14 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
 		gaps.unchecked.push(...listChecksForOtherMachines(self, { members, clocks, canInspectAgent }));
 	}
 
-	const stats = self.Stats ?? {};
-	// Responses to requests without a token do not say that ACLs have filtered out entries. Every catalog contains the
-	// `consul` service, so its absence reveals the filtering. The same goes for the agent's entry in its own member list.
-	const isConsulServiceHidden =
-		stats["consul"]?.["acl"] === "enabled" &&
-		hasLeader &&
-		catalog.summaries?.some(({ Name }) => Name === "consul") === false;
-	const isAgentHidden = !members.some(({ Name }) => Name === self.Member.Name);
+	const hasHiddenEntries = areEntriesHiddenByAcls(self, { members, hasLeader, catalogServices: catalog.summaries });
+	const agentClock = agentSkewMs === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: agentSkewMs }];
 
 	return {
 		...agentFacts,
 		isRemote: false,
 		startedAgoMs: Number.POSITIVE_INFINITY,
-		clocks: [...(agentSkewMs === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: agentSkewMs }]), ...clocks],
+		clocks: [...agentClock, ...clocks],
 		leader,
 		machineAddresses: [self.Member.Addr, ...(localProcess === undefined ? [] : ownAddresses())],
 		...(await gatherDns(client, self, domain, options)),
@@ -156,7 +152,7 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
 		services,
 		checks,
 		...catalog,
-		isFiltered: catalog.isFiltered || isAgentHidden || isConsulServiceHidden,
+		isFiltered: catalog.isFiltered || hasHiddenEntries,
 		unanswered: gaps.unanswered,
 		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await findClosedPorts(services, self.Member.Addr) : [],
@@ -165,6 +161,27 @@ async function gatherFacts(client: Client, options: GatherOptions): Promise<Fact
 		process: localProcess,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
+}
+
+/**
+ * Detects ACL filtering, which responses to requests without a token do not report. Every catalog contains the `consul`
+ * service, and every agent is in its own member list, so if either entry is missing, ACLs have hidden it.
+ */
+function areEntriesHiddenByAcls(
+	self: AgentSelf,
+	visible: {
+		readonly members: readonly AgentMember[];
+		readonly hasLeader: boolean;
+		readonly catalogServices: readonly { readonly Name: string }[] | undefined;
+	},
+): boolean {
+	const { members, hasLeader, catalogServices } = visible;
+	const hasAcls = self.Stats?.["consul"]?.["acl"] === "enabled";
+	const lacksConsulService = catalogServices !== undefined && !catalogServices.some(({ Name }) => Name === "consul");
+
+	const isConsulServiceHidden = hasAcls && hasLeader && lacksConsulService;
+	const isAgentHidden = !members.some(({ Name }) => Name === self.Member.Name);
+	return isAgentHidden || isConsulServiceHidden;
 }
 
 /**

@@ -45,6 +45,9 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 				throw new DiscoError("ARGUMENT_INVALID", `${to} is below ${from}: the keys would be moved into themselves`);
 			}
 
+			const force = values.force === true;
+			const destinationKey = (pair: KvPair) => to + pair.Key.slice(from.length);
+
 			return withClient(values, io, async (client) => {
 				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
 				if (pairs.length === 0) {
@@ -55,8 +58,9 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 
-				if (pairs.length > 1 && (await copyAtomically(client, { from, to, move, force: values.force === true }))) {
-					for (const { Key } of pairs) io.stdout(formatResultLine(move, Key, to + Key.slice(from.length)));
+				const wasCopiedAtomically = pairs.length > 1 && (await copyAtomically(client, { from, to, move, force }));
+				if (wasCopiedAtomically) {
+					for (const pair of pairs) io.stdout(formatResultLine(move, pair.Key, destinationKey(pair)));
 					return 0;
 				}
 
@@ -64,17 +68,11 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 				// three. All operations for one key must be in the same transaction.
 				const batchSize = Math.floor(operationsMax / (move ? 3 : 2));
 				for (let start = 0; start < pairs.length; start += batchSize) {
-					const batch = pairs
-						.slice(start, start + batchSize)
-						.map((pair) => ({ pair, to: to + pair.Key.slice(from.length) }));
-					const operations = batch.flatMap((each) => buildOperations(each, { move, force: values.force === true }));
+					const batch = pairs.slice(start, start + batchSize).map((pair) => ({ pair, to: destinationKey(pair) }));
+					const operations = batch.flatMap((each) => buildOperations(each, { move, force }));
 
 					const result = await client.txn.kv(operations);
-					if (!result.committed) {
-						const reasons = [...new Set(result.errors.map(({ What }) => What))].join("; ");
-						const progressNote = start === 0 ? "nothing was written" : `${start} keys were already written`;
-						throw new DiscoError("KV_CONFLICT", `${reasons} (${progressNote}); use -force to overwrite existing keys`);
-					}
+					if (!result.committed) throw batchConflictError(result.errors, start);
 
 					for (const each of batch) io.stdout(formatResultLine(move, each.pair.Key, each.to));
 				}
@@ -82,6 +80,15 @@ function createCopyCommand(name: string, about: string, { move }: { readonly mov
 			});
 		},
 	});
+}
+
+/**
+ * Returns the error for a rejected transaction. `writtenCount` is the number of keys that earlier transactions wrote.
+ */
+function batchConflictError(errors: readonly { readonly What: string }[], writtenCount: number): DiscoError {
+	const reasons = [...new Set(errors.map(({ What }) => What))].join("; ");
+	const progressNote = writtenCount === 0 ? "nothing was written" : `${writtenCount} keys were already written`;
+	return new DiscoError("KV_CONFLICT", `${reasons} (${progressNote}); use -force to overwrite existing keys`);
 }
 
 /**

@@ -20,24 +20,23 @@ matches "app-old/". It is not an error if no key matches.`,
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
-		requireArguments(rest, values.recurse === true ? 0 : 1, 1, "one KEY or PREFIX");
+		const recurse = values.recurse === true;
+		requireArguments(rest, recurse ? 0 : 1, 1, "one KEY or PREFIX");
 
+		const usesCas = values.cas === true;
 		const index = values["modify-index"] ?? 0;
-		if (values.cas === true && values.recurse === true)
-			throw argumentError("-cas and -recurse cannot be used together");
-		if (values.cas === true && index <= 0) throw argumentError("-cas needs a -modify-index greater than 0");
-		if (values.cas !== true && index !== 0) throw argumentError("-modify-index works only with -cas; add -cas");
+		validateCasFlags({ usesCas, recurse, index });
 
 		const key = rest[0] ?? "";
 		return withClient(values, io, async (client) => {
 			// Look up the keys first, so that the output can say what was removed. Consul skips this lookup, and so does this
 			// command with DISCO_COMPAT=1. With -cas, the result of the delete is enough.
-			const skipsLookup = isCompatible(io) || values.cas === true;
-			const found = skipsLookup ? [key] : await findExisting(client, key, values.recurse === true);
+			const skipsLookup = isCompatible(io) || usesCas;
+			const found = skipsLookup ? [key] : await findExisting(client, key, recurse);
 
 			const deleted = await client.kv.delete(key, {
-				...(values.recurse === true ? { recurse: true } : {}),
-				...(values.cas === true ? { cas: index } : {}),
+				...(recurse ? { recurse: true } : {}),
+				...(usesCas ? { cas: index } : {}),
 				note: values.note,
 			});
 
@@ -47,15 +46,28 @@ matches "app-old/". It is not an error if no key matches.`,
 			}
 
 			if (found.length === 0) {
-				const problem = values.recurse === true ? `no key begins with ${key}` : `no key ${key} exists`;
+				const problem = recurse ? `no key begins with ${key}` : `no key ${key} exists`;
 				io.stdout(`Nothing to remove: ${problem}\n`);
 				return 0;
 			}
-			io.stdout(values.recurse === true ? describeRemoval(key, found) : `Removed: ${key}\n`);
+
+			io.stdout(recurse ? describeRemoval(key, found) : `Removed: ${key}\n`);
 			return 0;
 		});
 	},
 });
+
+/** Rejects invalid combinations of -cas (check-and-set), -recurse and -modify-index. */
+function validateCasFlags(flags: {
+	readonly usesCas: boolean;
+	readonly recurse: boolean;
+	readonly index: number;
+}): void {
+	const { usesCas, recurse, index } = flags;
+	if (usesCas && recurse) throw argumentError("-cas and -recurse cannot be used together");
+	if (usesCas && index <= 0) throw argumentError("-cas needs a -modify-index greater than 0");
+	if (!usesCas && index !== 0) throw argumentError("-modify-index works only with -cas; add -cas");
+}
 
 /** Returns the key if it exists or, for a prefix, the keys and directories that begin with the prefix. */
 async function findExisting(client: Client, key: string, isPrefix: boolean): Promise<readonly string[]> {

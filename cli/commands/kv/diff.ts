@@ -33,42 +33,43 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "FROM and TO");
 		const json = wantsJson(values.format);
-		const [from = "", to = ""] = rest.map((each) => (each.startsWith("@") ? each : cleanKey(each)));
+		const [from = "", to = ""] = rest.map((each) => (isFileArgument(each) ? each : cleanKey(each)));
 
 		return withClient(values, io, async (client, read) => {
 			const readStoredEntries = async (argument: string): Promise<Entries | undefined> => {
-				if (argument.startsWith("@")) return undefined;
+				if (isFileArgument(argument)) return undefined;
 				const { value } = await client.kv.list(argument, read);
 				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
 
 			// Read the prefixes before the files, because the stored keys help to parse a file.
-			const [storedLeft, storedRight] = [await readStoredEntries(from), await readStoredEntries(to)];
+			const storedLeft = await readStoredEntries(from);
+			const storedRight = await readStoredEntries(to);
 			const isBase64 = values.base64 === true;
 			const left = storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
 			const right = storedRight ?? (await readFileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
 
-			for (const [index, stored] of [storedLeft, storedRight].entries()) {
-				if (stored?.size === 0) io.stderr(`${emptyPrefixWarning(rest[index] ?? "")}\n`);
-			}
+			if (storedLeft?.size === 0) io.stderr(`${emptyPrefixWarning(rest[0] ?? "")}\n`);
+			if (storedRight?.size === 0) io.stderr(`${emptyPrefixWarning(rest[1] ?? "")}\n`);
 
 			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
 			// keeps its prefix too.
-			const usesFullKeys = from.startsWith("@") || to.startsWith("@");
+			const usesFullKeys = isFileArgument(from) || isFileArgument(to);
 			const changes = findChanges(
 				usesFullKeys ? left : withoutPrefix(left, from),
 				usesFullKeys ? right : withoutPrefix(right, to),
 			);
 
-			if (values.quiet !== true) {
-				io.stdout(
-					json ? jsonText(changes.map(changeToJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""),
-				);
-			}
+			if (values.quiet !== true) io.stdout(json ? jsonText(changes.map(changeToJson)) : formatChanges(changes));
 			return changes.length === 0 ? 0 : exitCodeDifferent;
 		});
 	},
 });
+
+/** Returns whether an argument has the form `@FILE`. Any other argument is a key prefix. */
+function isFileArgument(argument: string): boolean {
+	return argument.startsWith("@");
+}
 
 /** A key that differs, with its values in base64. The value is undefined on the side that does not have the key. */
 interface Change {
@@ -83,6 +84,10 @@ export function findChanges(left: Entries, right: Entries): readonly Change[] {
 	return keys
 		.map((key) => ({ key, before: left.get(key), after: right.get(key) }))
 		.filter(({ before, after }) => before !== after);
+}
+
+function formatChanges(changes: readonly Change[]): string {
+	return changes.map((change) => `${formatChange(change)}\n`).join("");
 }
 
 function formatChange({ key, before, after }: Change): string {

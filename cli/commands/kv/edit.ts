@@ -30,7 +30,7 @@ no other client changed it in the meantime.`,
 			// Only this user can read the directory, because the value may be a secret.
 			const dir = await mkdtemp(join(tmpdir(), "disco-edit-"));
 			// Name the file after the key, because editors choose the syntax highlighting by file name.
-			const file = join(dir, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
+			const file = join(dir, toFileName(key));
 
 			// The temporary file may be deleted only if it contains no unsaved changes.
 			let canDeleteFile = false;
@@ -39,23 +39,29 @@ no other client changed it in the meantime.`,
 				await runEditor(editor, file);
 				const after = await readBytes(file);
 
-				canDeleteFile = current !== undefined && after.equals(before);
-				if (canDeleteFile) {
+				const isUnchanged = current !== undefined && after.equals(before);
+				if (isUnchanged) {
+					canDeleteFile = true;
 					io.stdout(`Unchanged: ${key}\n`);
 					return 0;
 				}
 
-				canDeleteFile = await client.kv.put(key, after, {
+				const isWritten = await client.kv.put(key, after, {
 					cas: current?.ModifyIndex ?? 0,
 					...(current === undefined ? {} : { flags: current.Flags }),
 				});
-				if (!canDeleteFile) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
+				if (!isWritten) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
+
+				canDeleteFile = true;
 				io.stdout(`Written: ${key}\n`);
 				return 0;
 			} catch (error) {
 				// Keep the file if it has changes that could not be written, because the user may have put a lot of work into
 				// them.
-				canDeleteFile = canDeleteFile || (await readBytes(file).catch(() => before)).equals(before);
+				if (!canDeleteFile) {
+					const fileContent = await readBytes(file).catch(() => before);
+					canDeleteFile = fileContent.equals(before);
+				}
 				if (!canDeleteFile) io.stderr(`Your changes are saved in ${file}\n`);
 				throw error;
 			} finally {
@@ -64,6 +70,12 @@ no other client changed it in the meantime.`,
 		});
 	},
 });
+
+/** Returns the last segment of a key, with characters that are unsafe in a file name replaced by underscores. */
+function toFileName(key: string): string {
+	const lastSegment = key.replace(/^.*\//, "");
+	return lastSegment.replace(/[^\w.-]/g, "_") || "value";
+}
 
 /** The exit code of a shell that cannot find its command. */
 const commandNotFound = 127;

@@ -25,6 +25,7 @@ export const kvGet = simpleCommand({
 		requireArguments(rest, isPrefix ? 0 : 1, 1, isPrefix ? "at most one PREFIX" : "one KEY");
 
 		const key = rest[0] ?? "";
+		const isDetailed = values.detailed === true;
 		const printableValue = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
 		// An empty list is not necessarily an error, so this only warns and the exit code stays 0.
 		const warnNoKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
@@ -41,31 +42,37 @@ export const kvGet = simpleCommand({
 				const entries = (await client.kv.list(key, read)).value;
 				if (entries.length === 0) warnNoKeys();
 				if (json) io.stdout(jsonText(entries));
-				else
+				else {
 					entries.forEach((pair, index) => {
-						if (values.detailed === true)
-							printValue(io.stdout, `${index > 0 ? "\n" : ""}${formatDetails(pair)}`, printableValue(pair));
-						else printValue(io.stdout, `${pair.Key}:`, printableValue(pair));
+						printValue(io.stdout, formatListLabel(pair, index, isDetailed), printableValue(pair));
 					});
+				}
 				return 0;
 			}
 
 			const found = (await client.kv.get(key, read)).value;
 			if (found === undefined) {
 				const hasKeysWithPrefix = (await client.kv.keys(key, { ...read, separator: "/" })).value.length > 0;
-				io.stderr(
-					`Error: no key ${key} exists${hasKeysWithPrefix ? "; use -recurse to print the keys with this prefix" : ""}\n`,
-				);
+				const hint = hasKeysWithPrefix ? "; use -recurse to print the keys with this prefix" : "";
+				io.stderr(`Error: no key ${key} exists${hint}\n`);
 				return 1;
 			}
 
 			if (json) io.stdout(jsonText(found));
-			else if (values.detailed === true) printValue(io.stdout, formatDetails(found), printableValue(found));
+			else if (isDetailed) printValue(io.stdout, formatDetails(found), printableValue(found));
 			else printValue(io.stdout, "", printableValue(found));
 			return 0;
 		});
 	},
 });
+
+/**
+ * Returns the text that precedes a value in the output of -recurse. Detailed entries are separated by an empty line.
+ */
+function formatListLabel(pair: KvPair, index: number, isDetailed: boolean): string {
+	if (!isDetailed) return `${pair.Key}:`;
+	return index === 0 ? formatDetails(pair) : `\n${formatDetails(pair)}`;
+}
 
 /** Writes a label, the value's bytes and a newline. The value is not decoded, because it may be binary. */
 function printValue(stdout: (text: string | Uint8Array) => void, label: string, value: string | Uint8Array): void {

@@ -38,25 +38,26 @@ export const kvPut = simpleCommand({
 		if (changesLock && values.session === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need a session ID; add -session");
 		}
-		if (rest.length === 1 && !changesLock && !isCompatible(io)) rejectAssignment(key);
+		const mayBeMistypedAssignment = rest.length === 1 && !changesLock;
+		if (mayBeMistypedAssignment && !isCompatible(io)) rejectAssignment(key);
 
 		const rawValue = await readDataArgument(valueText, io);
 		const value = values.base64 === true ? decodeBase64Value(rawValue, io) : rawValue;
 		const flags = parseKeyFlags(values.flags ?? "0");
+		const expectedIndex = values["modify-index"] ?? 0;
+		const session = values.session ?? "";
 
 		return withClient(values, io, async (client) => {
 			const written = await client.kv.put(key, value, {
 				...(flags === 0n ? {} : { flags }),
 				note: values.note,
-				...(values.cas === true ? { cas: values["modify-index"] ?? 0 } : {}),
-				...(values.acquire === true ? { acquire: values.session ?? "" } : {}),
-				...(values.release === true ? { release: values.session ?? "" } : {}),
+				...(values.cas === true ? { cas: expectedIndex } : {}),
+				...(values.acquire === true ? { acquire: session } : {}),
+				...(values.release === true ? { release: session } : {}),
 			});
 
 			if (!written) {
-				const reason = changesLock
-					? "another session holds its lock"
-					: `its ModifyIndex is not ${values["modify-index"] ?? 0}`;
+				const reason = changesLock ? "another session holds its lock" : `its ModifyIndex is not ${expectedIndex}`;
 				io.stderr(`Error: ${key} was not written: ${reason}\n`);
 				return 1;
 			}
@@ -92,8 +93,8 @@ function decodeBase64Value(rawValue: Buffer, io: CommandIo): Buffer {
 }
 
 function parseKeyFlags(text: string): bigint {
-	const value = /^\d{1,20}$/.test(text) ? BigInt(text) : -1n;
-	if (value < 0n || value > 0xffff_ffff_ffff_ffffn) {
+	const value = /^\d{1,20}$/.test(text) ? BigInt(text) : undefined;
+	if (value === undefined || value > 0xffff_ffff_ffff_ffffn) {
 		throw new DiscoError(
 			"FLAG_VALUE_INVALID",
 			`option -flags: invalid value "${text}"; expected an integer from 0 to 2^64-1`,

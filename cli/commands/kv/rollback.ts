@@ -37,12 +37,16 @@ export const kvRollback = simpleCommand({
 
 			// Restoring a deletion means deleting the key, unless it is already gone. Check-and-set detects concurrent
 			// writes.
-			const succeeded = target.Deleted
-				? current === undefined || (await client.kv.delete(key, { cas: currentIndex }))
-				: await client.kv.put(key, Buffer.from(target.Value ?? "", "base64"), {
-						flags: target.Flags,
-						cas: currentIndex,
-					});
+			let succeeded: boolean;
+			if (!target.Deleted) {
+				const value = Buffer.from(target.Value ?? "", "base64");
+				succeeded = await client.kv.put(key, value, { flags: target.Flags, cas: currentIndex });
+			} else if (current === undefined) {
+				succeeded = true;
+			} else {
+				succeeded = await client.kv.delete(key, { cas: currentIndex });
+			}
+
 			if (!succeeded)
 				throw new DiscoError(
 					"KV_CONFLICT",

@@ -17,7 +17,13 @@ const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revis
  * migration must not start while any finding is critical.
  */
 export function findObstacles(from: Side, to: Side, omitted: OmittedRecords): readonly Finding[] {
-	return [...settingsObstacles(from, to), ...serverObstacles(from, to), ...contentObstacles(from, to, omitted)];
+	return [
+		...settingsObstacles(from, to),
+		...oldServerObstacles(from),
+		...newServerObstacles(from, to),
+		...serverCountWarnings(from, to),
+		...contentObstacles(from, to, omitted),
+	];
 }
 
 function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
@@ -59,7 +65,8 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 }
 
-function* serverObstacles(from: Side, to: Side): Generator<Finding> {
+/** Checks that the old servers can hand over their latest state and be stopped safely. */
+function* oldServerObstacles(from: Side): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
 		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
@@ -85,7 +92,10 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 			"set leave_on_terminate = false on the old servers, and restart them one by one",
 		);
 	}
+}
 
+/** Checks that the new servers are separate from the old cluster, are not in use yet, and have a leader. */
+function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 	const oldNames = new Set(from.servers.map(({ Node }) => Node.toLowerCase()));
 	const duplicateNames = to.servers.filter(({ Node }) => oldNames.has(Node.toLowerCase())).map(({ Node }) => Node);
 	if (duplicateNames.length > 0) {
@@ -121,7 +131,9 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 			"start all new servers, and wait until disco operator raft list-peers shows a leader",
 		);
 	}
+}
 
+function* serverCountWarnings(from: Side, to: Side): Generator<Finding> {
 	if (to.servers.length < from.servers.length) {
 		const text = `there are fewer new servers (${to.servers.length}) than old ones (${from.servers.length})`;
 		yield warning(

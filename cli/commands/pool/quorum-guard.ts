@@ -39,16 +39,10 @@ export async function guardQuorum(
 	const { io, force, mayBeRemote = false } = options;
 	if (force === true || isCompatible(io)) return;
 
-	const view = await (mayBeRemote ? readLeaderView(client) : readLocalView(client, isTarget)).catch(
-		(error: unknown) => {
-			throw new DiscoError(
-				"QUORUM_UNKNOWN",
-				`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
-					`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; use -force to skip this check`,
-				{ cause: error },
-			);
-		},
-	);
+	const pendingView = mayBeRemote ? readLeaderView(client) : readLocalView(client, isTarget);
+	const view = await pendingView.catch((error: unknown) => {
+		throw quorumUnknownError(error);
+	});
 
 	const { servers } = view;
 	const target = servers.find(isTarget);
@@ -83,6 +77,15 @@ export async function guardQuorum(
 
 	if (votersAfter.length > 1 && aliveAfter === quorumAfter)
 		io.stderr(`Warning: ${aliveAfter} servers are left; if one more fails, writes will be blocked\n`);
+}
+
+function quorumUnknownError(error: unknown): DiscoError {
+	return new DiscoError(
+		"QUORUM_UNKNOWN",
+		`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
+			`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; use -force to skip this check`,
+		{ cause: error },
+	);
 }
 
 /**

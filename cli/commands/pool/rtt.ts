@@ -34,24 +34,28 @@ export const rtt = simpleCommand({
 			}
 
 			const second = secondArgument ?? ownNode;
-			const [from, to] = [first, second].map((node) => {
-				const coordinate = coordinates.get(node);
-				if (coordinate === undefined) {
-					const similar = nearest(node, coordinates.keys());
-					const hint =
-						similar === undefined
-							? "a new agent takes a few seconds to compute its coordinate"
-							: `did you mean ${similar}?`;
-					throw new DiscoError("COORDINATE_MISSING", `no coordinate is known for node "${node}"; ${hint}`);
-				}
-				return coordinate;
-			}) as [Coordinate, Coordinate];
+			const from = requireCoordinate(coordinates, first);
+			const to = requireCoordinate(coordinates, second);
 
 			const rttMs = roundTripSeconds(from, to) * 1000;
-			io.stdout(
-				`Estimated ${first} <-> ${second} rtt: ${rttMs.toFixed(3)} ms (using ${values.wan === true ? "WAN" : "LAN"} coordinates)\n`,
-			);
+			const network = values.wan === true ? "WAN" : "LAN";
+			io.stdout(`Estimated ${first} <-> ${second} rtt: ${rttMs.toFixed(3)} ms (using ${network} coordinates)\n`);
 			return 0;
 		});
 	},
 });
+
+/**
+ * Returns a node's network coordinate. Fails with `COORDINATE_MISSING`, and suggests a similar name if there is one.
+ */
+function requireCoordinate(coordinates: ReadonlyMap<string, Coordinate>, node: string): Coordinate {
+	const coordinate = coordinates.get(node);
+	if (coordinate !== undefined) return coordinate;
+
+	const similarName = nearest(node, coordinates.keys());
+	const hint =
+		similarName === undefined
+			? "a new agent takes a few seconds to compute its coordinate"
+			: `did you mean ${similarName}?`;
+	throw new DiscoError("COORDINATE_MISSING", `no coordinate is known for node "${node}"; ${hint}`);
+}

@@ -11,6 +11,12 @@ type Meta = Readonly<Record<string, string>>;
 
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
+const schemeOrPortPattern = /:\/\/|:\d+\/?$/;
+/** Matches a metadata key that holds a route's addresses: `route`, `route_2` and so on. */
+const routeKeyPattern = /^route(?:_\d+)?$/;
+/** Extracts the route that a metadata key belongs to, such as `route_2` from `route_2_allow` or `warning_route_2`. */
+const owningRoutePattern = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/;
+
 export const routesAdd = simpleCommand({
 	usage: "[options] ADDRESS URL... [OPTION=VALUE...]",
 	about:
@@ -21,42 +27,17 @@ export const routesAdd = simpleCommand({
 	],
 	flags,
 	async run({ values, rest }, io) {
-		const isOption = (word: string) => /^[\w-]+=/.test(word);
 		const words = rest.filter((word) => !isOption(word));
 		requireArguments(words, 2, 51, "an ADDRESS and 1 to 50 URLs");
 		const [addressText = "", ...urls] = words;
-
-		// Reject a non-option that follows an option. In an unquoted `allow=lan, 203.0.113.7`, the second word would
-		// otherwise become a target URL. The error does not quote the word, because it may be part of a secret.
-		const strayIndex = rest.findIndex((word, at) => !isOption(word) && isOption(rest[at - 1] ?? ""));
-		if (strayIndex >= 0) {
-			const name = rest[strayIndex - 1]?.split("=")[0];
-			throw new DiscoError(
-				"ARGUMENT_INVALID",
-				`the argument after the option ${name} is not OPTION=VALUE; put URLs before the options, and quote a value that contains spaces`,
-			);
-		}
-
-		// Reject a target without a dot or colon. If the user typed `allow lan` instead of `allow=lan`, both words would
-		// otherwise become targets, and the route would be unprotected.
-		const bareWord = urls.find((url) => !/[.:]/.test(url));
-		if (bareWord !== undefined)
-			throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
+		rejectArgumentAfterOption(rest);
+		rejectBareWord(urls);
 
 		const address = parseRouteAddress(addressText);
 		const options = readAssignments(rest.filter(isOption));
 		// This call only validates: it throws if an option is invalid.
 		parseOptions({ options, prefix: "" });
-
-		const isHttp = address.scheme.startsWith("http");
-		const httpOnlyOption = [...options.keys()].find((name) => name !== "use" && !findOption(name)?.worksWithTcp);
-		if (!isHttp && httpOnlyOption !== undefined)
-			throw new DiscoError("ROUTE_INVALID", `${httpOnlyOption} does not work with ${address.scheme}://`);
-
-		// A target without a scheme or port would default to port 80, which makes sense only for HTTP.
-		const urlWithoutPort = isHttp ? undefined : urls.find((url) => !/:\/\/|:\d+\/?$/.test(url));
-		if (urlWithoutPort !== undefined)
-			throw new DiscoError("ROUTE_INVALID", `the target "${urlWithoutPort}" has no port; use tcp://HOST:PORT`);
+		if (!address.scheme.startsWith("http")) validateTcpRoute(address, urls, [...options.keys()]);
 
 		const route = routeAddressText(address);
 		const meta = { route, ...Object.fromEntries([...options].map(([name, value]) => [`route_${name}`, value])) };
@@ -98,6 +79,48 @@ export const routesRemove = simpleCommand({
 		return 0;
 	},
 });
+
+/** Returns whether an argument has the form `OPTION=VALUE`. */
+function isOption(word: string): boolean {
+	return /^[\w-]+=/.test(word);
+}
+
+/**
+ * Rejects a non-option that follows an option. In an unquoted `allow=lan, 203.0.113.7`, the second word would otherwise
+ * become a target URL. The error does not quote the word, because it may be part of a secret.
+ */
+function rejectArgumentAfterOption(words: readonly string[]): void {
+	const strayIndex = words.findIndex((word, at) => !isOption(word) && isOption(words[at - 1] ?? ""));
+	if (strayIndex < 0) return;
+
+	const name = words[strayIndex - 1]?.split("=")[0];
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`the argument after the option ${name} is not OPTION=VALUE; put URLs before the options, and quote a value that contains spaces`,
+	);
+}
+
+/**
+ * Rejects a target without a dot or colon. If the user typed `allow lan` instead of `allow=lan`, both words would
+ * otherwise become targets, and the route would be unprotected.
+ */
+function rejectBareWord(urls: readonly string[]): void {
+	const bareWord = urls.find((url) => !/[.:]/.test(url));
+	if (bareWord !== undefined)
+		throw new DiscoError("ARGUMENT_INVALID", `"${bareWord}" is neither a URL nor OPTION=VALUE`);
+}
+
+/** Rejects the options and targets that work only for HTTP routes. */
+function validateTcpRoute(address: RouteAddress, urls: readonly string[], optionNames: readonly string[]): void {
+	const httpOnlyOption = optionNames.find((name) => name !== "use" && !findOption(name)?.worksWithTcp);
+	if (httpOnlyOption !== undefined)
+		throw new DiscoError("ROUTE_INVALID", `${httpOnlyOption} does not work with ${address.scheme}://`);
+
+	// A target without a scheme or port would default to port 80, which makes sense only for HTTP.
+	const urlWithoutPort = urls.find((url) => !schemeOrPortPattern.test(url));
+	if (urlWithoutPort !== undefined)
+		throw new DiscoError("ROUTE_INVALID", `the target "${urlWithoutPort}" has no port; use tcp://HOST:PORT`);
+}
 
 /**
  * Applies the operations in one transaction. Instances of the `replacedServices` that the operations do not register
@@ -147,37 +170,50 @@ async function planRemoval(client: Client, address: RouteAddress) {
 }
 
 /**
- * Returns a service's metadata without the address `place` (a `placeName`, such as `example.com/api`), or undefined if
- * the metadata does not contain that address.
+ * Returns a service's metadata without `removedAddress` (in the form that `placeName` returns, such as
+ * `example.com/api`), or undefined if the metadata does not contain that address.
  *
  * Routes are stored under the keys `route`, `route_2` and so on, each with a list of addresses. Their options have keys
  * such as `route_2_allow`. A route that loses its last address is dropped together with its options, and the remaining
  * routes are renumbered.
  */
 function removeAddress(meta: Meta, place: string): Meta | undefined {
-	const matchesPlace = (text: string) =>
-		text
-			.toLowerCase()
-			.replace(/^\w+:\/\//, "")
-			.replace(/\/$/, "") === place;
+	const matchesPlace = (address: string) => normalizeAddress(address) === place;
 
-	const routes = Object.entries(meta).flatMap(([key, text]) =>
-		/^route(?:_\d+)?$/.test(key) ? { key, addresses: text.split(/[\s,]+/) } : [],
-	);
+	const routes = Object.entries(meta)
+		.filter(([key]) => routeKeyPattern.test(key))
+		.map(([key, text]) => ({ key, addresses: text.split(/[\s,]+/) }));
 	if (!routes.some(({ addresses }) => addresses.some(matchesPlace))) return undefined;
 
-	const remaining = routes.filter(({ addresses }) => !addresses.every(matchesPlace));
-	const entries = Object.entries(meta).flatMap(([key, value]) => {
-		// The route that this key belongs to, for example `route_2` for `route_2_allow` or `warning_route_2`.
-		const routeKey = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/.exec(key)?.[0];
+	const remainingRoutes = routes
+		.map(({ key, addresses }) => ({ key, addresses: addresses.filter((each) => !matchesPlace(each)) }))
+		.filter(({ addresses }) => addresses.length > 0);
+	return renumberRoutes(meta, remainingRoutes);
+}
+
+/** Lowercases an address, and strips its scheme and trailing slash. */
+function normalizeAddress(address: string): string {
+	return address
+		.toLowerCase()
+		.replace(/^\w+:\/\//, "")
+		.replace(/\/$/, "");
+}
+
+/** Rewrites the metadata so that it has only these routes, numbered without gaps. Keys unrelated to routes are kept. */
+function renumberRoutes(
+	meta: Meta,
+	routes: readonly { readonly key: string; readonly addresses: readonly string[] }[],
+): Meta {
+	const entries = Object.entries(meta).flatMap(([key, value]): [string, string][] => {
+		const routeKey = owningRoutePattern.exec(key)?.[0];
 		if (routeKey === undefined) return [[key, value]];
 
-		const newIndex = remaining.findIndex((route) => route.key === routeKey);
-		if (newIndex < 0) return [];
+		const route = routes.find((each) => each.key === routeKey);
+		if (route === undefined) return [];
 
+		const newIndex = routes.indexOf(route);
 		const newKey = key.replace(routeKey, newIndex === 0 ? "route" : `route_${newIndex + 1}`);
-		const newValue =
-			key === routeKey ? remaining[newIndex]?.addresses.filter((each) => !matchesPlace(each)).join(",") : value;
+		const newValue = key === routeKey ? route.addresses.join(",") : value;
 		return [[newKey, newValue]];
 	});
 	return Object.fromEntries(entries);

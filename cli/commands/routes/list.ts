@@ -35,18 +35,7 @@ failed, ban, unban and bans to keep clients out, and move to point a database's 
 		const json = wantsJson(values.format);
 
 		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(readLocalRoutes);
-		for (const problem of problems) io.stderr(problem);
-		for (const { Host, RoutesLeftOut = 0 } of balancers) {
-			if (RoutesLeftOut > 0)
-				io.stderr(
-					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; run "disco-template status" to list them all.\n`,
-				);
-		}
-
-		if (balancers.length === 0 && problems.length === 0)
-			io.stderr(
-				'No balancer is reporting, or the token lacks permission to read its agent. Run "disco-template balancer" to start a balancer.\n',
-			);
+		printBalancerProblems({ problems, balancers }, io);
 		const isHealthy = balancers.length > 0 && problems.length === 0;
 
 		const [url] = rest;
@@ -66,6 +55,23 @@ failed, ban, unban and bans to keep clients out, and move to point a database's 
 		return isHealthy && routes.every(({ State }) => State === "ok") ? 0 : problemsExitCode;
 	},
 });
+
+/** Prints the reasons why routes may be missing from the output or broken. */
+function printBalancerProblems({ problems, balancers }: Omit<RoutesState, "routes">, io: CommandIo): void {
+	for (const problem of problems) io.stderr(problem);
+
+	for (const { Host, RoutesLeftOut = 0 } of balancers) {
+		if (RoutesLeftOut > 0)
+			io.stderr(
+				`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; run "disco-template status" to list them all.\n`,
+			);
+	}
+
+	if (balancers.length === 0 && problems.length === 0)
+		io.stderr(
+			'No balancer is reporting, or the token lacks permission to read its agent. Run "disco-template balancer" to start a balancer.\n',
+		);
+}
 
 /** If the matched route is a project's internal name, checks that no firewall keeps the containers from reaching it. */
 async function checkFirewall(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {

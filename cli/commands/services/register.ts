@@ -40,14 +40,7 @@ export const servicesRegister = simpleCommand({
 		// Any flag other than the connection flags describes a service.
 		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
 
-		if (fromOptions && rest.length > 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "specify either options for one service or files, not both");
-		}
-		if (!fromOptions && rest.length === 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "nothing to register: specify -name NAME or at least one file");
-		}
-		if (fromOptions && (name ?? "") === "")
-			throw new DiscoError("ARGUMENT_INVALID", "the service has no name; specify one with -name");
+		validateServiceSource({ fromOptions, hasFiles: rest.length > 0, name });
 		requireFiles(rest, "-name");
 		// Consul accepts invalid addresses and ports, even though no client can use them, so DISCO_COMPAT=1 skips this
 		// check.
@@ -68,8 +61,9 @@ export const servicesRegister = simpleCommand({
 
 		return withClient(values, io, async (client) => {
 			const check = await buildCheck(values, async () => address?.trim() || (await fetchNodeAddress(client)));
+			const registrationWithCheck = check === undefined ? registration : { ...registration, Check: check };
 			const services: readonly FileService[] = fromOptions
-				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
+				? [{ registration: registrationWithCheck, token: "" }]
 				: definitions.services;
 
 			for (const service of services) {
@@ -84,6 +78,23 @@ export const servicesRegister = simpleCommand({
 		});
 	},
 });
+
+/** Checks that the services come either from options, which must include a name, or from files. */
+function validateServiceSource(source: {
+	readonly fromOptions: boolean;
+	readonly hasFiles: boolean;
+	readonly name: string | undefined;
+}): void {
+	const { fromOptions, hasFiles, name = "" } = source;
+	if (fromOptions && hasFiles) {
+		throw new DiscoError("ARGUMENT_INVALID", "specify either options for one service or files, not both");
+	}
+	if (!fromOptions && !hasFiles) {
+		throw new DiscoError("ARGUMENT_INVALID", "nothing to register: specify -name NAME or at least one file");
+	}
+	if (fromOptions && name === "")
+		throw new DiscoError("ARGUMENT_INVALID", "the service has no name; specify one with -name");
+}
 
 /** Returns the node's address, which clients use for a service that has no address of its own. */
 async function fetchNodeAddress(client: Client): Promise<string> {
@@ -117,7 +128,8 @@ function parseTaggedAddresses(words: readonly string[]): Readonly<Record<string,
 			if (match === null) {
 				throw new DiscoError("FLAG_VALUE_INVALID", `option -tagged-address: "${text}" is not of the form address:port`);
 			}
-			return [name, { Address: match[1] ?? match[2] ?? "", Port: Number(match[3] ?? 0) }];
+			const [, bracketedHost, plainHost, port] = match;
+			return [name, { Address: bracketedHost ?? plainHost ?? "", Port: Number(port ?? 0) }];
 		}),
 	);
 }

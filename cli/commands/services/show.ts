@@ -21,7 +21,10 @@ import { listInstances, summarizeService } from "./instances.ts";
 import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
 import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 
-/** Limits the wait for lost servers and routes, because the list is still useful without them. */
+/**
+ * Limits the wait for routes and lost servers (failed servers that were removed from the cluster), because the list is
+ * still useful without them.
+ */
 const contextTimeout = { timeoutMs: 3_000 };
 const hiddenWarning = "access control hides some services or instances from this token";
 
@@ -66,11 +69,10 @@ export function showServices(
 		// Service names are case-insensitive in the catalog, so use the spelling with which the service was registered.
 		const canonicalName = entries[0]?.Service.Service ?? name;
 		const lost = context.lost.filter(({ Services }) => Services.includes(canonicalName));
-		const summaries = entries.length === 0 ? [] : [summarizeService(canonicalName, entries)];
-		const row = buildServiceRows(summaries, lost).find((each) => each.name === canonicalName);
+		const row = buildRowFromInstances(canonicalName, entries, lost);
 
 		if (row === undefined) {
-			// `missing` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
+			// `missingReason` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
 			const missing = await describeMissingService(client, name, { read, fallbackAdvice });
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
@@ -87,6 +89,16 @@ export function showServices(
 		for (const text of portZeroWarnings(service, entries)) warn(text);
 		return 0;
 	});
+}
+
+/** Returns the row for one service, or undefined if neither an instance nor a lost server has that service. */
+function buildRowFromInstances(
+	name: string,
+	entries: Parameters<typeof summarizeService>[1],
+	lost: readonly LostServer[],
+): ServiceRow | undefined {
+	const summaries = entries.length === 0 ? [] : [summarizeService(name, entries)];
+	return buildServiceRows(summaries, lost).find((row) => row.name === name);
 }
 
 /**

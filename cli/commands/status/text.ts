@@ -128,13 +128,7 @@ function shortName(name: string): string {
  * omitted.
  */
 function formatTotals(overview: VerdictOverview, unchecked: readonly string[], width: number): string {
-	const { Healthy: healthy, Etcd: etcd, Certificates: certificates, Leader: leader, Servers: servers } = overview;
-	const healthyCounts = (["Servers", "Nodes", "Services", "Routes"] as const).flatMap((kind) => {
-		const count = healthy[kind];
-		// Skip counts that are unknown or empty. Only the services are also shown as `0/0`.
-		if (count === null || (count.Total === 0 && kind !== "Services")) return [];
-		return `${count.Ready}/${count.Total} ${kind.toLowerCase()}`;
-	});
+	const { Healthy: healthy, Etcd: etcd, Certificates: certificates, Servers: servers } = overview;
 
 	const unknown = [
 		...(servers.length === 0 ? ["servers"] : []),
@@ -142,12 +136,12 @@ function formatTotals(overview: VerdictOverview, unchecked: readonly string[], w
 		...unchecked,
 	];
 
-	const tolerance = servers.length === 0 ? "" : `; ${formatTolerance(overview.FailureTolerance)}`;
+	// ISO timestamps sort chronologically.
 	const [earliestExpiry] = certificates.map(({ ValidUntil }) => ValidUntil).sort();
 	const lines = {
-		Healthy: healthyCounts.join(", "),
+		Healthy: formatHealthyCounts(healthy),
 		Unknown: unknown.join("; "),
-		Leader: leader === "" ? "none" : `${servers.find(({ Leader }) => Leader)?.Node || leader}${tolerance}`,
+		Leader: formatLeader(overview),
 		Engine: etcd === undefined ? "" : formatEtcd(etcd),
 		TLS: earliestExpiry === undefined ? "" : `certificates are valid until ${earliestExpiry.slice(0, 10)}`,
 		Backup: formatBackup(overview),
@@ -158,6 +152,26 @@ function formatTotals(overview: VerdictOverview, unchecked: readonly string[], w
 		.filter(([, text]) => text !== "")
 		.map(([label, text]) => wrapWithLabel(`${label}:`.padEnd(labelLength), showInvisible(text), width))
 		.join("");
+}
+
+/** Formats counts such as `3/3 servers, 4/5 services`. */
+function formatHealthyCounts(healthy: VerdictOverview["Healthy"]): string {
+	const counts = (["Servers", "Nodes", "Services", "Routes"] as const).flatMap((kind) => {
+		const count = healthy[kind];
+		// Skip counts that are unknown or empty. Only the services are also shown as `0/0`.
+		if (count === null || (count.Total === 0 && kind !== "Services")) return [];
+		return `${count.Ready}/${count.Total} ${kind.toLowerCase()}`;
+	});
+	return counts.join(", ");
+}
+
+/** Formats the leader's name (or else its address) and, if the servers are known, how many of them may fail. */
+function formatLeader({ Leader: leaderAddress, Servers: servers, FailureTolerance }: VerdictOverview): string {
+	if (leaderAddress === "") return "none";
+
+	const leaderName = servers.find(({ Leader }) => Leader)?.Node || leaderAddress;
+	const tolerance = servers.length === 0 ? "" : `; ${formatTolerance(FailureTolerance)}`;
+	return `${leaderName}${tolerance}`;
 }
 
 function formatTolerance(count: number): string {

@@ -25,6 +25,16 @@ const mappingOptions: MappingOptions = {
 	compat: false,
 };
 
+/** Matches `--key` or `--key=value`. */
+const optionPattern = /^--([^=]+)(?:=(.*))?$/s;
+/** Matches the variables that hold the relevant parts of the static configuration, and captures the setting's name. */
+const settingVariablePattern = /^TRAEFIK_((?:ENTRYPOINTS|PROVIDERS|CERTIFICATESRESOLVERS|SERVERSTRANSPORT|CORE)_.*)/i;
+/** Matches a list index such as `[0]`, which is written as `.0` in a setting's key. */
+const listIndexPattern = /\[(\d+)\]/g;
+const listOptionPattern = /(?:middlewares|trustedips|sans)$/;
+
+type Setting = readonly [name: string, value: string];
+
 export function parseContainerEnv({ environment }: Container): readonly (readonly [name: string, value: string])[] {
 	return environment.map((line) => [line.replace(/=.*/s, ""), line.replace(/^[^=]*=?/, "")]);
 }
@@ -34,33 +44,43 @@ export function parseContainerEnv({ environment }: Container): readonly (readonl
  * variables.
  */
 export function readCommandLineSettings(traefik: Container): Settings {
-	const words = [valueAtPath(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
-	// An option is written as `--key=value`, as `--key value`, or as `--key` alone, which means true.
-	const options = words.flatMap((word, at) => {
-		const [, key, value] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-		if (key === undefined) return [];
-
-		const nextWord = words[at + 1] ?? "-";
-		const implicitValue = nextWord.startsWith("-") ? "true" : nextWord;
-		return [[key, value ?? implicitValue] as const];
-	});
-
-	const variables = parseContainerEnv(traefik).flatMap(([name, value]) => {
-		const key = /^TRAEFIK_((?:ENTRYPOINTS|PROVIDERS|CERTIFICATESRESOLVERS|SERVERSTRANSPORT|CORE)_.*)/i.exec(name)?.[1];
-		return key === undefined ? [] : [[key.replaceAll("_", "."), value] as const];
-	});
+	const options = parseCommandOptions(traefik);
+	const variables = parseSettingVariables(traefik);
 
 	const settings = new Map<string, string>();
 	for (const [name, value] of options.length > 0 ? options : variables) {
-		const key = name.toLowerCase().replaceAll(/\[(\d+)\]/g, ".$1");
+		const key = name.toLowerCase().replaceAll(listIndexPattern, ".$1");
 		// List options can be repeated, and their values accumulate. For other options, the last value wins.
-		const previous = /(?:middlewares|trustedips|sans)$/.test(key) ? settings.get(key) : undefined;
+		const previous = listOptionPattern.test(key) ? settings.get(key) : undefined;
 		settings.set(key, previous === undefined ? value : `${previous},${value}`);
 	}
 
 	// This option only points at a file, so it is not a setting by itself.
 	settings.delete("configfile");
 	return settings;
+}
+
+/** Parses the options in a container's command: `--key=value`, `--key value`, or `--key` alone, which means true. */
+function parseCommandOptions(traefik: Container): readonly Setting[] {
+	const words = [valueAtPath(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
+
+	return words.flatMap((word, at): Setting[] => {
+		const [, key, inlineValue] = optionPattern.exec(word) ?? [];
+		if (key === undefined) return [];
+		if (inlineValue !== undefined) return [[key, inlineValue]];
+
+		const nextWord = words[at + 1];
+		if (nextWord === undefined || nextWord.startsWith("-")) return [[key, "true"]];
+		return [[key, nextWord]];
+	});
+}
+
+/** Converts variables such as `TRAEFIK_PROVIDERS_DOCKER` to settings such as `PROVIDERS.DOCKER`. */
+function parseSettingVariables(traefik: Container): readonly Setting[] {
+	return parseContainerEnv(traefik).flatMap(([name, value]): Setting[] => {
+		const key = settingVariablePattern.exec(name)?.[1];
+		return key === undefined ? [] : [[key.replaceAll("_", "."), value]];
+	});
 }
 
 /**

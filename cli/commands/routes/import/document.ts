@@ -47,17 +47,8 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const looksLikeJson = /^\s*\[?\s*\{\s*"/.test(text);
 	if (looksLikeJson && findJsonSyntaxError(text) === undefined) return JSON.parse(text);
 
-	// Text that was copied from a web page can contain non-breaking spaces, which look like indentation but are not.
-	const nbspLineIndex = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
-	if (nbspLineIndex >= 0)
-		throw invalidImport(
-			`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`,
-		);
-
-	// TOML begins with a `[table]` header or with `key = value`.
-	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
-	const looksLikeToml = /^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine);
-	if (looksLikeToml || /\.toml$/i.test(name)) return fromToml(text, name);
+	rejectNonBreakingSpaces(text, name);
+	if (beginsLikeToml(text) || /\.toml$/i.test(name)) return fromToml(text, name);
 
 	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
 	if (documents.length > 1 && !file.isInDir)
@@ -65,6 +56,22 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 			`${name} contains several documents, but Traefik only reads the first; put each one in a separate file`,
 		);
 	return plainYaml(documents[0] ?? null);
+}
+
+/** Text that was copied from a web page can contain non-breaking spaces, which look like indentation but are not. */
+function rejectNonBreakingSpaces(text: string, name: string): void {
+	// A non-breaking space is harmless after the start of a comment or a quoted string.
+	const nbspLineIndex = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
+	if (nbspLineIndex >= 0)
+		throw invalidImport(
+			`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`,
+		);
+}
+
+/** Returns whether the first line that is not empty or a comment is a `[table]` header or `key = value`. */
+function beginsLikeToml(text: string): boolean {
+	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
+	return /^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine);
 }
 
 function fromToml(text: string, name: string): unknown {

@@ -74,21 +74,14 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 
 	const sets = buildSharedSets(setup, middlewares, leftOut);
 	const defaults = Object.values(sharedSetNames).filter((name) => sets.has(name));
-	const clashingName = [...sets.keys()].find((name) => middlewares.has(name));
-	if (clashingName !== undefined)
-		throw new DiscoError(
-			"IMPORT_INVALID",
-			`the import reserves the name ${clashingName} for an option set; rename that middleware`,
-		);
+	rejectReservedNames(sets, middlewares);
 
 	// Create a set for each middleware that disappears with Traefik, or that a route or another set refers to.
 	const neededSets = new Set([
-		...[...middlewares].flatMap(([name, { isOwnedByTraefik }]) => (isOwnedByTraefik ? name : [])),
+		...listTraefikOwnedMiddlewares(middlewares),
 		...survey.sets,
 		...[...sets.values()].flatMap(({ options }) => splitList(options["use"])),
-		...services.flatMap(({ meta }) =>
-			Object.entries(meta).flatMap(([key, value]) => (key.endsWith("_use") ? splitList(value) : [])),
-		),
+		...services.flatMap(listSetsUsedByService),
 	]);
 	const userLists = new Set(survey.users);
 
@@ -108,30 +101,23 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 	if (neededSets.has(sharedSetNames.tls) && !sets.has(sharedSetNames.tls) && setup.hasDynamic)
 		sets.set(sharedSetNames.tls, { options: {}, provider: "file", isAssumed: true });
 
-	for (const name of [...sets.keys()].filter((each) => !setNamePattern.test(each))) {
-		sets.delete(name);
-		leftOut.push(
-			`${displayName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
-		);
-	}
+	removeSetsWithInvalidNames(sets, leftOut);
 
 	const users = new Map<string, { text: string; provider: Provider }>();
 	for (const middleware of middlewares.values()) {
 		const { name, conflict, provider } = middleware;
 		if (!userLists.has(name) || !setNamePattern.test(name)) continue;
 		if (conflict !== undefined) leftOut.push(`users of ${name}: ${conflict}`);
-		users.set(name, {
-			text: conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "",
-			provider,
-		});
+		const text = conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "";
+		users.set(name, { text, provider });
 	}
 
 	const authServices = findUnregisteredAuthServices(middlewares.values(), setup, survey.neighbours);
-	const variables = Object.entries({
+	const variables = formatAssignments({
 		...environment,
 		DISCO_TRAEFIK_LOGINS: [...authServices].map((pair) => pair.join("=")).join(),
 		DISCO_TLS_CIPHERS: ciphersVariable(setup),
-	}).flatMap(([name, value]) => (value ? `${name}=${value}` : []));
+	});
 
 	if (setup.traefik !== undefined && setup.settings === undefined)
 		leftOut.push(
@@ -149,6 +135,45 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		variables,
 		leftOut,
 	};
+}
+
+/** Fails if a middleware has the name of a set that the import creates for other settings. */
+function rejectReservedNames(
+	sharedSets: ReadonlyMap<string, PlannedSet>,
+	middlewares: ReadonlyMap<string, Middleware>,
+): void {
+	const clashingName = [...sharedSets.keys()].find((name) => middlewares.has(name));
+	if (clashingName !== undefined)
+		throw new DiscoError(
+			"IMPORT_INVALID",
+			`the import reserves the name ${clashingName} for an option set; rename that middleware`,
+		);
+}
+
+function listTraefikOwnedMiddlewares(middlewares: ReadonlyMap<string, Middleware>): readonly string[] {
+	return [...middlewares].filter(([, { isOwnedByTraefik }]) => isOwnedByTraefik).map(([name]) => name);
+}
+
+function listSetsUsedByService({ meta }: ExternalService): readonly string[] {
+	return Object.entries(meta).flatMap(([key, value]) => (key.endsWith("_use") ? splitList(value) : []));
+}
+
+/** Deletes the sets whose names the balancer would reject, and adds a message for each to `leftOut`. */
+function removeSetsWithInvalidNames(sets: Map<string, PlannedSet>, leftOut: string[]): void {
+	const invalidNames = [...sets.keys()].filter((name) => !setNamePattern.test(name));
+	for (const name of invalidNames) {
+		sets.delete(name);
+		leftOut.push(
+			`${displayName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
+		);
+	}
+}
+
+/** Formats environment variables as `NAME=value`, and omits those without a value. */
+function formatAssignments(variables: Readonly<Record<string, string | undefined>>): readonly string[] {
+	return Object.entries(variables)
+		.filter(([, value]) => value !== undefined && value !== "")
+		.map(([name, value]) => `${name}=${value}`);
 }
 
 /**

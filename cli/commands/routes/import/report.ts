@@ -33,9 +33,8 @@ export function formatImportReport(plan: Plan, outcome: Outcome): string {
 	};
 
 	return Object.entries(sections)
-		.flatMap(([title, lines]) =>
-			lines.length > 0 ? `${[`${title}:`, ...new Set(lines)].map(showInvisible).join("\n  ")}\n` : [],
-		)
+		.filter(([, lines]) => lines.length > 0)
+		.map(([title, lines]) => `${[`${title}:`, ...new Set(lines)].map(showInvisible).join("\n  ")}\n`)
 		.join("\n");
 }
 

@@ -56,9 +56,7 @@ export function translateFileRouters(
 	const translated = [...setup.routers, ...traefikContainerRouters(setup)].flatMap(([name, settings]) => {
 		const reference = (settings.get("service") ?? "").replace(/@file$/, "");
 		const service = translateFileService(reference, setup);
-		// Skip routers for Traefik's built-in services, such as its dashboard. `noop@internal` is kept, because redirects
-		// use it.
-		if (/^(?!noop@).*@internal$/.test(reference)) {
+		if (isBuiltInService(reference)) {
 			leftOut.push(`Traefik router ${displayName(name)}: ${service.unusableReason}`);
 			return [];
 		}
@@ -72,13 +70,8 @@ export function translateFileRouters(
 
 		// The translation was written for labels and groups routes by container port, so the service's index stands in for
 		// the port.
-		const router = translateFileRouter(
-			name,
-			settings,
-			{ ...service, port: serviceNames.indexOf(serviceKey) },
-			setup,
-			middlewares,
-		);
+		const port = serviceNames.indexOf(serviceKey);
+		const router = translateFileRouter(name, settings, { ...service, port }, setup, middlewares);
 		const { target } = service;
 		if (target === undefined || "redirect" in router.options) return router;
 
@@ -87,8 +80,8 @@ export function translateFileRouters(
 		const hosts = router.matches.map(({ host }) => host);
 		if (router.protections.length > 0 && hasOwnRouterAt(target, hosts, setup)) return router;
 
-		const all = [...splitList(settings.get("middlewares")), ...service.middlewares].join();
-		containerRouters.push({ name, settings: new Map([...settings, ["middlewares", all]]), target });
+		const middlewareList = [...splitList(settings.get("middlewares")), ...service.middlewares].join();
+		containerRouters.push({ name, settings: new Map([...settings, ["middlewares", middlewareList]]), target });
 		leftOut.push(...router.warnings);
 		return [];
 	});
@@ -97,13 +90,24 @@ export function translateFileRouters(
 	const external = serviceNames.map((name, at) => {
 		const serviceRouters = routers.filter(({ port }) => port === at);
 		const meta = buildServiceMeta(serviceRouters, routers);
-		leftOut.push(
-			...serviceRouters.flatMap(({ problem, warnings }) => [problem ?? [], warnings].flat()),
-			...listRouteProblems(meta),
-		);
-		return { name: toCatalogName(name), urls: "route" in meta ? (services[at]?.urls ?? []) : [], meta };
+		leftOut.push(...serviceRouters.flatMap(listRouterMessages), ...listRouteProblems(meta));
+
+		const urls = "route" in meta ? (services[at]?.urls ?? []) : [];
+		return { name: toCatalogName(name), urls, meta };
 	});
 	return { services: external, containerRouters };
+}
+
+/**
+ * Returns whether a reference names one of Traefik's built-in services, such as its dashboard, whose routers are
+ * skipped. `noop@internal` does not count, because redirects use it.
+ */
+function isBuiltInService(reference: string): boolean {
+	return /^(?!noop@).*@internal$/.test(reference);
+}
+
+function listRouterMessages({ problem, warnings }: TranslatedRouter): readonly string[] {
+	return problem === undefined ? warnings : [problem, ...warnings];
 }
 
 /**
@@ -165,7 +169,10 @@ function needsRouter(middleware: string, settings: Settings): boolean {
 	return "problem" in outcome || /^(?:https_only|redirect)$/.test(Object.keys(outcome.options).join());
 }
 
-/** Returns the service metadata that encodes the routes of one service. `all` contains the routers of all services. */
+/**
+ * Returns the service metadata that encodes the routes of one service. `allRouters` contains the routers of all
+ * services.
+ */
 function buildServiceMeta(serviceRouters: readonly TranslatedRouter[], all: readonly TranslatedRouter[]): Options {
 	// A router with a missing or invalid rule (`isLocal`) was ignored by Traefik, so it must not claim every host.
 	const routers = serviceRouters

@@ -17,6 +17,11 @@ export interface FileService extends Omit<Service, "port"> {
 	readonly target?: ContainerTarget | undefined;
 }
 
+/** Matches the settings for servers, health checks and transports, which are translated in this file. */
+const separatelyHandledKeyPattern = /^loadbalancer\.(?:servers\.|healthcheck\.|serverstransport$)/;
+/** Matches host names that may be known only to Docker: those without a dot, and those ending in `.docker.internal`. */
+const dockerOnlyHostPattern = /^(?!localhost$)[\w-]+$|\.docker\.internal$/;
+
 /** Translates the service that a file-defined router refers to. */
 export function translateFileService(name: string, setup: TraefikSetup): FileService {
 	const settings = setup.services.get(name);
@@ -43,12 +48,11 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 
 	const servers = [...groupSettings(settings, "loadbalancer.servers").values()];
 	// Validate the remaining settings like labels. Servers, health checks and transports are handled below.
-	const otherSettings = [...settings].filter(
-		([key]) => !/^loadbalancer\.(?:servers\.|healthcheck\.|serverstransport$)/.test(key),
-	);
+	const otherSettings = [...settings].filter(([key]) => !separatelyHandledKeyPattern.test(key));
 	const { problems, warnings } = checkLabels(table.service, otherSettings);
 	const reason = problems[0] ?? servers.flatMap((server) => findServerProblem(server) ?? [])[0];
-	if (reason !== undefined || servers.length === 0) return unusableService(reason ?? "it has no servers with a url");
+	if (reason !== undefined) return unusableService(reason);
+	if (servers.length === 0) return unusableService("it has no servers with a url");
 
 	// Servers with weight 0 receive no requests. Only the scheme and host of a URL are used; Traefik ignores its path
 	// too.
@@ -58,6 +62,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 
 	const verifiesCertificate = urls[0]?.protocol === "https:" && verifiesServers(settings, setup);
 	const isSticky = isEnabled(settings, "loadbalancer.sticky");
+
 	// A URL may name a container, which only Docker's DNS can resolve. Such a service is left to the registrator.
 	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setup));
 	if (container !== undefined) {
@@ -71,8 +76,8 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		};
 	}
 
-	// A host name without a dot, or one that ends in `.docker.internal`, may be known only to Docker.
-	const dockerOnlyUrl = urls.find(({ hostname }) => /^(?!localhost$)[\w-]+$|\.docker\.internal$/.test(hostname));
+	const isVerificationUnknown = verifiesCertificate === undefined;
+	const differences = listDifferences({ settings, servers, urls, isVerificationUnknown });
 	return {
 		urls: [...new Set(urls.map(({ protocol, host }) => `${protocol}//${host}`))],
 		options: isSticky ? { sticky: "true" } : {},
@@ -80,15 +85,30 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		problem: verifiesCertificate
 			? withPrefix("Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to accept that")
 			: undefined,
-		warnings: [
-			...warnings,
-			verifiesCertificate === undefined && "its certificate is not verified",
-			dockerOnlyUrl && `the balancer cannot resolve ${dockerOnlyUrl.hostname} if only Docker knows that name`,
-			isEnabled(settings, "loadbalancer.healthcheck") && "its health check only tests the TCP connection",
-			new Set(servers.map((each) => each.get("weight") ?? "1")).size > 1 &&
-				"its server weights are not translated, so all servers get the same weight",
-		].flatMap((text) => (text ? withPrefix(text) : [])),
+		warnings: [...warnings, ...differences].filter((text) => text !== "").map(withPrefix),
 	};
+}
+
+/** Returns a warning for each way in which the balancer may treat a service outside Docker differently than Traefik. */
+function listDifferences(service: {
+	readonly settings: Settings;
+	readonly servers: readonly Settings[];
+	readonly urls: readonly URL[];
+	readonly isVerificationUnknown: boolean;
+}): readonly string[] {
+	const { settings, servers, urls, isVerificationUnknown } = service;
+	const warnings: string[] = [];
+	if (isVerificationUnknown) warnings.push("its certificate is not verified");
+
+	const dockerOnlyUrl = urls.find(({ hostname }) => dockerOnlyHostPattern.test(hostname));
+	if (dockerOnlyUrl !== undefined)
+		warnings.push(`the balancer cannot resolve ${dockerOnlyUrl.hostname} if only Docker knows that name`);
+
+	if (isEnabled(settings, "loadbalancer.healthcheck")) warnings.push("its health check only tests the TCP connection");
+
+	const weights = new Set(servers.map((each) => each.get("weight") ?? "1"));
+	if (weights.size > 1) warnings.push("its server weights are not translated, so all servers get the same weight");
+	return warnings;
 }
 
 function findServerProblem(server: Settings): string | undefined {
@@ -108,5 +128,6 @@ function findServerProblem(server: Settings): string | undefined {
 function verifiesServers(service: Settings, { transports, settings }: TraefikSetup): boolean | undefined {
 	const name = service.get("loadbalancer.serverstransport")?.replace(/@file$/, "");
 	if (name !== undefined) return !isTrue(transports.get(name)?.get("insecureskipverify"));
-	return settings && !isTrue(settings.get("serverstransport.insecureskipverify"));
+	if (settings === undefined) return undefined;
+	return !isTrue(settings.get("serverstransport.insecureskipverify"));
 }

@@ -28,6 +28,8 @@ const unsupportedSections: readonly (readonly [section: RegExp, reason: string])
  */
 const dynamicKeyPattern = /^(?:http|tcp|udp|tls)$/i;
 const staticKeyPattern = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
+/** Matches the top-level keys that only files of Traefik 1 have. */
+const traefikV1KeyPattern = /^(?:frontends|backends|defaultentrypoints|account)$/i;
 
 /** The merged contents of all the files in one import. */
 export interface TraefikSetup
@@ -97,26 +99,26 @@ function parseContainers(file: InputFile): readonly Container[] {
 function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void {
 	const topLevelEntries = mapEntries(tree);
 	const hasKey = (pattern: RegExp) => topLevelEntries.some(([key]) => pattern.test(key));
+	const hasStaticKeys = hasKey(staticKeyPattern);
+	const hasDynamicKeys = hasKey(dynamicKeyPattern);
 
 	// `acme.json` maps the name of each certificate resolver to its account and certificates. A dynamic file also has
 	// `tls.certificates`, so that key alone is not enough.
 	const isAcmeStore = topLevelEntries.some(
 		([, value]) =>
-			valueAtPath(value, "account") !== undefined || (!hasKey(dynamicKeyPattern) && valueAtPath(value, "certificates")),
+			valueAtPath(value, "account") !== undefined || (!hasDynamicKeys && valueAtPath(value, "certificates")),
 	);
 	if (isAcmeStore) {
 		setup.acme.push(tree);
 		return;
 	}
 
-	if (hasKey(/^(?:frontends|backends|defaultentrypoints|account)$/i))
+	if (hasKey(traefikV1KeyPattern))
 		throw invalidImport("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
 
-	if (!hasKey(staticKeyPattern) && !hasKey(dynamicKeyPattern)) {
+	if (!hasStaticKeys && !hasDynamicKeys) {
 		const isComposeFile = hasKey(/^services$/) && !hasKey(/^routers$/);
-		let reason = "it has none of Traefik's sections, such as http or entryPoints";
-		if (isComposeFile) reason = 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead';
-		else if (tree === null) reason = "it is empty";
+		const reason = explainUnrecognizedFile(tree, isComposeFile);
 
 		// A directory may contain unrelated files, so those are skipped instead of rejected.
 		if (!file.isInDir) throw invalidImport(reason);
@@ -124,22 +126,38 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 		return;
 	}
 
-	if (hasKey(staticKeyPattern)) {
-		const settings = flattenSettings(
-			Object.fromEntries(topLevelEntries.filter(([key]) => !dynamicKeyPattern.test(key))),
-		);
-		if (serializeSettings(setup.settings ?? settings) !== serializeSettings(settings))
-			throw invalidImport("it is a second static configuration file; pass only the one that Traefik reads");
-		setup.settings = settings;
+	if (hasStaticKeys) {
+		const staticEntries = topLevelEntries.filter(([key]) => !dynamicKeyPattern.test(key));
+		setStaticSettings(setup, flattenSettings(Object.fromEntries(staticEntries)));
 	}
 
 	for (const [key, value] of topLevelEntries) {
-		if (dynamicKeyPattern.test(key))
-			for (const [name, section] of requireMapEntries(key, value)) addSection(setup, `${key}.${name}`, section);
 		// Keys that begin with `x-` conventionally hold YAML anchors.
-		else if (!hasKey(staticKeyPattern) && !key.startsWith("x-")) throw unknownSectionError(key);
+		const holdsAnchors = key.startsWith("x-");
+		if (dynamicKeyPattern.test(key)) {
+			for (const [name, section] of requireMapEntries(key, value)) addSection(setup, `${key}.${name}`, section);
+		} else if (!hasStaticKeys && !holdsAnchors) {
+			throw unknownSectionError(key);
+		}
 	}
-	setup.hasDynamic ||= hasKey(dynamicKeyPattern);
+	setup.hasDynamic ||= hasDynamicKeys;
+}
+
+function explainUnrecognizedFile(tree: unknown, isComposeFile: boolean): string {
+	if (isComposeFile) return 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead';
+	if (tree === null) return "it is empty";
+	return "it has none of Traefik's sections, such as http or entryPoints";
+}
+
+/** Stores the static configuration. Fails if an earlier file contained a different one. */
+function setStaticSettings(setup: TraefikSetup, settings: Settings): void {
+	if (conflictsWithEarlier(settings, setup.settings))
+		throw invalidImport("it is a second static configuration file; pass only the one that Traefik reads");
+	setup.settings = settings;
+}
+
+function conflictsWithEarlier(settings: Settings, earlier: Settings | undefined): boolean {
+	return earlier !== undefined && serializeSettings(earlier) !== serializeSettings(settings);
 }
 
 function addSection(setup: TraefikSetup, path: string, tree: unknown): void {
@@ -155,7 +173,7 @@ function addSection(setup: TraefikSetup, path: string, tree: unknown): void {
 	const definitions = setup[sections[key as keyof typeof sections]];
 	for (const [name, value] of requireMapEntries(path, tree)) {
 		const settings = flattenSettings(Object.fromEntries(requireMapEntries(`${path}.${name}`, value)));
-		if (serializeSettings(definitions.get(name) ?? settings) !== serializeSettings(settings))
+		if (conflictsWithEarlier(settings, definitions.get(name)))
 			throw invalidImport(
 				`${path}.${displayName(name)} has different settings in an earlier file; remove one of the definitions`,
 			);

@@ -26,17 +26,8 @@ export function balancerVariables(staticSettings: Settings, setup: TraefikSetup,
 	const acme = pickResolver(staticSettings, leftOut);
 
 	const provider = acme.get("acme.dnschallenge.provider")?.toLowerCase() ?? "";
-	const secretVariables = credentialVariables.get(provider);
-	if (secretVariables !== undefined)
-		leftOut.push(`the credentials for ${provider}: copy ${secretVariables} from Traefik to the balancer`);
-	else if (provider !== "")
-		leftOut.push(
-			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentialVariables.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
-		);
-
-	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: copy its value to DISCO_ACME_EAB_HMAC");
-	if (isEnabled(acme, "acme.tlschallenge"))
-		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
+	const isProviderSupported = credentialVariables.has(provider);
+	leftOut.push(...listUntranslatedAcmeSettings(acme, provider));
 
 	const proxies = joinUnique(entryPointSettings.flatMap((each) => splitList(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
@@ -48,24 +39,46 @@ export function balancerVariables(staticSettings: Settings, setup: TraefikSetup,
 		DISCO_LABELS: isEnabled(staticSettings, "providers.docker") ? "traefik" : "",
 		DISCO_TRAEFIK_DEFAULT_RULE: readDefaultRule(staticSettings, leftOut),
 		DISCO_TRAEFIK_RULE_SYNTAX: usesV3RuleSyntax(setup) ? "v3" : "",
-		// Only entry points with unconventional names need to be mapped to a role.
-		DISCO_TRAEFIK_ENTRY_POINTS: joinUnique(
-			readEntryPoints(setup).flatMap(({ name, role }) =>
-				role === undefined || plainEntryPoint.test(name) || secureEntryPoint.test(name) ? [] : `${name}=${role}`,
-			),
-		),
+		DISCO_TRAEFIK_ENTRY_POINTS: joinUnique(listEntryPointRoles(setup)),
 		DISCO_BALANCER_BIND: joinUnique(boundAddresses(entryPointSettings, setup)),
 		DISCO_ACME_EMAIL: acme.get("acme.email"),
 		// Strip a user name and password from the URL.
 		DISCO_ACME_DIRECTORY: acme.get("acme.caserver")?.replace(/\/\/[^/]*@/, "//"),
 		DISCO_ACME_PROFILE: acme.get("acme.profile"),
 		DISCO_ACME_EAB_KID: acme.get("acme.eab.kid"),
-		DISCO_DNS_PROVIDER: secretVariables === undefined ? undefined : provider,
+		DISCO_DNS_PROVIDER: isProviderSupported ? provider : undefined,
 		// Wildcard certificates need the DNS-01 challenge, and therefore a DNS provider.
-		DISCO_ACME_WILDCARDS: provider && joinUnique(wildcardDomains(staticSettings, setup)),
+		DISCO_ACME_WILDCARDS: provider === "" ? "" : joinUnique(wildcardDomains(staticSettings, setup)),
 		DISCO_TRUSTED_PROXIES: proxies,
 		DISCO_HTTP3: entryPointSettings.some((each) => isEnabled(each, "http3")) ? "true" : "",
 	};
+}
+
+/** Returns a message for each setting of a certificate resolver that the user must carry over or replace. */
+function listUntranslatedAcmeSettings(acme: Settings, provider: string): readonly string[] {
+	const messages: string[] = [];
+
+	const secretVariables = credentialVariables.get(provider);
+	if (secretVariables !== undefined)
+		messages.push(`the credentials for ${provider}: copy ${secretVariables} from Traefik to the balancer`);
+	else if (provider !== "")
+		messages.push(
+			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentialVariables.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
+		);
+
+	if (acme.has("acme.eab.kid")) messages.push("the secret eab.hmacEncoded: copy its value to DISCO_ACME_EAB_HMAC");
+	if (isEnabled(acme, "acme.tlschallenge"))
+		messages.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
+	return messages;
+}
+
+/** Returns `NAME=ROLE` for each entry point whose role cannot be inferred, because its name is unconventional. */
+function listEntryPointRoles(setup: TraefikSetup): readonly string[] {
+	return readEntryPoints(setup).flatMap(({ name, role }) => {
+		if (role === undefined) return [];
+		const hasConventionalName = plainEntryPoint.test(name) || secureEntryPoint.test(name);
+		return hasConventionalName ? [] : [`${name}=${role}`];
+	});
 }
 
 /**
