@@ -60,23 +60,29 @@ export interface NameOptions {
 export function buildVariables(responses: readonly SourceResponse[], options: NameOptions): Variables {
 	const variables = new Map<string, Value>();
 	for (const response of responses) {
-		if (response.kind === "prefix") {
-			for (const pair of response.pairs) {
-				const name = prefixVariableName(response.source, pair.key, options);
-				if (name !== undefined) variables.set(name, textOrBytes(pair.value));
-			}
-		} else if (response.kind === "service") {
-			for (const instance of response.instances) {
-				for (const [field, value] of serviceFields(instance)) {
-					variables.set(serviceVariableName(response.source, instance, field, options), value);
+		switch (response.kind) {
+			case "prefix":
+				for (const pair of response.pairs) {
+					const name = prefixVariableName(response.source, pair.key, options);
+					if (name !== undefined) variables.set(name, textOrBytes(pair.value));
 				}
-			}
-		} else if (response.kind === "links") {
-			for (const [name, value] of serviceLinks(response.source.name, response.instance)) variables.set(name, value);
-		} else if (response.kind === "secret") {
-			for (const [name, value] of secretVariables(response, options)) variables.set(name, value);
-		} else if (response.pair !== undefined) {
-			variables.set(response.source.name, textOrBytes(response.pair.value));
+				break;
+			case "service":
+				for (const instance of response.instances) {
+					for (const [field, value] of serviceFields(instance)) {
+						variables.set(serviceVariableName(response.source, instance, field, options), value);
+					}
+				}
+				break;
+			case "links":
+				for (const [name, value] of serviceLinks(response.source.name, response.instance)) variables.set(name, value);
+				break;
+			case "secret":
+				for (const [name, value] of secretVariables(response, options)) variables.set(name, value);
+				break;
+			case "key":
+				if (response.pair !== undefined) variables.set(response.source.name, textOrBytes(response.pair.value));
+				break;
 		}
 	}
 
@@ -233,8 +239,10 @@ const loggedNamesMax = 5;
 export function describeChangedVariables(before: Variables | undefined, after: Variables): string {
 	const names = new Set([...(before?.keys() ?? []), ...after.keys()]);
 	const changed = [...names].filter((name) => {
-		const [old, now] = [before?.get(name), after.get(name)];
-		return old === undefined || now === undefined ? old !== now : !sameValue(old, now);
+		const oldValue = before?.get(name);
+		const newValue = after.get(name);
+		if (oldValue === undefined || newValue === undefined) return oldValue !== newValue;
+		return !sameValue(oldValue, newValue);
 	});
 
 	const omittedCount = changed.length - loggedNamesMax;

@@ -1,9 +1,12 @@
 import type { Config } from "./config.ts";
 import type { Layer } from "./config-schema.ts";
 
-/** Yields a warning for each setting that has no effect in combination with the others. */
+/**
+ * Yields a warning for each setting that has no effect in combination with the others. `layer` holds the settings as
+ * the user wrote them, and `config` is the result with the defaults filled in.
+ */
 export function* findIneffectiveSettings(layer: Layer, config: Config): Iterable<string> {
-	const { command, onChange, rolling, file, once } = config;
+	const { command, onChange, file } = config;
 
 	if (layer.prefix?.some(({ path }) => path === undefined)) yield "a prefix block has no effect without a path";
 	if (layer.service?.some(({ query }) => query === undefined)) yield "a service block has no effect without a query";
@@ -19,7 +22,12 @@ export function* findIneffectiveSettings(layer: Layer, config: Config): Iterable
 	}
 
 	// Users often try out a daemon's configuration with -once, so do not warn about the settings for handling changes.
-	if (once) return;
+	if (!config.once) yield* findIneffectiveChangeSettings(layer, config);
+}
+
+/** Yields a warning for each ineffective setting among those that control what happens when a variable changes. */
+function* findIneffectiveChangeSettings(layer: Layer, config: Config): Iterable<string> {
+	const { command, onChange, rolling, file } = config;
 
 	if (rolling !== undefined && command === undefined && onChange.kind !== "exec") {
 		yield "-restart-lock and -ready have no effect without a command or -on-change exec=COMMAND";

@@ -36,19 +36,8 @@ export function edgePlan(
 	interfaces: Interfaces,
 	lastAddress?: string,
 ): EdgePlan {
-	// Users paste the whole `disco cluster join ...` line that `disco cluster token create` prints, so drop a leading
-	// `disco` and `cluster`.
-	const words = args.slice(args[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
-	const [first = "-"] = words;
-	if (first !== "init" && first !== "join" && !first.startsWith("-")) {
-		throw usageError(
-			first.startsWith("disco-join-")
-				? "put join before the token"
-				: `unknown command "${first}"; expected init or join`,
-		);
-	}
-
-	const command = first === "init" || first === "join" ? first : undefined;
+	const words = stripPastedPrefix(args);
+	const command = parseEdgeCommand(words[0]);
 	if (command === "join" && previous !== undefined && previous !== "join") {
 		throw usageError(
 			"the volume already holds the data of another disco-edge setup; join with an empty volume, or use init on this machine",
@@ -62,12 +51,34 @@ export function edgePlan(
 	const joinToken = words.find((word) => word.startsWith("disco-join-"));
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
 
-	const hasAddress = options.some((word) => /^--?(bind|advertise)(=|$)/.test(word));
-	const bindArgs = hasAddress
-		? []
-		: [`-bind=${mode === "single" ? "127.0.0.1" : chooseClusterAddress(interfaces, lastAddress)}`];
-	const subcommand = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
-	return { mode, agentArgs: [...subcommand, ...bindArgs, ...options], joinToken };
+	const agentArgs = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
+	const hasAddressOption = options.some((word) => addressOptionPattern.test(word));
+	if (!hasAddressOption) {
+		const bindAddress = mode === "single" ? "127.0.0.1" : chooseClusterAddress(interfaces, lastAddress);
+		agentArgs.push(`-bind=${bindAddress}`);
+	}
+
+	return { mode, agentArgs: [...agentArgs, ...options], joinToken };
+}
+
+const addressOptionPattern = /^--?(bind|advertise)(=|$)/;
+
+/**
+ * Drops a leading `disco` and `cluster`, because users paste the whole `disco cluster join ...` line that
+ * `disco cluster token create` prints.
+ */
+function stripPastedPrefix(args: readonly string[]): readonly string[] {
+	const words = args[0] === "disco" ? args.slice(1) : args;
+	return words[0] === "cluster" ? words.slice(1) : words;
+}
+
+/** Returns the command in the first argument, or undefined if that argument is absent or an option. Error: `USAGE`. */
+function parseEdgeCommand(word: string | undefined): "init" | "join" | undefined {
+	if (word === undefined || word.startsWith("-")) return undefined;
+	if (word === "init" || word === "join") return word;
+
+	if (word.startsWith("disco-join-")) throw usageError("put join before the token");
+	throw usageError(`unknown command "${word}"; expected init or join`);
 }
 
 /**
@@ -76,7 +87,7 @@ export function edgePlan(
  */
 export function keepsAddress(last: string, agentArgs: readonly string[], interfaces: Interfaces): boolean {
 	const [, advertised] = /(?:^| )--?advertise[= ](\S+)/.exec(agentArgs.join(" ")) ?? [];
-	const isOnInterface = Object.values(interfaces).some((all) => all?.some(({ address }) => address === last));
+	const isOnInterface = Object.values(interfaces).some((entries) => entries?.some(({ address }) => address === last));
 	return last === advertised || isOnInterface;
 }
 
@@ -85,8 +96,8 @@ export function keepsAddress(last: string, agentArgs: readonly string[], interfa
  * long as the machine still has it, because a new VPN or bridge may be listed first after a reboot.
  */
 function chooseClusterAddress(interfaces: Interfaces, last: string | undefined): string {
-	const all = machineAddresses(interfaces);
-	if (last !== undefined && !last.startsWith("127.") && all.includes(last)) return last;
+	const addresses = machineAddresses(interfaces);
+	if (last !== undefined && !last.startsWith("127.") && addresses.includes(last)) return last;
 
 	const [privateAddress] = privateAddresses(interfaces);
 	if (privateAddress !== undefined) return privateAddress;
@@ -100,8 +111,8 @@ function chooseClusterAddress(interfaces: Interfaces, last: string | undefined):
 
 	// Use a public address only if it is the sole candidate. A Tailscale address is neither private nor public, but
 	// counts as a candidate, because the user probably wants that one and should be asked to choose.
-	const ipv4 = all.filter((address) => isIPv4(address) && !/^(127|169\.254)\./.test(address));
-	const choices = ipv4.length > 0 ? ipv4 : all.filter(isPublicAddress);
+	const ipv4 = addresses.filter((address) => isIPv4(address) && !/^(127|169\.254)\./.test(address));
+	const choices = ipv4.length > 0 ? ipv4 : addresses.filter(isPublicAddress);
 	const [only = ""] = choices;
 	if (choices.length === 1 && isPublicAddress(only)) return only;
 

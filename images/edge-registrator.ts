@@ -52,10 +52,8 @@ export function edgeRegistrator(settings: Settings): Program {
 }
 
 /** Runs the registrator once, and resolves with the reason why it stopped. */
-async function runEmbeddedRegistrator(
-	{ isSingle, agentCommand, labels, level, env, containers, selfRestart, onListed, log }: Settings,
-	stop: AbortSignal,
-): Promise<string> {
+async function runEmbeddedRegistrator(settings: Settings, stop: AbortSignal): Promise<string> {
+	const { isSingle, agentCommand, env, log } = settings;
 	const owner = readNodeName();
 	const ended = new AbortController();
 	const signal = AbortSignal.any([stop, ended.signal]);
@@ -76,20 +74,48 @@ async function runEmbeddedRegistrator(
 		);
 	});
 
+	const args = buildRegistratorArgs(settings, owner, address);
+	const hooks = createHooks(settings, owner, address, registryReady);
+	const embedding = withHostWarnings(hooks, log, signal);
+	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, embedding);
+	ended.abort(`exit code ${exitCode}`);
+	await registryReady;
+
+	// If the machine is really stopping, rather than handing over to a new disco-edge container, notify the other
+	// machines so that they stop routing to it.
+	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);
+	return String(ended.signal.reason);
+}
+
+/** Builds the registrator's command line. `owner` is this machine's node name, and `address` is its IP address. */
+function buildRegistratorArgs({ isSingle, labels, level, env }: Settings, owner: string, address: string): string[] {
 	const joinNetworks = env["DISCO_JOIN_NETWORKS"];
-	const args = [
+	return [
 		...(isSingle ? ["-internal"] : []),
-		...[`-ip=${address}`, "-explicit", `-owner=${owner}`, `-labels=${labels}`, `-token-file=${tokenFile}`],
+		`-ip=${address}`,
+		"-explicit",
+		`-owner=${owner}`,
+		`-labels=${labels}`,
+		`-token-file=${tokenFile}`,
 		...(joinNetworks && !isOff(joinNetworks) ? ["-join-networks"] : []),
 		`-log-level=${level}`,
 		`consul://${agentAddress}`,
 	];
+}
 
+/** Creates the hooks through which the registrator passes this machine's containers on to the balancer. */
+function createHooks(
+	{ env, containers, selfRestart, onListed }: Settings,
+	owner: string,
+	address: string,
+	registryReady: Promise<void>,
+): Embedding {
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
 	let existingContainerNames: readonly string[] | undefined;
 	let gateway = env["DISCO_GATEWAY"];
-	const hooks: Embedding = {
+
+	return {
 		registryReady,
 		selfRestart,
 		hasLink,
@@ -112,15 +138,6 @@ async function runEmbeddedRegistrator(
 			existingContainerNames = names;
 		},
 	};
-
-	const embedding = withHostWarnings(hooks, log, signal);
-	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, embedding);
-	ended.abort(`exit code ${exitCode}`);
-	await registryReady;
-
-	// If the machine is really stopping, rather than handing over, tell the other machines to stop routing to it.
-	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);
-	return String(ended.signal.reason);
 }
 
 /** Returns the agent's last address in a cluster, or undefined if none is stored. */

@@ -16,9 +16,8 @@ export function expandAddresses(key: string, text: string, knownAddresses?: read
 	if (!text.includes("{{")) return text;
 
 	const addresses = knownAddresses ?? interfaceAddresses();
-	// The pattern skips over quoted strings, because they may contain "}}".
 	const expanded = text
-		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, expression: string) => {
+		.replaceAll(expressionPattern, (_, expression: string) => {
 			try {
 				const value = evaluate(expression, addresses);
 				if (typeof value === "string") return value;
@@ -39,6 +38,9 @@ export function expandAddresses(key: string, text: string, knownAddresses?: read
 	}
 	return expanded;
 }
+
+/** Matches `{{ ... }}` and captures the expression. It skips over quoted strings, because they may contain "}}". */
+const expressionPattern = /\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g;
 
 /**
  * Evaluates a pipeline. The first call receives the machine's addresses, and each later call receives the result of the

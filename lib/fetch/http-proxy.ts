@@ -80,13 +80,21 @@ function matchesNoProxy(host: string, port: number, entry: string): boolean {
 		return Number(bits) <= bitsMax && ipNetworks([entry]).has(host);
 	}
 
-	// Split `[IPV6]`, `[IPV6]:PORT` or `HOST:PORT`. Any other entry is a host without a port.
-	const [, name = entry, onlyPort] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
-	if (name === "" || (onlyPort !== undefined && Number(onlyPort) !== port)) return false;
+	const { name, port: entryPort } = splitNoProxyEntry(entry);
+	if (name === "" || (entryPort !== undefined && Number(entryPort) !== port)) return false;
 
 	if (isIP(host) !== 0) return host === name;
 	const domain = name.replace(/^\*\./, ".");
 	return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
+}
+
+const bracketedIpv6Pattern = /^\[(.+)\](?::(\d+))?$/;
+const hostAndPortPattern = /^([^:]+):(\d+)$/;
+
+/** Splits `[IPV6]`, `[IPV6]:PORT` or `HOST:PORT`. Any other entry is a host without a port. */
+function splitNoProxyEntry(entry: string): { readonly name: string; readonly port: string | undefined } {
+	const match = bracketedIpv6Pattern.exec(entry) ?? hostAndPortPattern.exec(entry);
+	return { name: match?.[1] ?? entry, port: match?.[2] };
 }
 
 /**

@@ -36,22 +36,30 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 	const requestOptions = isForwarded
 		? { path: url.origin + url.pathname + url.search, headers: { ...headers, ...proxy.headers } }
 		: { headers };
-	const common = { ...requestOptions, method, protocol: `${protocol}:`, hostname: host, port, signal };
+	const commonOptions = { ...requestOptions, method, protocol: `${protocol}:`, hostname: host, port, signal };
 
 	let request: ReturnType<typeof requestHttp>;
-	if (protocol === "http") request = requestHttp(url, { ...common, agent: false });
-	else {
+	if (protocol === "http") {
+		request = requestHttp(url, { ...commonOptions, agent: false });
+	} else {
 		const [https, { clientTls }] = await Promise.all([import("node:https"), import("../tls/client.ts")]);
-		const trust = {
+		const tlsOptions = {
 			...clientTls({ ca: options.ca }),
 			...(options.verifies === false && { rejectUnauthorized: false }),
+			// SNI must not carry an IP address, and an empty name turns it off.
+			servername: isIP(host) === 0 ? host : "",
 		};
-		// SNI must not carry an IP address, and an empty name turns it off.
-		const tls = { ...trust, servername: isIP(host) === 0 ? host : "" };
+
 		const tunnelOptions = isTunnel ? { socket: await openTunnel(proxy, target, options.timeoutMs, signal) } : {};
-		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...tunnelOptions }) });
+		const agent = new https.Agent({ ...tlsOptions, ...tunnelOptions });
+		request = https.request(url, { ...commonOptions, agent });
 	}
 
+	return finishRequest(request, body);
+}
+
+/** Sends the body, and resolves when the response headers have arrived. */
+function finishRequest(request: ReturnType<typeof requestHttp>, body: SendOptions["body"]): Promise<IncomingMessage> {
 	return new Promise((resolve, reject) => {
 		request.on("response", resolve).on("error", reject);
 		// A 101 (Switching Protocols) response emits neither `response` nor `error`, so without this the promise would

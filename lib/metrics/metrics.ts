@@ -182,15 +182,13 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 			// Report the last complete interval; during the first interval, report the current one.
 			const hasCompleteInterval = now > startInterval;
 
-			const all = [...series.values()].sort((a, b) =>
-				seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1,
-			);
+			const sortedSeries = [...series.values()].sort(compareSeries);
 			const collectAggregates = (kind: Series["kind"], pick: (each: Series) => Accumulator | undefined) =>
-				all.flatMap((each) => {
+				sortedSeries.flatMap((each) => {
 					if (each.kind !== kind) return [];
 					advanceInterval(each, now);
-					const sum = pick(each);
-					return sum === undefined || sum.count === 0 ? [] : [toAggregate(each, sum)];
+					const accumulator = pick(each);
+					return accumulator === undefined || accumulator.count === 0 ? [] : [toAggregate(each, accumulator)];
 				});
 			const pickReportedInterval = (each: Series) => (hasCompleteInterval ? each.previous : each.current);
 
@@ -200,18 +198,12 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 				gauges: [...gauges.values()]
 					.map(({ name, labels, read }) => ({ name, labels, value: read() }))
 					.filter(({ value }) => Number.isFinite(value))
-					.sort((a, b) => (seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1)),
+					.sort(compareSeries),
 				counters: collectAggregates("counter", pickReportedInterval),
 				samples: collectAggregates("sample", pickReportedInterval),
 				totals: {
 					counters: collectAggregates("counter", (each) => each.total),
-					samples: all
-						.filter(({ kind, total }) => kind === "sample" && total.count > 0)
-						.map((each) => ({
-							...toAggregate(each, each.total),
-							recent: [...each.recent.slice(each.nextRecent), ...each.recent.slice(0, each.nextRecent)],
-							...(each.buckets === undefined ? {} : { buckets: [...each.buckets] }),
-						})),
+					samples: sortedSeries.filter(({ kind, total }) => kind === "sample" && total.count > 0).map(toSampleTotals),
 				},
 				table: descriptions,
 			};
@@ -225,6 +217,20 @@ function seriesKey(name: string, labels: Labels): string {
 	let key = name;
 	for (const label in labels) key += `;${label}=${labels[label]}`;
 	return key;
+}
+
+function compareSeries(a: Pick<Series, "name" | "labels">, b: Pick<Series, "name" | "labels">): number {
+	return seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1;
+}
+
+/** Returns the statistics of a sampled series since the program started, with its recent values oldest first. */
+function toSampleTotals(series: Series): MetricsReport["totals"]["samples"][number] {
+	const { total, recent, nextRecent, buckets } = series;
+	return {
+		...toAggregate(series, total),
+		recent: [...recent.slice(nextRecent), ...recent.slice(0, nextRecent)],
+		...(buckets === undefined ? {} : { buckets: [...buckets] }),
+	};
 }
 
 function toAggregate({ name, labels }: Series, { count, sum, min, max, sumSquares }: Accumulator): Aggregate {

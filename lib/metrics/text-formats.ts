@@ -22,22 +22,24 @@ export function parseMetricsFormat(query: string | undefined): TextFormat {
  */
 export function formatMetrics(families: readonly MetricFamily[], format: TextFormat = "prometheus"): string {
 	const isOpenMetrics = format === "openmetrics";
-	const blocks = [...families]
-		.sort((a, b) => (a.name < b.name ? -1 : 1))
-		.map((family) => {
-			const needsTotalSuffix = isOpenMetrics && family.type === "counter";
-			const familyName = needsTotalSuffix ? family.name.replace(/_total$/, "") : family.name;
-			const sampleName = needsTotalSuffix ? `${familyName}_total` : familyName;
-
-			// OpenMetrics allows a UNIT line only if the name ends with the unit.
-			const declaresUnit = isOpenMetrics && family.unit !== undefined && familyName.endsWith(`_${family.unit}`);
-			const unit = declaresUnit ? `# UNIT ${familyName} ${family.unit}\n` : "";
-
-			const lines = family.points.flatMap((point) => formatPointLines(sampleName, point));
-			const help = family.help.replace(/[\\\n]/g, escapeCharacter);
-			return `# HELP ${familyName} ${help}\n# TYPE ${familyName} ${family.type}\n${unit}${lines.join("\n")}\n`;
-		});
+	const sortedFamilies = [...families].sort((a, b) => (a.name < b.name ? -1 : 1));
+	const blocks = sortedFamilies.map((family) => formatFamily(family, isOpenMetrics));
 	return blocks.join("") + (isOpenMetrics ? "# EOF\n" : "");
+}
+
+/** Formats one metric: its header lines, followed by the values for each set of labels. */
+function formatFamily(family: MetricFamily, isOpenMetrics: boolean): string {
+	const needsTotalSuffix = isOpenMetrics && family.type === "counter";
+	const familyName = needsTotalSuffix ? family.name.replace(/_total$/, "") : family.name;
+	const sampleName = needsTotalSuffix ? `${familyName}_total` : familyName;
+
+	// OpenMetrics allows a UNIT line only if the name ends with the unit.
+	const declaresUnit = isOpenMetrics && family.unit !== undefined && familyName.endsWith(`_${family.unit}`);
+	const unitLine = declaresUnit ? `# UNIT ${familyName} ${family.unit}\n` : "";
+
+	const lines = family.points.flatMap((point) => formatPointLines(sampleName, point));
+	const help = family.help.replace(/[\\\n]/g, escapeCharacter);
+	return `# HELP ${familyName} ${help}\n# TYPE ${familyName} ${family.type}\n${unitLine}${lines.join("\n")}\n`;
 }
 
 function formatPointLines(name: string, { labels, value }: MetricPoint): readonly string[] {

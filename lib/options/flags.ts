@@ -51,6 +51,10 @@ export interface ParsedFlags<Specs extends FlagSpecs> {
 	readonly help: boolean;
 }
 
+/** Matches `-name` or `--name`, with an optional `=value`. Any other word is a positional argument. */
+const optionPattern = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;
+const negativeNumberPattern = /^-\.?\d/;
+
 /**
  * Parses options up to the first positional argument, as Go's `flag.Parse` does. With `anywhere`, it also parses
  * options between and after the arguments, up to `--`. Negative numbers then count as arguments.
@@ -63,12 +67,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 	specs: Specs,
 	{ anywhere = false }: { readonly anywhere?: boolean } = {},
 ): ParsedFlags<Specs> {
-	// Maps every accepted spelling, including aliases, to the option's name in `specs`.
-	const names = new Map<string, string>();
-	for (const [name, spec] of Object.entries(specs)) {
-		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
-	}
-
+	const namesBySpelling = indexSpellings(specs);
 	const values: Record<string, unknown> = {};
 	const inOrder: { name: string; text: string; alias?: string }[] = [];
 	const positionals: string[] = [];
@@ -82,37 +81,31 @@ export function parseFlags<const Specs extends FlagSpecs>(
 			break;
 		}
 
-		// Matches `-name` or `--name`, with an optional `=value`. Any other word is a positional argument.
-		const match = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(word);
+		const match = optionPattern.exec(word);
 		if (match === null && !anywhere) break;
 		position++;
-		const isNegativeNumber = /^-\.?\d/.test(word);
-		if (match === null || (anywhere && isNegativeNumber)) {
+		if (match === null || (anywhere && negativeNumberPattern.test(word))) {
 			positionals.push(word);
 			continue;
 		}
 
-		const spelling = match[1] ?? "";
-		const name = names.get(spelling);
+		const [, spelling = "", attachedValue] = match;
+		const name = namesBySpelling.get(spelling);
 		if (name === undefined) {
 			if (spelling === "h" || spelling === "help") {
 				help = true;
 				continue;
 			}
-			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${formatSuggestion(spelling, names)}`);
+			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${formatSuggestion(spelling, namesBySpelling)}`);
 		}
 
 		// The value comes after `=` or, if the option requires a value, from the next word.
 		const spec = specs[name] as FlagSpec;
-		let text = match[2] ?? spec.alone;
+		let text = attachedValue ?? implicitValue(spec);
 		if (text === undefined) {
-			if (spec.kind === "bool") {
-				text = "true";
-			} else {
-				text = args[position];
-				if (text === undefined) throw new DiscoError("FLAG_VALUE_MISSING", `option -${spelling} needs a value`);
-				position++;
-			}
+			text = args[position];
+			if (text === undefined) throw new DiscoError("FLAG_VALUE_MISSING", `option -${spelling} needs a value`);
+			position++;
 		}
 
 		inOrder.push({ name, text, ...(spelling === name ? {} : { alias: spelling }) });
@@ -127,6 +120,21 @@ export function parseFlags<const Specs extends FlagSpecs>(
 		rest: [...positionals, ...args.slice(position)],
 		help,
 	};
+}
+
+/** Maps every accepted spelling, including aliases, to the option's name in `specs`. */
+function indexSpellings(specs: FlagSpecs): ReadonlyMap<string, string> {
+	const names = new Map<string, string>();
+	for (const [name, spec] of Object.entries(specs)) {
+		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
+	}
+	return names;
+}
+
+/** Returns the value of an option that is written without one, or undefined if the option requires a value. */
+function implicitValue(spec: FlagSpec): string | undefined {
+	if (spec.alone !== undefined) return spec.alone;
+	return spec.kind === "bool" ? "true" : undefined;
 }
 
 /** Parses a boolean in the forms that Go's `strconv.ParseBool` accepts. Returns undefined for anything else. */

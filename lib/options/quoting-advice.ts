@@ -10,16 +10,13 @@ export function withQuotingAdvice(error: unknown, args: readonly string[], specs
 
 	for (const [index, word] of args.entries()) {
 		// Look only at options that can take a command, and are followed by another word after their value.
-		const [, name, inline] = /^--?(exec|check|verify|template|on-change)(?:=(.*))?$/s.exec(word) ?? [];
-		const [value = "", next] = [...(inline === undefined ? [] : [inline]), ...args.slice(index + 1)];
-		if (name === undefined || next === undefined) continue;
+		const [, name, attachedValue] = commandOptionPattern.exec(word) ?? [];
+		const followingWords = args.slice(index + 1);
+		const [value = "", nextWord] = attachedValue === undefined ? followingWords : [attachedValue, ...followingWords];
+		if (name === undefined || nextWord === undefined) continue;
 
-		// -on-change contains a command only as `exec=COMMAND`, and -template only as `SOURCE:DESTINATION:COMMAND`.
-		const hasCommand =
-			name === "on-change" ? value.startsWith("exec=") : name !== "template" || value.split(":").length > 2;
-		const isNextWordKnownOption = Object.hasOwn(specs, /^--?([^=]+)/.exec(next)?.[1] ?? "");
 		const wasQuoted = /\s/.test(value);
-		if (!hasCommand || isNextWordKnownOption || wasQuoted) continue;
+		if (!containsCommand(name, value) || isKnownOption(nextWord, specs) || wasQuoted) continue;
 
 		return new DiscoError(
 			error.code,
@@ -28,4 +25,19 @@ export function withQuotingAdvice(error: unknown, args: readonly string[], specs
 	}
 
 	return error;
+}
+
+/** Matches an option that can take a command, and captures its name and any value after `=`. */
+const commandOptionPattern = /^--?(exec|check|verify|template|on-change)(?:=(.*))?$/s;
+
+/** -on-change contains a command only as `exec=COMMAND`, and -template only as `SOURCE:DESTINATION:COMMAND`. */
+function containsCommand(optionName: string, value: string): boolean {
+	if (optionName === "on-change") return value.startsWith("exec=");
+	if (optionName === "template") return value.split(":").length > 2;
+	return true;
+}
+
+function isKnownOption(word: string, specs: FlagSpecs): boolean {
+	const name = /^--?([^=]+)/.exec(word)?.[1] ?? "";
+	return Object.hasOwn(specs, name);
 }

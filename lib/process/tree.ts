@@ -52,7 +52,14 @@ export interface ProcessSet {
 	kill(): void;
 }
 
-/** A child with all its descendants, found in `/proc`. */
+/**
+ * Tracks and signals a child process and all its descendants, which are found in `/proc` and called its "members". Some
+ * members need special treatment:
+ *
+ * - A wrapper, such as a shell, `su` or `npm`, only starts the real program, and may not forward signals to it.
+ * - A worker runs the same executable as its parent, as nginx's workers do. Its parent is expected to stop it.
+ * - A daemon has detached from its parent, so it is recognized by `treeMarker`.
+ */
 export class ProcessTree implements ProcessSet {
 	readonly #child: DirectChild;
 	readonly #startTicks: number;
@@ -86,6 +93,7 @@ export class ProcessTree implements ProcessSet {
 		return readProcLink(pid, `fd/${treeMarker.descriptor}`) === treeMarker.path;
 	}
 
+	/** Returns the members that should receive a reload signal, or an empty list if the child has exited. */
 	#reloadRecipients(signal: NodeJS.Signals): readonly ProcessInfo[] {
 		const members = this.#scanMembers();
 		const child = members.find(({ pid }) => pid === this.#child.pid);
@@ -113,19 +121,21 @@ export class ProcessTree implements ProcessSet {
 		// The terminal has already signalled the members in our process group.
 		if (isFromTerminal) {
 			const ownGroup = readProcess(process.pid)?.group;
-			const reached = members.filter((member) => member.group === ownGroup && !ignoresSignal(member, signal));
-			for (const { id } of reached) this.#signalled.add(id);
+			const signalledByTerminal = members.filter(
+				(member) => member.group === ownGroup && !ignoresSignal(member, signal),
+			);
+			for (const { id } of signalledByTerminal) this.#signalled.add(id);
 		}
 
 		// Suspend the wrappers, and scan again before we signal. Otherwise a wrapper could start its program after our
-		// scan, and then wait for that program, which never got the signal.
+		// scan. That program would never receive the signal, and the wrapper would wait for it forever.
 		const wrappers = this.#stopRecipients(members, signal).filter((member) => maySuspend(member, members));
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
 		try {
-			const current = wrappers.length === 0 ? members : this.#scanMembers();
-			for (const member of this.#stopRecipients(current, signal)) this.#signalOnce(member, signal);
-			if (this.#child.leadsGroup) this.#signalGroupMembers(current, signal);
+			const currentMembers = wrappers.length === 0 ? members : this.#scanMembers();
+			for (const member of this.#stopRecipients(currentMembers, signal)) this.#signalOnce(member, signal);
+			if (this.#child.leadsGroup) this.#signalGroupMembers(currentMembers, signal);
 		} finally {
 			for (const { pid } of wrappers) signalProcess(pid, "SIGCONT");
 		}
@@ -141,14 +151,20 @@ export class ProcessTree implements ProcessSet {
 	}
 
 	/**
-	 * Signals the members of the child's process group, except for workers. Shell command lines rely on this, because
-	 * consul-template signals the whole group. It also interrupts a foreground command, which would otherwise keep the
-	 * shell from running its trap.
+	 * Signals the members of the child's process group, except for workers and for wrappers that would kill their child
+	 * early.
+	 *
+	 * consul-template sends its stop signal to the whole group, so shell command lines that were written for it expect
+	 * every program in them to receive the signal. Signalling the group also interrupts a shell's foreground command. A
+	 * shell runs its trap only after that command has exited, so it would otherwise keep waiting.
 	 */
 	#signalGroupMembers(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
 		const eligible = inGroup.filter((member) => !killsChildEarly(member, members));
-		for (const member of eligible) if (isWrapper(member) || !isWorker(member)) this.#signalOnce(member, signal);
+		for (const member of eligible) {
+			// A subshell runs the same executable as its parent too, but it is a wrapper and has to be signalled.
+			if (isWrapper(member) || !isWorker(member)) this.#signalOnce(member, signal);
+		}
 	}
 
 	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void {
@@ -163,6 +179,7 @@ export class ProcessTree implements ProcessSet {
 			for (const member of stopRecipients(orphan, members, effectiveSignal)) this.#signalOnce(member, effectiveSignal);
 		}
 
+		// The program is taking too long to exit, so stop relying on parents to forward the signal.
 		if (!isOverdue) return;
 		for (const member of members)
 			if (!isWorker(member) && !killsChildEarly(member, members)) this.#signalOnce(member, signal);
@@ -197,7 +214,9 @@ export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outliv
 	const isRunning = () => !hasExited() || (leadsGroup && outlivesChild && isGroupRunning(pid));
 
 	function send(signal: NodeJS.Signals): void {
-		if (isRunning()) (leadsGroup ? signalGroup : signalProcess)(pid, signal);
+		if (!isRunning()) return;
+		if (leadsGroup) signalGroup(pid, signal);
+		else signalProcess(pid, signal);
 	}
 
 	return {

@@ -26,38 +26,52 @@ export interface RouteAddress {
 
 const hostLabelPattern = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/;
 const pathSegmentPattern = /^[\w.~@:+=-]+$/;
+/** Captures the optional scheme, and everything after it. */
+const schemePattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is;
+/** Matches `:PORT` or `NAME.internal:PORT`, and captures the host and the port. */
+const tcpAddressPattern = /^([^*:]+\.internal)?:(\d{1,5})$/i;
 
 /** Parses one address from a `ROUTE` label. Error: `ROUTE_INVALID`. */
 export function parseRouteAddress(text: string): RouteAddress {
-	const [, schemeText = "https", rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is.exec(text.trim()) ?? [];
+	const [, schemeText = "https", afterScheme = ""] = schemePattern.exec(text.trim()) ?? [];
 	const scheme = schemeText.toLowerCase();
-
-	if (scheme === "tcp") {
-		const [, name, digits = 0] = /^([^*:]+\.internal)?:(\d{1,5})$/i.exec(rest) ?? [];
-		const port = Number(digits);
-		if (port < 1 || port > 65_535) throw invalidAddressError(text, "expected tcp://:PORT or tcp://NAME.internal:PORT");
-		return { scheme, host: name === undefined ? "" : parseRouteHost(name, text), path: "", port };
-	}
-
+	if (scheme === "tcp") return parseTcpAddress(afterScheme, text);
 	if (scheme !== "https" && scheme !== "http" && scheme !== "tls") {
 		throw invalidAddressError(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
 	}
 
-	const [hostAndPort = "", ...segments] = rest.split("/");
-	// The scheme's default port may be spelled out. `parseRouteHost` rejects any other port.
-	const host = hostAndPort.replace(scheme === "http" ? /:80$/ : /:443$/, "");
-	const pathSegments = segments.filter((name) => name !== "");
+	const [hostAndPort = "", ...segments] = afterScheme.split("/");
+	const pathSegments = segments.filter((segment) => segment !== "");
 	if (scheme === "tls" && pathSegments.length > 0)
 		throw invalidAddressError(text, "a tls:// address cannot have a path");
-	if (pathSegments.some((name) => !pathSegmentPattern.test(name) || name === "." || name === "..")) {
+	if (!pathSegments.every(isValidPathSegment)) {
 		throw invalidAddressError(
 			text,
 			"a path may contain only letters, digits and - _ . ~ @ : + =, and already matches everything below it",
 		);
 	}
 
-	const path = pathSegments.map((name) => `/${name.toLowerCase()}`).join("");
-	return { scheme, host: parseRouteHost(host, text), path, port: 0 };
+	// The scheme's default port may be spelled out. `parseRouteHost` rejects any other port.
+	const defaultPortPattern = scheme === "http" ? /:80$/ : /:443$/;
+	const host = parseRouteHost(hostAndPort.replace(defaultPortPattern, ""), text);
+	const path = pathSegments.map((segment) => `/${segment.toLowerCase()}`).join("");
+	return { scheme, host, path, port: 0 };
+}
+
+/** Parses the part of an address after `tcp://`. `fullAddress` is the text that errors quote. */
+function parseTcpAddress(hostAndPort: string, fullAddress: string): RouteAddress {
+	const [, hostText, portText] = tcpAddressPattern.exec(hostAndPort) ?? [];
+	const port = Number(portText);
+	if (portText === undefined || port < 1 || port > 65_535) {
+		throw invalidAddressError(fullAddress, "expected tcp://:PORT or tcp://NAME.internal:PORT");
+	}
+
+	const host = hostText === undefined ? "" : parseRouteHost(hostText, fullAddress);
+	return { scheme: "tcp", host, path: "", port };
+}
+
+function isValidPathSegment(segment: string): boolean {
+	return pathSegmentPattern.test(segment) && segment !== "." && segment !== "..";
 }
 
 /**

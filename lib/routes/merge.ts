@@ -45,43 +45,20 @@ export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRout
 
 /** Merges the reports for one route. The result is based on the worst report. */
 function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly Balancer[]): MergedRoute {
-	const all = [...reports.values()].sort(compareRoutes);
-	const worst = all[0] as RouteReport;
-	const joinHosts = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
+	const worstFirst = [...reports.values()].sort(compareRoutes);
+	const worst = worstFirst[0] as RouteReport;
 
 	// The merged state began when the first balancer saw it.
-	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
-	const isPartlyDown = worst.State === "down" && all.some((report) => hasServedDuringOutage(report, worst, Since));
+	const Since = findEarliestSince(worstFirst, worst.State);
+	const isPartlyDown =
+		worst.State === "down" && worstFirst.some((report) => hasServedDuringOutage(report, worst, Since));
 
-	// Unless all balancers report a problem, add the hosts that do. Balancers with the same cause may report it with
-	// different figures, so their texts differ although none of them is the only one affected.
-	const haveSameCause = all.every(
-		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isDetectedFromTraffic(Cause),
-	);
-	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
-		const reporters = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
-		if (reporters.length === reports.size) return problem;
-		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
-
-		// A problem that is detected from requests may also exist on the other balancers, if they have had no visitors.
-		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isDetectedFromTraffic(reports.get(tool)?.Cause));
-		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${joinHosts(reporters)})`;
-	});
-
-	// A balancer whose report was truncated may have the route without reporting it.
-	const nonReporters = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
-	if (nonReporters.length > 0) {
-		const verb = nonReporters.length === 1 ? "does" : "do";
-		problems.push(`the balancers disagree: ${joinHosts(nonReporters)} ${verb} not report this route`);
-	}
-
-	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
-
-	const ServedAt = all
-		.flatMap((report) => report.ServedAt ?? [])
-		.sort()
-		.at(-1);
+	const problems = [...mergeProblems(reports, worstFirst, isPartlyDown), ...findDisagreement(reports, balancers)];
 	const isOkWithProblems = worst.State === "ok" && problems.length > 0;
+
+	const warnings = [...new Set(worstFirst.flatMap(({ Warnings = [] }) => Warnings))];
+	const servedTimes = worstFirst.flatMap((report) => report.ServedAt ?? []);
+	const ServedAt = servedTimes.sort().at(-1);
 
 	return {
 		...worst,
@@ -90,10 +67,61 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 		...(warnings.length > 0 && { Warnings: warnings }),
 		State: isPartlyDown || isOkWithProblems ? "degraded" : worst.State,
 		Problems: problems,
-		Traffic: sumTraffic(all.map(({ Traffic }) => Traffic)),
+		Traffic: sumTraffic(worstFirst.map(({ Traffic }) => Traffic)),
 		Instances: mergeInstances(reports),
 		Balancers: [...reports].map(([{ Host }, { State, Traffic }]) => ({ Host, State, Traffic })),
 	};
+}
+
+/** Returns the earliest time at which a balancer saw the route enter `state`, or undefined if none reports a time. */
+function findEarliestSince(reports: readonly RouteReport[], state: RouteReport["State"]): string | undefined {
+	const startTimes = reports.flatMap(({ State, Since }) => (State === state && Since ? [Since] : []));
+	return startTimes.sort()[0];
+}
+
+/**
+ * Returns the distinct problems in a route's reports. Unless all balancers report a problem, the hosts that do are
+ * appended to its text.
+ */
+function mergeProblems(
+	reports: ReadonlyMap<Balancer, RouteReport>,
+	worstFirst: readonly RouteReport[],
+	isPartlyDown: boolean,
+): readonly string[] {
+	// Balancers with the same cause may report it with different figures. Their texts then differ although all of them
+	// are affected, so it would be wrong to say "only at".
+	const worst = worstFirst[0] as RouteReport;
+	const haveSameCause = worstFirst.every(
+		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isDetectedFromTraffic(Cause),
+	);
+
+	const distinctProblems = new Set(worstFirst.flatMap(({ Problems }) => Problems));
+	return [...distinctProblems].map((problem) => {
+		const reporters = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
+		if (reporters.length === reports.size) return problem;
+		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
+
+		// A problem that is detected from requests may also exist on the other balancers, if they have had no visitors.
+		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isDetectedFromTraffic(reports.get(tool)?.Cause));
+		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${joinHosts(reporters)})`;
+	});
+}
+
+/** Returns a problem if some balancers do not report the route. The result has at most one element. */
+function findDisagreement(
+	reports: ReadonlyMap<Balancer, RouteReport>,
+	balancers: readonly Balancer[],
+): readonly string[] {
+	// A balancer whose report was truncated may have the route without reporting it, so it is skipped.
+	const nonReporters = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
+	if (nonReporters.length === 0) return [];
+
+	const verb = nonReporters.length === 1 ? "does" : "do";
+	return [`the balancers disagree: ${joinHosts(nonReporters)} ${verb} not report this route`];
+}
+
+function joinHosts(balancers: readonly Balancer[]): string {
+	return balancers.map(({ Host }) => Host).join(", ");
 }
 
 /**
@@ -119,8 +147,10 @@ function hasServedDuringOutage(other: RouteReport, failing: RouteReport, downSin
  * instance, and `Ways` collects those of all balancers.
  */
 function mergeInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {
+	const worstFirst = [...reports].sort(([, a], [, b]) => compareRoutes(a, b));
 	const instances = new Map<string, RouteInstanceReport>();
-	for (const [{ Host }, { Instances }] of [...reports].sort(([, a], [, b]) => compareRoutes(a, b))) {
+
+	for (const [{ Host }, { Instances }] of worstFirst) {
 		for (const { Way, ...instance } of Instances) {
 			const key = `${instance.Node} ${instance.ID}`;
 			const earlier = instances.get(key);
@@ -131,7 +161,9 @@ function mergeInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly R
 			const replacesEarlier = earlier === undefined || (earlier.Problem === "" && isMoreInformative);
 			const preferred = replacesEarlier ? instance : earlier;
 
-			const Ways = [...(earlier?.Ways ?? []), ...(Way === undefined ? [] : [{ Host, Way }])];
+			const Ways = earlier?.Ways === undefined ? [] : [...earlier.Ways];
+			if (Way !== undefined) Ways.push({ Host, Way });
+
 			instances.set(key, {
 				...preferred,
 				Address: earlier === undefined || Way === "local" ? instance.Address : earlier.Address,

@@ -51,10 +51,10 @@ export function disabledByRouterText(router: Router, disabledBy: Router): string
 }
 
 /**
- * Compares the route for `ownMatch`, which is one of the matches of `router`, with `all` routers, which may include
- * `router`.
+ * Compares the route for `ownMatch`, which is one of the matches of `router`, with `routers`, which may include
+ * `router` itself.
  */
-export function compareRouters(router: Router, ownMatch: RouterMatch, all: Iterable<Router>): Comparison {
+export function compareRouters(router: Router, ownMatch: RouterMatch, routers: Iterable<Router>): Comparison {
 	const path = routePath(ownMatch);
 	let disabledBy: Router | undefined;
 	let replacedBy: Router | undefined;
@@ -62,25 +62,27 @@ export function compareRouters(router: Router, ownMatch: RouterMatch, all: Itera
 	const except = new Set<string>();
 	const servedPrefixes = new Set([ownMatch.path]);
 
-	for (const other of all) {
+	for (const other of routers) {
 		if (other.scheme !== router.scheme && !other.mayUseBothSchemes) continue;
 
 		const addsProtection = lacksProtection(router, other);
-		// Only then do we know for certain which requests the other router received.
+		// We know for certain which requests the other router received only if its whole rule was translated and it uses
+		// the same scheme.
 		const isCertain = other.isFullyTranslated && other.scheme === router.scheme;
 		for (const match of other.matches) {
-			// Skip matches that have no requests in common with the route.
 			const prefix = match.path.toLowerCase();
 			const coversRoute = ownMatch.path.toLowerCase().startsWith(prefix);
-			if (!(coversRoute || prefix.startsWith(path)) || !hostsOverlap(ownMatch.host, match.host)) continue;
-			// An exact path that lies outside of the route matches none of its requests.
-			if (match.isExactPath && !`${prefix}/`.startsWith(`${path}/`)) continue;
 
-			if (isCertain && (match.host === ownMatch.host || match.host === wildcardForHost(ownMatch.host))) {
+			// Skip matches that have no requests in common with the route.
+			const pathsOverlap = coversRoute || prefix.startsWith(path);
+			if (!pathsOverlap || !hostsOverlap(ownMatch.host, match.host)) continue;
+			if (match.isExactPath && !isAtOrBelow(prefix, path)) continue;
+
+			if (isCertain && coversHost(match.host, ownMatch.host)) {
 				// Traefik served this prefix without additional protection, so the route may serve its spelling too.
 				if (!addsProtection && `${path}/`.startsWith(prefix)) servedPrefixes.add(match.path);
 
-				const hasEnclosingRoute = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
+				const hasEnclosingRoute = match.isClaimed && isAtOrBelow(path, routePath(match));
 				const wonInTraefik = ownMatch.path.startsWith(match.path) && other.priority > router.priority;
 				if (hasEnclosingRoute && wonInTraefik) replacedBy ??= other;
 			}
@@ -91,13 +93,12 @@ export function compareRouters(router: Router, ownMatch: RouterMatch, all: Itera
 			if (!addsProtection || other.priority < router.priority) continue;
 
 			if (balancerPrefers(match, ownMatch)) {
-				// The balancer sends the protected requests to the other router's route, but only whole segments match. For the
-				// prefix /admin, that route receives /admin/x, but not /admin.php, which this route must then reject.
-				const endsAtSegment = prefix === "" || prefix.endsWith("/") || `${path}/`.startsWith(`${prefix}/`);
-				const otherRouteGetsAll = match.isExactPath && other.scheme === router.scheme;
-				if (!endsAtSegment && !otherRouteGetsAll) except.add(prefix);
-			} else if (coversRoute) disabledBy ??= other;
-			else if (prefix.startsWith(`${path}/`)) except.add(prefix);
+				if (leavesRequestsUnprotected(match, prefix, path, other.scheme === router.scheme)) except.add(prefix);
+			} else if (coversRoute) {
+				disabledBy ??= other;
+			} else if (prefix.startsWith(`${path}/`)) {
+				except.add(prefix);
+			}
 		}
 	}
 
@@ -105,6 +106,32 @@ export function compareRouters(router: Router, ownMatch: RouterMatch, all: Itera
 	// own spelling is safe. The empty prefix matches every path, so it means no restriction.
 	const only = overlapsProtectedRouter ? [ownMatch.path] : [...servedPrefixes].sort();
 	return { disabledBy, replacedBy, except: [...except].sort(), only: only.includes("") ? undefined : only };
+}
+
+/** Returns whether `path` equals `parent` or lies below it, comparing whole segments. */
+function isAtOrBelow(path: string, parent: string): boolean {
+	return `${path}/`.startsWith(`${parent}/`);
+}
+
+/** Returns whether `pattern` is the host itself, or the wildcard that matches it. */
+function coversHost(pattern: string, host: string): boolean {
+	return pattern === host || pattern === wildcardForHost(host);
+}
+
+/**
+ * Returns whether some requests for a protected `match` would still reach the route at `ownPath`, although the balancer
+ * prefers the route for `match`. That happens because the balancer compares only whole segments: the route for the
+ * prefix /admin receives /admin/x, but not /admin.php. `prefix` is the path of `match` in lowercase.
+ */
+function leavesRequestsUnprotected(
+	match: RouterMatch,
+	prefix: string,
+	ownPath: string,
+	hasSameScheme: boolean,
+): boolean {
+	const endsAtSegment = prefix === "" || prefix.endsWith("/") || isAtOrBelow(ownPath, prefix);
+	const otherRouteGetsAll = match.isExactPath && hasSameScheme;
+	return !endsAtSegment && !otherRouteGetsAll;
 }
 
 /**

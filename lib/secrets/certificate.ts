@@ -73,8 +73,8 @@ export function findStoredCertificates({
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
 	const texts = new Map([...paths].map((path) => [path, ignoringErrors(() => readTextFileSync(path))]));
 	const { certificates } = parsePemBlocks(files.map(({ path }) => texts.get(path)).join("\n"));
-	const { keys, certificates: all } = parsePemBlocks([...texts.values()].join("\n"));
-	const caCerts = all.filter(({ ca }) => ca);
+	const { keys, certificates: allCertificates } = parsePemBlocks([...texts.values()].join("\n"));
+	const caCerts = allCertificates.filter(({ ca }) => ca);
 
 	// With a CSR, Vault does not return a key. Otherwise a key is required if a template uses it, or if a file is
 	// missing, because that file may be the one that should hold the key.
@@ -84,22 +84,25 @@ export function findStoredCertificates({
 	return certificates.flatMap((leaf) => {
 		if (leaf.ca || !hasRequestedNames(leaf, data)) return [];
 		const key = keys.find((pem) => ignoringErrors(() => leaf.checkPrivateKey(createPrivateKey(pem))));
-
-		// Build the chain by adding the issuers of each certificate. The loop also visits the certificates that it adds.
-		const chain = [leaf];
-		for (const child of chain) {
-			chain.push(
-				...caCerts.filter(
-					(candidate) =>
-						!chain.includes(candidate) && child.checkIssued(candidate) && child.verify(candidate.publicKey),
-				),
-			);
-		}
+		const issuers = findIssuerChain(leaf, caCerts);
 
 		const lacksKey = key === undefined && needsKey;
-		const lacksCa = chain.length === 1 && files.some(({ needsCa }) => needsCa);
-		return lacksKey || lacksCa ? [] : [toCertificate(leaf, key, chain.slice(1))];
+		const lacksCa = issuers.length === 0 && files.some(({ needsCa }) => needsCa);
+		return lacksKey || lacksCa ? [] : [toCertificate(leaf, key, issuers)];
 	});
+}
+
+/** Returns the CAs that issued `leaf`, followed by their own issuers, and so on. */
+function findIssuerChain(leaf: X509Certificate, caCerts: readonly X509Certificate[]): readonly X509Certificate[] {
+	// The loop also visits the certificates that it adds.
+	const chain = [leaf];
+	for (const child of chain) {
+		const issuers = caCerts.filter(
+			(candidate) => !chain.includes(candidate) && child.checkIssued(candidate) && child.verify(candidate.publicKey),
+		);
+		chain.push(...issuers);
+	}
+	return chain.slice(1);
 }
 
 /**

@@ -133,16 +133,9 @@ async function openTransport(address: string, settings: ConnectionSettings): Pro
 		return { ...defaults, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
 	}
 
-	const url = URL.canParse(address) ? new URL(address) : undefined;
-	if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== "") {
-		const advice = "expected https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user name";
-		throw new DiscoError("ADDRESS_INVALID", `the address of ${settings.name} is invalid; ${advice}`);
-	}
-
-	const protocol = url.protocol === "https:" ? "https" : "http";
-	const host = url.hostname.replace(/^\[|\]$/g, "");
-	const port = Number(url.port || (protocol === "https" ? 443 : 80));
-	const target: ProxyTarget = { protocol, host, port };
+	const url = parseServerUrl(address, settings.name);
+	const target = toProxyTarget(url);
+	const { protocol, host, port } = target;
 	const prefix = url.pathname.replace(/\/+$/, "");
 	const proxy = selectProxy(target, settings.variables);
 
@@ -163,6 +156,24 @@ async function openTransport(address: string, settings: ConnectionSettings): Pro
 		prefix: url.origin + prefix,
 		headers: { ...proxy.headers, host: url.host },
 	};
+}
+
+/** Parses an HTTP or HTTPS address. Error: `ADDRESS_INVALID`. */
+function parseServerUrl(address: string, serverName: string): URL {
+	const url = URL.canParse(address) ? new URL(address) : undefined;
+	if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== "") {
+		const advice = "expected https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user name";
+		throw new DiscoError("ADDRESS_INVALID", `the address of ${serverName} is invalid; ${advice}`);
+	}
+	return url;
+}
+
+/** Returns a URL's protocol, its host without the brackets of an IPv6 address, and its explicit or default port. */
+function toProxyTarget(url: URL): ProxyTarget {
+	const protocol = url.protocol === "https:" ? "https" : "http";
+	const host = url.hostname.replace(/^\[|\]$/g, "");
+	const defaultPort = protocol === "https" ? 443 : 80;
+	return { protocol, host, port: Number(url.port || defaultPort) };
 }
 
 /** Makes an HTTPS agent open a tunnel through the proxy for each connection, and start TLS inside that tunnel. */

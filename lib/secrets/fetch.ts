@@ -41,17 +41,6 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
 
 	const requestedAtMs = clock.monotonicMs();
-	// Wraps a value that does not expire, and is read again after the default lease duration.
-	const staticResult = (value: unknown): Fetched => ({
-		value,
-		kind: "static",
-		lease: createLease(
-			{ seconds: settings.defaultLeaseMs / 1000, renewable: false },
-			requestedAtMs,
-			jitteredThreshold(deps),
-		),
-	});
-
 	let response: VaultResponse | undefined;
 	try {
 		const query = kind === "list" ? "list=true" : request.query;
@@ -59,8 +48,7 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 		const body = data && mount?.kv === 2 ? { data } : data;
 		response = await api(path, { token, query, data: body });
 	} catch (error) {
-		// A KV engine that has been upgraded to version 2 also returns 404 for the old path, even though the secret exists.
-		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
+		const isAbsent = isSecretAbsent(error);
 		const isExpected = isAbsent && (kind === "list" || request.optional === true);
 		// The cached mount may be out of date, which would have made the path wrong.
 		if (hasStatus(error, 403, 404) && !isExpected) mounts.invalidate(mount);
@@ -69,9 +57,9 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 		if (!isAbsent) throw error;
 	}
 
-	if (kind === "list") return staticResult(listedNames(response));
+	if (kind === "list") return staticResult(listedNames(response), requestedAtMs, deps);
 	if (response === undefined && kind === "read") {
-		if (request.optional === true) return staticResult(null);
+		if (request.optional === true) return staticResult(null, requestedAtMs, deps);
 		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
 	}
 
@@ -86,7 +74,25 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	// A write to a KV engine gets no lease, so that it is never repeated. Only compatibility mode repeats it, as
 	// consul-template does.
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
-	return { ...staticResult(value), ...commonFields, ...determineLifetime(response ?? {}, mount, requestedAtMs, deps) };
+
+	// A lifetime that the response specifies overrides the default one.
+	const defaultResult = staticResult(value, requestedAtMs, deps);
+	const lifetime = determineLifetime(response ?? {}, mount, requestedAtMs, deps);
+	return { ...defaultResult, ...commonFields, ...lifetime };
+}
+
+/**
+ * Returns whether an error means that the secret does not exist. A 404 alone is not enough, because a KV engine that
+ * has been upgraded to version 2 also returns it for the old path of an existing secret.
+ */
+function isSecretAbsent(error: unknown): boolean {
+	return hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
+}
+
+/** Wraps a value that does not expire, and is read again after the default lease duration. */
+function staticResult(value: unknown, requestedAtMs: number, deps: FetchDependencies): Fetched {
+	const grant = { seconds: deps.settings.defaultLeaseMs / 1000, renewable: false };
+	return { value, kind: "static", lease: createLease(grant, requestedAtMs, jitteredThreshold(deps)) };
 }
 
 /**

@@ -57,10 +57,6 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 
 	const source = tokenSource(vault, autoAuth, variable, variables["HOME"]);
 	const address = vault.address || (variable("AGENT_ADDR") ?? variable("ADDR") ?? "https://127.0.0.1:8200");
-	// 0 attempts means no limit.
-	const defaultAttempts = mode.once || mode.compat ? 12 : 0;
-	const { enabled = true, attempts = defaultAttempts, backoff, max_backoff } = vault.retry ?? {};
-	const attemptsLimit = attempts > 0 ? attempts : Number.POSITIVE_INFINITY;
 
 	return {
 		...mode,
@@ -77,12 +73,17 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 		defaultLeaseMs: vault.default_lease_duration || 300_000,
 		threshold: vault.lease_renewal_threshold ?? 0.9,
 		revokes: vault.revoke_on_exit === true || (mode.dry && !mode.compat),
-		retry: {
-			retriesMax: enabled ? attemptsLimit : 0,
-			firstMs: backoff || 250,
-			maxMs: max_backoff || 60_000,
-		},
+		retry: retrySettings(vault, mode),
 	};
+}
+
+function retrySettings(vault: VaultLayer, mode: Pick<VaultConfig, "once" | "compat">): VaultSettings["retry"] {
+	// 0 attempts means no limit.
+	const defaultAttempts = mode.once || mode.compat ? 12 : 0;
+	const { enabled = true, attempts = defaultAttempts, backoff, max_backoff } = vault.retry ?? {};
+	const attemptsLimit = attempts > 0 ? attempts : Number.POSITIVE_INFINITY;
+
+	return { retriesMax: enabled ? attemptsLimit : 0, firstMs: backoff || 250, maxMs: max_backoff || 60_000 };
 }
 
 type VariableLookup = (name: string) => string | undefined;

@@ -25,17 +25,29 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		return total - before;
 	}
 
-	function formatSeries(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
+	function formatName(family: MetricFamily, labels: Labels): string {
+		const path = family.path ?? family.name;
+		if (isDogStatsd) return sanitizeName(path);
+
 		// As in Consul, the host name goes after the first part of a gauge's name, for example
 		// `consul.HOST.runtime.alloc_bytes`.
-		const includesHost = !isDogStatsd && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
-		const path = family.path ?? family.name;
+		const includesHost = gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
 		const baseName = includesHost ? path.replace(".", `.${gaugeHost}.`) : path;
-		const values = Object.values(labels);
-		const name = (isDogStatsd ? baseName : [baseName, ...values].join(".")).replaceAll(/[:|@#\s]/g, "_");
+		return sanitizeName([baseName, ...Object.values(labels)].join("."));
+	}
 
-		const allTags = isDogStatsd ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
-		const suffix = allTags.length === 0 ? "" : `|#${allTags.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
+	/** Returns DogStatsD's `|#tag,label:value` suffix. It is empty for plain StatsD, and if there are no tags. */
+	function formatTagSuffix(labels: Labels): string {
+		if (!isDogStatsd) return "";
+
+		const labelTags = Object.entries(labels).map(([label, text]) => `${label}:${text}`);
+		const allTags = [...tags, ...labelTags];
+		return allTags.length === 0 ? "" : `|#${allTags.map(sanitizeTag).join(",")}`;
+	}
+
+	function formatSeries(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
+		const name = formatName(family, labels);
+		const suffix = formatTagSuffix(labels);
 		const key = `${name}${suffix}`;
 
 		if (typeof value !== "number")
@@ -55,6 +67,16 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		packLines(
 			families.flatMap((family) => family.points.flatMap(({ labels, value }) => formatSeries(family, labels, value))),
 		);
+}
+
+/** Replaces the characters that separate the fields of a StatsD line. */
+function sanitizeName(name: string): string {
+	return name.replaceAll(/[:|@#\s]/g, "_");
+}
+
+/** Replaces the characters that would end a DogStatsD tag. */
+function sanitizeTag(tag: string): string {
+	return tag.replaceAll(/[,|\s]/g, "_");
 }
 
 /** Formats the `added` values that were measured since the last push as StatsD timers, in milliseconds. */

@@ -55,25 +55,31 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	if (ca.length === 0 && tls.caFolder !== "")
 		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
 
+	const keyPair = readKeyPair(tls);
+	const files: TlsFiles = { ...settings, ...(ca.length === 0 ? {} : { ca }), ...keyPair };
+	assertOpenSslAccepts(files, tls);
+	return files;
+}
+
+/** Reads the certificate and its key, and checks that they match. Returns no fields if neither is configured. */
+function readKeyPair(tls: InterfaceTls): Pick<TlsFiles, "cert" | "key"> {
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
 	const key = tls.keyFile === "" ? undefined : readOrThrow(tls.keyFile, () => readPemText(tls.keyFile));
-	if ((cert === undefined) !== (key === undefined)) {
+	if (cert === undefined && key === undefined) return {};
+
+	if (cert === undefined || key === undefined) {
 		const [present, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
 		throw invalid(`${missing} is missing; ${present} requires it`);
 	}
-	if (cert !== undefined && key !== undefined) {
-		const problem = findKeyProblem({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
-		if (problem !== undefined) throw invalid(`key_file ${problem}`);
-	}
 
-	const files: TlsFiles = {
-		...settings,
-		...(ca.length === 0 ? {} : { ca }),
-		...(cert === undefined || key === undefined ? {} : { cert, key }),
-	};
+	const problem = findKeyProblem({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
+	if (problem !== undefined) throw invalid(`key_file ${problem}`);
+	return { cert, key };
+}
+
+function assertOpenSslAccepts(files: TlsFiles, tls: InterfaceTls): void {
 	try {
-		// Check that OpenSSL accepts the files. The empty `ca` keeps Node from parsing its built-in CA list, which takes a
-		// tenth of an agent's startup time.
+		// The empty `ca` keeps Node from parsing its built-in CA list, which takes a tenth of an agent's startup time.
 		createSecureContext({ ca: [], ...files });
 	} catch (error) {
 		throw invalid(
@@ -81,7 +87,6 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 			error,
 		);
 	}
-	return files;
 }
 
 /** Returns a warning for each key file of these interfaces that other users can access. */
@@ -103,8 +108,8 @@ function buildCipherList({ suites, versionMin }: InterfaceTls): string | undefin
 	if (suites.length === 0) return allowsOldVersions ? "DEFAULT:@SECLEVEL=0" : undefined;
 
 	// Always include the TLS 1.3 suites because, as in Consul, those cannot be configured.
-	const all = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", ...suites];
-	return [...all, ...(allowsOldVersions ? ["@SECLEVEL=0"] : [])].join(":");
+	const allSuites = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", ...suites];
+	return [...allSuites, ...(allowsOldVersions ? ["@SECLEVEL=0"] : [])].join(":");
 }
 
 function readDir(dir: string): string[] {

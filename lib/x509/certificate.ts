@@ -148,19 +148,26 @@ function encodeExtensions(content: CertificateContent): Buffer[] {
 		add(oid.subjectAltName, nonCritical, encodeNames({ dnsNames, uris, ipAddresses }));
 	}
 
-	// In the name constraints, tag [0] holds the permitted names and [1] the excluded ones. Tag [2] is a DNS name, and
-	// [7] an IP network.
 	if (caConstraints !== undefined && caConstraints.permittedDomains.length > 0) {
-		const permitted = caConstraints.permittedDomains.map((domain) =>
-			sequence(context(2, false, Buffer.from(domain, "latin1"))),
-		);
-		// An all-zero address and mask, 8 octets for IPv4 and 32 for IPv6, cover every address.
-		const networks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
-		const excluded = caConstraints.excludesAddresses === true ? [context(1, true, ...networks)] : [];
-		add(oid.nameConstraints, critical, sequence(context(0, true, ...permitted), ...excluded));
+		add(oid.nameConstraints, critical, encodeNameConstraints(caConstraints));
 	}
 
 	return list;
+}
+
+/**
+ * Encodes a CA's name constraints. Tag [0] holds the permitted names and [1] the excluded ones. Tag [2] is a DNS name,
+ * and [7] an IP network.
+ */
+function encodeNameConstraints(constraints: NonNullable<CertificateContent["caConstraints"]>): Buffer {
+	const permitted = constraints.permittedDomains.map((domain) =>
+		sequence(context(2, false, Buffer.from(domain, "latin1"))),
+	);
+
+	// An all-zero address and mask, 8 octets for IPv4 and 32 for IPv6, cover every address.
+	const allNetworks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
+	const excluded = constraints.excludesAddresses === true ? [context(1, true, ...allNetworks)] : [];
+	return sequence(context(0, true, ...permitted), ...excluded);
 }
 
 /**

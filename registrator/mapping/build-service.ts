@@ -38,8 +38,7 @@ export function buildService(
 		? { drainMs: 0, warnings: [] }
 		: serviceDrain(metadata, options.drainMs);
 
-	const override = metadataValue(metadata, "enable_tag_override");
-	const tagOverride = !compat && override !== undefined && !isOff(override);
+	const tagOverride = !compat && enablesTagOverride(metadata);
 	const tags = buildTags(metadata.values.get("tags") ?? "", forcedTags, named.protocolTag, compat);
 
 	const service: WantedService = {
@@ -57,6 +56,12 @@ export function buildService(
 	};
 	const warnings = [...named.warnings, ...secretWarnings, ...metaWarnings, ...checkWarnings, ...drainWarnings];
 	return { ...named, service, warnings };
+}
+
+/** Returns whether `SERVICE_ENABLE_TAG_OVERRIDE` is on, which allows other programs to change the service's tags. */
+function enablesTagOverride(metadata: Metadata): boolean {
+	const value = metadataValue(metadata, "enable_tag_override");
+	return value !== undefined && !isOff(value);
 }
 
 /**

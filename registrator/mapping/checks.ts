@@ -87,23 +87,13 @@ const intervalDefault = "10s";
  * unchanged, so one invalid value makes the registry reject the whole service.
  */
 export function buildServiceCheck(service: CheckSubject, compat: boolean): CheckResult {
-	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
-	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
+	const subject = compat ? service : withCheckAddress(service);
 
 	const [kind, ...ignoredKinds] = kinds.filter(({ key }) => isEnabled(subject.metadata, key, compat));
 	if (kind === undefined) return { check: undefined, warnings: [] };
 
-	const warnings = (compat ? [] : ignoredKinds).map(
-		({ key }) =>
-			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and SERVICE_${kind.key.toUpperCase()} takes precedence`,
-	);
-
-	const readDuration = (key: string): string | undefined => {
-		const value = metadataValue(subject.metadata, key);
-		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
-		warnings.push(`SERVICE_${key.toUpperCase()} is ignored, because "${value}" is not a duration such as 10s`);
-		return undefined;
-	};
+	const warnings = compat ? [] : ignoredKinds.map((ignoredKind) => describeIgnoredKind(ignoredKind, kind));
+	const readDuration = (key: string) => readCheckDuration(subject.metadata, key, compat, warnings);
 
 	const value = metadataValue(subject.metadata, kind.key) ?? "";
 	// The value of a TTL check is its duration, so the check cannot be registered if that is invalid.
@@ -123,12 +113,35 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 	};
 	if (compat || check.HTTP === undefined) return { check, warnings };
 
-	if (/^https?:\/\//i.test(value))
+	const isUrl = /^https?:\/\//i.test(value);
+	if (isUrl)
 		warnings.push(
 			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; specify only the path, such as /health`,
 		);
 
 	return { check: { ...check, ...readCheckHeaders(subject.metadata, warnings) }, warnings };
+}
+
+/** Replaces the service's address with `SERVICE_CHECK_ADDRESS`, if that is set. */
+function withCheckAddress(service: CheckSubject): CheckSubject {
+	const address = metadataValue(service.metadata, "check_address");
+	return address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
+}
+
+function describeIgnoredKind(ignoredKind: CheckKind, usedKind: CheckKind): string {
+	return `SERVICE_${ignoredKind.key.toUpperCase()} is ignored, because a service can have only one check, and SERVICE_${usedKind.key.toUpperCase()} takes precedence`;
+}
+
+/** Returns a duration setting. Without `compat`, a value that is not a positive duration is dropped with a warning. */
+function readCheckDuration(metadata: Metadata, key: string, compat: boolean, warnings: string[]): string | undefined {
+	const value = metadataValue(metadata, key);
+	if (value === undefined || compat) return value;
+
+	const durationMs = tryParseDurationMs(value);
+	if (durationMs !== undefined && durationMs > 0) return value;
+
+	warnings.push(`SERVICE_${key.toUpperCase()} is ignored, because "${value}" is not a duration such as 10s`);
+	return undefined;
 }
 
 function readCheckHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheckRegistration, "Header"> {

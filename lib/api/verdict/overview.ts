@@ -15,19 +15,18 @@ export function buildOverview(
 	services: VerdictOverview["Healthy"]["Services"],
 	nowMs: number,
 ): VerdictOverview {
-	const { servers, members, routes, etcd, lostServers } = facts;
+	const { servers, members, routes, lostServers } = facts;
 	const namesWithStatus = (status: keyof typeof memberStatus) =>
 		members.filter(({ Status }) => Status === memberStatus[status]).map(({ Name }) => Name);
 	const agents = { Alive: namesWithStatus("alive"), Failed: namesWithStatus("failed"), Left: namesWithStatus("left") };
 	const lostNames = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
 
-	const canWrite = (name: string) =>
-		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
 	const workingServers = servers.filter(
-		({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name),
+		({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && !reportsWriteFailure(name, members),
 	);
 
-	// Lost servers still count towards the totals. An empty list of servers means that it could not be read.
+	// Lost servers (failed, and then removed by autopilot) still count towards the totals. An empty list of servers means
+	// that it could not be read, so the total is then reported as 0.
 	const serverCount = servers.length === 0 ? 0 : servers.length + lostNames.length;
 	const nodeCount = new Set([...agents.Alive, ...agents.Failed, ...lostNames]).size;
 
@@ -48,16 +47,7 @@ export function buildOverview(
 			EntriesBehind: behindCount,
 		})),
 		LostServers: "error" in lostServers ? null : lostServers,
-		...(etcd && {
-			Etcd: {
-				Endpoint: etcd.endpoint,
-				Version: etcd.version,
-				Reachable: etcd.isReachable,
-				Refused: etcd.isRefused,
-				DatabaseBytes: etcd.databaseBytes,
-				NoSpace: etcd.hasNoSpace,
-			},
-		}),
+		...buildEtcdOverview(facts),
 		Agents: agents,
 		...buildBackupOverview(facts, nowMs),
 		Certificates: facts.certificates.map(({ source, notAfterMs }) => ({
@@ -69,6 +59,27 @@ export function buildOverview(
 			Nodes: { Ready: agents.Alive.length, Total: nodeCount },
 			Services: services,
 			Routes: { Ready: routes.filter(({ State }) => State === "ok").length, Total: routes.length },
+		},
+	};
+}
+
+/** Returns whether a server's gossip tags report a failure that keeps it from writing. */
+function reportsWriteFailure(serverName: string, members: Facts["members"]): boolean {
+	return members.some(({ Name, Tags }) => Name === serverName && Tags[conditionTags.fault] !== undefined);
+}
+
+/** Returns the overview's `Etcd` field, or no fields if there are no facts about etcd. */
+function buildEtcdOverview({ etcd }: Facts): Pick<VerdictOverview, "Etcd"> {
+	if (!etcd) return {};
+
+	return {
+		Etcd: {
+			Endpoint: etcd.endpoint,
+			Version: etcd.version,
+			Reachable: etcd.isReachable,
+			Refused: etcd.isRefused,
+			DatabaseBytes: etcd.databaseBytes,
+			NoSpace: etcd.hasNoSpace,
 		},
 	};
 }

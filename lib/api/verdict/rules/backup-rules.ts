@@ -71,12 +71,12 @@ function findBackupProblems(facts: PoolFacts, nowMs: number): readonly Finding[]
 	const [newest] = servers;
 	if (newest === undefined) return [];
 
-	const found = servers
-		.filter(({ failed }) => failed !== "")
-		.map(({ name, failed }) =>
+	const failureWarnings = servers
+		.filter(({ failed: failedStep }) => failedStep !== "")
+		.map(({ name, failed: failedStep }) =>
 			warning(
 				"backup-failed",
-				failed === "save"
+				failedStep === "save"
 					? `${name} failed to save a backup`
 					: `backup.command failed on ${name}, so the newest backup exists only on that server`,
 				`look for agent.backup in the log on ${name}; the server retries every minute`,
@@ -93,14 +93,14 @@ function findBackupProblems(facts: PoolFacts, nowMs: number): readonly Finding[]
 	// deserves a warning only if the cluster's leader has backups disabled.
 	const leaderMakesNoBackups = leader === undefined && facts.leader !== "";
 	const isOverdue = hasBackup ? ageMs > ageMsMax : leaderMakesNoBackups;
-	if (!isOverdue) return found;
+	if (!isOverdue) return failureWarnings;
 
 	const text = hasBackup ? `the newest backup is ${describeDuration(ageMs)} old` : "no server has a backup";
 	const advice =
 		leader === undefined
 			? "only the leader saves backups; set backup { enabled = true } on every server"
 			: `look for agent.backup in the log on ${leader.name}; run disco snapshot save FILE to save one now`;
-	return [...found, warning("backup-old", text, advice)];
+	return [...failureWarnings, warning("backup-old", text, advice)];
 }
 
 /** Reports live servers that belong to a different incarnation than the queried agent, and so have different data. */

@@ -11,17 +11,19 @@ const unknownAdvice = "try again; if ACLs are enabled, use a token with operator
  * Reports that the list of servers or their health could not be read. Otherwise that would go unnoticed, because the
  * other rules find no problems in missing data. Without a leader, the `no-leader` problem reports the cause instead.
  */
-export function findUnknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Finding[] {
+export function findUnknownServers({ serversError, servers, lostServers, leader }: Facts): readonly Finding[] {
 	if (leader === "") return [];
 
 	if (serversError === undefined) {
-		const unknown = servers
+		const unknownNames = servers
 			.filter(({ isAlive, isHealthy }) => isAlive && isHealthy === undefined)
 			.map(({ name }) => name);
 
 		// If the request for the lost servers failed too, `findLostServers` already gives the same advice.
-		if (unknown.length === 0 || "error" in lost) return [];
-		return [warning("servers-unknown", `the leader did not report the health of ${unknown.join(", ")}`, unknownAdvice)];
+		if (unknownNames.length === 0 || "error" in lostServers) return [];
+
+		const text = `the leader did not report the health of ${unknownNames.join(", ")}`;
+		return [warning("servers-unknown", text, unknownAdvice)];
 	}
 
 	return [warning("servers-unknown", `failed to read the list of servers: ${serversError}`, unknownAdvice)];
@@ -31,29 +33,32 @@ export function findUnknownServers({ serversError, servers, lostServers: lost, l
  * Reports the "lost" servers: those that failed and were then removed by autopilot. No other rule can notice them,
  * because the servers and their services have disappeared from all other facts.
  */
-export function findLostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
-	if ("error" in all) {
+export function findLostServers({ lostServers, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
+	if ("error" in lostServers) {
 		// If the list of servers could not be read either, `findUnknownServers` already gives the same advice. Without a
 		// leader, the `no-leader` problem reports the cause.
 		if (serversError !== undefined || leader === "") return [];
-		const text = `failed to get the list of lost servers from the leader: ${all.error}`;
+		const text = `failed to get the list of lost servers from the leader: ${lostServers.error}`;
 		return [warning("servers-unknown", text, unknownAdvice)];
 	}
 
-	return all.map((lost) => {
-		const hadInstances = lost.Instances !== 0;
-		const removedAt = lost.Removed.slice(0, 19).replace("T", " ");
-		const text = `server ${lost.Name} failed, and was removed at ${removedAt} UTC${describeLostInstances(lost)}`;
-		const advice =
-			`start it again${isOnEtcd ? "" : " with its data directory"}. If it is permanently gone: add a new server (${joinHint}), ` +
-			`${hadInstances ? "start its services elsewhere, " : ""}then run disco force-leave ${shellWord(lost.Name)}`;
+	return lostServers.map((server) => describeLostServer(server, isOnEtcd));
+}
 
-		const createFinding = hadInstances ? failure : warning;
-		return createFinding("server-lost", text, advice, {
-			...about("node", lost.Name),
-			Since: lost.Removed,
-			Reason: `Stopped responding and was removed${describeLostInstances(lost)}`,
-		});
+/** Describes a lost server. It is a failure if service instances were lost with the server, and otherwise a warning. */
+function describeLostServer(server: LostServer, isOnEtcd: Facts["isOnEtcd"]): Finding {
+	const hadInstances = server.Instances !== 0;
+	const removedAt = server.Removed.slice(0, 19).replace("T", " ");
+	const text = `server ${server.Name} failed, and was removed at ${removedAt} UTC${describeLostInstances(server)}`;
+	const advice =
+		`start it again${isOnEtcd ? "" : " with its data directory"}. If it is permanently gone: add a new server (${joinHint}), ` +
+		`${hadInstances ? "start its services elsewhere, " : ""}then run disco force-leave ${shellWord(server.Name)}`;
+
+	const createFinding = hadInstances ? failure : warning;
+	return createFinding("server-lost", text, advice, {
+		...about("node", server.Name),
+		Since: server.Removed,
+		Reason: `Stopped responding and was removed${describeLostInstances(server)}`,
 	});
 }
 

@@ -31,27 +31,12 @@ function findRouteProblems({ routes, balancers }: Facts, nowMs: number): readonl
 }
 
 /** Describes a route's problem. `isServed` is true if this service or another one responds at the route's address. */
-function describeRouteProblem(
-	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause, Since }: MergedRoute,
-	isServed: boolean,
-): Finding {
+function describeRouteProblem(mergedRoute: MergedRoute, isServed: boolean): Finding {
+	const { Address, Service, State, Problems, Cause } = mergedRoute;
 	const [reason = "it is not working"] = Problems;
-	const project = Project === "-" ? "" : ` in project ${Project}`;
-	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${project}`;
+	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${formatProjectSuffix(mergedRoute)}`;
 	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
-
-	// `disco status` shows only the address and `Reason`. Several projects can use the same address, so `Reason` has to
-	// say which project is meant.
-	const ownerNote = project && ` (service ${Service}${project})`;
-	const hasNoInstances = Cause === "no-instance" && Total === 0;
-	const hint = hasNoInstances ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
-
-	const details = {
-		...about("route", Address),
-		Reason: reason + ownerNote + hint,
-		Instances: { Ready, Total },
-		...(Since && { Since }),
-	};
+	const details = buildRouteDetails(mergedRoute, reason);
 
 	// In a blue-green setup, the host is reserved for one version while the other one waits. That is normal, so it is
 	// only a warning as long as the address is being served.
@@ -65,6 +50,31 @@ function describeRouteProblem(
 	const isReportedElsewhere = Cause === "check-failing" || isCrashCode(Cause);
 	const finding = warning("route-degraded", `${route} has a problem: ${reason}`, advice, details);
 	return isReportedElsewhere ? { ...finding, IsDetail: true } : finding;
+}
+
+/** Builds the structured fields of a route's problem. */
+function buildRouteDetails(route: MergedRoute, reason: string) {
+	const { Address, Service, Ready, Total, Cause, Since } = route;
+
+	// `disco status` shows only the address and `Reason`. Several projects can use the same address, so `Reason` has to
+	// say which project is meant.
+	const projectSuffix = formatProjectSuffix(route);
+	const ownerNote = projectSuffix === "" ? "" : ` (service ${Service}${projectSuffix})`;
+
+	const hasNoInstances = Cause === "no-instance" && Total === 0;
+	const hint = hasNoInstances ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
+
+	return {
+		...about("route", Address),
+		Reason: reason + ownerNote + hint,
+		Instances: { Ready, Total },
+		...(Since && { Since }),
+	};
+}
+
+/** Returns " in project NAME", or an empty string if the route belongs to no Compose project. */
+function formatProjectSuffix({ Project = "-" }: MergedRoute): string {
+	return Project === "-" ? "" : ` in project ${Project}`;
 }
 
 /**

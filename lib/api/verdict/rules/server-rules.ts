@@ -81,8 +81,8 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 	if (facts.isOnEtcd) return [describeNoLeaderOnEtcd(facts)];
 
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
-	const lost = voters.filter(({ isAlive }) => !isAlive);
-	const needed = requiredServerCount(voters.length, facts);
+	const lostVoters = voters.filter(({ isAlive }) => !isAlive);
+	const requiredCount = requiredServerCount(voters.length, facts);
 	const text = "there is no leader, so nothing can be written";
 
 	const hasExpiredCertificate = facts.certificates.some(
@@ -104,7 +104,7 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 	if (voters.length === 0)
 		return [failure("no-leader", `${text}: ${explainMissingServers(facts)}`, missingServersAdvice(facts))];
 
-	const hasQuorum = voters.length - lost.length >= needed;
+	const hasQuorum = voters.length - lostVoters.length >= requiredCount;
 	if (hasQuorum) {
 		if (facts.startedAgoMs < electionMsMax)
 			return [
@@ -118,7 +118,7 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 		return [
 			failure(
 				"no-leader",
-				`${text}, although ${voters.length - lost.length} of ${voters.length} servers are alive`,
+				`${text}, although ${voters.length - lostVoters.length} of ${voters.length} servers are alive`,
 				`an election takes a few seconds, so try again. If the problem persists, check that the servers can reach each other on ${formatPorts(voters)} (TCP), and check their logs`,
 			),
 		];
@@ -127,7 +127,7 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 	return [
 		failure(
 			"no-leader",
-			`${text}: ${lost.length} of ${voters.length} servers ${isOrAre(lost)} lost (${formatNames(lost)}), and ${needed} must be alive`,
+			`${text}: ${lostVoters.length} of ${voters.length} servers ${isOrAre(lostVoters)} lost (${formatNames(lostVoters)}), and ${requiredCount} must be alive`,
 			recoveryAdvice(facts, voters),
 		),
 	];
@@ -139,39 +139,52 @@ export function recoveryAdvice(
 	voters: readonly ServerFact[],
 ): string {
 	const survivors = facts.servers.filter(({ isAlive }) => isAlive);
-	const lost = voters.filter(({ isAlive }) => !isAlive);
-	const replaced = lost.filter(({ isReplaced }) => isReplaced);
+	const lostVoters = voters.filter(({ isAlive }) => !isAlive);
 	const serversWithData = survivors.length === 0 ? "all servers" : formatNames(survivors);
-
-	// Step 1 brings the lost servers back.
-	const theirData = lost.length === 1 ? "its data directory" : "their data directories";
-	const areRunning = replaced.length === 1 ? "is running without its" : "are running without their";
-	const withoutData =
-		replaced.length === 0
-			? ""
-			: ` ${formatNames(replaced)} ${areRunning} previous data. The other servers must return before the cluster can continue, because they may be the only ones with the newest writes.`;
-
-	// Step 2 continues with the survivors alone.
-	const theyAre = lost.length === 1 ? "it is" : "they are";
-	const force = replaced.length > 0 ? " -force" : "";
-	const isQueriedAgentAServer = facts.servers.some(({ id }) => id === facts.nodeId);
-	const path = isQueriedAgentAServer
-		? shellWord(`${facts.dataDir}/raft/peers.json`)
-		: "raft/peers.json in its data directory";
-	const onEach = survivors.length > 1 ? " on each of them" : "";
-	const recoverySteps =
-		survivors.length === 1
-			? `stop ${formatNames(survivors)}, and run disco cluster recover${force} on its machine with the same options. Or write this to ${path}, and start it again`
-			: `stop the remaining servers, write this to ${path}${onEach}, and start them again`;
 	const peers = survivors.map(({ id, address, isVoter }) => ({ id, address, non_voter: !isVoter }));
 
 	return [
 		`keep the data directories of ${serversWithData}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
-		`1. Start ${formatNames(lost)} again with ${theirData}. If that works, you are done.${withoutData}`,
-		`2. Only if ${theyAre} permanently lost: ${recoverySteps}:`,
+		describeRestartStep(lostVoters),
+		describeRecoverStep(facts, survivors, lostVoters),
 		`   ${JSON.stringify(peers)}`,
 		`3. Then add new servers (${joinHint}).`,
 	].join("\n");
+}
+
+/** Returns step 1 of the recovery, which brings the lost servers back. */
+function describeRestartStep(lostVoters: readonly ServerFact[]): string {
+	const replacedVoters = lostVoters.filter(({ isReplaced }) => isReplaced);
+	const areRunning = replacedVoters.length === 1 ? "is running without its" : "are running without their";
+	const missingDataNote =
+		replacedVoters.length === 0
+			? ""
+			: ` ${formatNames(replacedVoters)} ${areRunning} previous data. The other servers must return before the cluster can continue, because they may be the only ones with the newest writes.`;
+
+	const theirData = lostVoters.length === 1 ? "its data directory" : "their data directories";
+	return `1. Start ${formatNames(lostVoters)} again with ${theirData}. If that works, you are done.${missingDataNote}`;
+}
+
+/** Returns step 2 of the recovery, which continues with the survivors alone. The caller appends `peers.json`. */
+function describeRecoverStep(
+	facts: Pick<Facts, "servers" | "dataDir" | "nodeId">,
+	survivors: readonly ServerFact[],
+	lostVoters: readonly ServerFact[],
+): string {
+	const isQueriedAgentAServer = facts.servers.some(({ id }) => id === facts.nodeId);
+	const peersPath = isQueriedAgentAServer
+		? shellWord(`${facts.dataDir}/raft/peers.json`)
+		: "raft/peers.json in its data directory";
+
+	const forceFlag = lostVoters.some(({ isReplaced }) => isReplaced) ? " -force" : "";
+	const onEach = survivors.length > 1 ? " on each of them" : "";
+	const instructions =
+		survivors.length === 1
+			? `stop ${formatNames(survivors)}, and run disco cluster recover${forceFlag} on its machine with the same options. Or write this to ${peersPath}, and start it again`
+			: `stop the remaining servers, write this to ${peersPath}${onEach}, and start them again`;
+
+	const theyAre = lostVoters.length === 1 ? "it is" : "they are";
+	return `2. Only if ${theyAre} permanently lost: ${instructions}:`;
 }
 
 /** Explains why no servers are known from the Raft configuration. */
@@ -208,49 +221,54 @@ function findLowFailureTolerance(facts: Facts): readonly Finding[] {
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	if (leader === "" || voters.length === 0) return [];
 
-	const alive = voters.filter(({ isAlive }) => isAlive).length;
-	const spare = alive - requiredServerCount(voters.length, facts);
+	const aliveCount = voters.filter(({ isAlive }) => isAlive).length;
+	const spareCount = aliveCount - requiredServerCount(voters.length, facts);
+	const failedNames = listFailedServerNames(voters, members);
 
-	// The failed servers are the voters that are not alive, plus failed servers that only gossip still lists.
-	const lost = [
-		...voters.filter(({ isAlive }) => !isAlive).map(({ name }) => name),
-		...members
-			.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === failedStatus)
-			.map(({ Name }) => Name)
-			.filter((name) => !voters.some((voter) => voter.name === name)),
-	];
-
-	if (spare <= 0 && (voters.length > 1 || lost.length > 0)) {
-		const text =
-			lost.length === 0 ? `there are only ${voters.length} servers` : `${lost.join(", ")} ${isOrAre(lost)} lost`;
-		const dir = isOnEtcd ? "" : " with the old data directory";
-		const advice =
-			lost.length === 0
-				? `add a third server (${joinHint})`
-				: `start ${lost.join(", ")} again${dir}, or add a new server (${joinHint}) before you remove the lost one`;
-
-		// A `server-lost` problem already recommends a replacement, in which case this warning is only a detail.
-		const hasServerLostProblem = !("error" in facts.lostServers) && facts.lostServers.length > 0;
-		return [
-			warning(
-				"no-spare-server",
-				`${text}: if one more server fails, nothing can be written`,
-				advice,
-				hasServerLostProblem ? { IsDetail: true } : {},
-			),
-		];
-	}
+	const isSingleServer = voters.length === 1 && failedNames.length === 0;
+	if (spareCount <= 0 && !isSingleServer) return [describeNoSpareServer(facts, voters.length, failedNames)];
 
 	// An even number is irrelevant on etcd, where servers do not vote, and is expected while a server is down.
-	if (isOnEtcd || voters.length % 2 !== 0 || lost.length > 0) return [];
+	if (isOnEtcd || voters.length % 2 !== 0 || failedNames.length > 0) return [];
 
 	return [
 		warning(
 			"servers-even",
-			`${voters.length} servers tolerate the loss of ${spare}, which is no better than ${voters.length - 1} servers`,
+			`${voters.length} servers tolerate the loss of ${spareCount}, which is no better than ${voters.length - 1} servers`,
 			`add a server, or remove one (run disco leave on a server that is not the leader)`,
 		),
 	];
+}
+
+/** Returns the names of the voters that are not alive, and of the failed servers that only gossip still lists. */
+function listFailedServerNames(voters: readonly ServerFact[], members: Facts["members"]): readonly string[] {
+	const failedVoterNames = voters.filter(({ isAlive }) => !isAlive).map(({ name }) => name);
+	const gossipOnlyNames = members
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === failedStatus)
+		.map(({ Name }) => Name)
+		.filter((name) => !voters.some((voter) => voter.name === name));
+	return [...failedVoterNames, ...gossipOnlyNames];
+}
+
+/** Returns the warning that the next server failure would stop all writes. */
+function describeNoSpareServer(
+	{ isOnEtcd, lostServers }: Facts,
+	voterCount: number,
+	failedNames: readonly string[],
+): Finding {
+	const hasFailedServers = failedNames.length > 0;
+	const cause = hasFailedServers
+		? `${failedNames.join(", ")} ${isOrAre(failedNames)} lost`
+		: `there are only ${voterCount} servers`;
+	const withDataDir = isOnEtcd ? "" : " with the old data directory";
+	const advice = hasFailedServers
+		? `start ${failedNames.join(", ")} again${withDataDir}, or add a new server (${joinHint}) before you remove the lost one`
+		: `add a third server (${joinHint})`;
+
+	// A `server-lost` problem already recommends a replacement, in which case this warning is only a detail.
+	const hasServerLostProblem = !("error" in lostServers) && lostServers.length > 0;
+	const details = hasServerLostProblem ? { IsDetail: true as const } : {};
+	return warning("no-spare-server", `${cause}: if one more server fails, nothing can be written`, advice, details);
 }
 
 function findUnhealthyServers({ servers, members, leader }: Facts): readonly Finding[] {
@@ -309,6 +327,6 @@ function formatNames(servers: readonly ServerFact[]): string {
 }
 
 function formatPorts(servers: readonly ServerFact[]): string {
-	const all = [...new Set(servers.map(({ address }) => address.replace(/^.*:/, "")))];
-	return `port ${all.join(", ")}`;
+	const ports = [...new Set(servers.map(({ address }) => address.replace(/^.*:/, "")))];
+	return `port ${ports.join(", ")}`;
 }

@@ -169,40 +169,41 @@ function describeCheckProblem(check: Check): readonly Finding[] {
 
 	const isService = ServiceID !== "";
 	const subject = isService ? describeInstance(check) : `node ${Node}`;
-	if (isMaintenanceCheck(CheckID)) {
-		const disable = isService ? `disco maint -disable -service ${shellWord(ServiceID)}` : "disco maint -disable";
-		return [
-			warning(
-				"maintenance",
-				`${subject} is in maintenance: ${lastLine(check)}`,
-				`when the work is done, run ${disable} on ${Node}`,
-			),
-		];
-	}
+	if (isMaintenanceCheck(CheckID)) return [describeMaintenance(check, subject)];
 
 	const isCritical = Status === "critical";
-	const createProblem = isCritical ? failure : warning;
 	const effect = isCritical ? `${subject} receives no traffic` : `${subject} is in the warning state`;
+	const checkName = JSON.stringify(Name || CheckID);
 	if (isCritical && check.Output.startsWith("TTL expired")) {
-		return [
-			createProblem(
-				"ttl-expired",
-				`${effect}: check ${JSON.stringify(Name || CheckID)} was not updated before its TTL expired`,
-				"inspect the program that should update the check, or remove the check",
-			),
-		];
+		const text = `${effect}: check ${checkName} was not updated before its TTL expired`;
+		return [failure("ttl-expired", text, "inspect the program that should update the check, or remove the check")];
 	}
 
-	const knownCause = causes.find(([pattern]) => pattern.test(check.Output));
-	const [, code, advice = "look at the program's log, and run the check manually"] = knownCause ?? [];
-	const fallbackCode = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
-	return [
-		createProblem(
-			code ?? fallbackCode,
-			`${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`,
-			advice,
-		),
-	];
+	const { code, advice } = diagnoseCheckOutput(check.Output);
+	const genericCode = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
+	const createFinding = isCritical ? failure : warning;
+	return [createFinding(code ?? genericCode, `${effect}: check ${checkName}: ${lastLine(check)}`, advice)];
+}
+
+/** Describes a maintenance check. `subject` is the text that identifies its service or node. */
+function describeMaintenance(check: Check, subject: string): Finding {
+	const { ServiceID, Node } = check;
+	const disableCommand =
+		ServiceID === "" ? "disco maint -disable" : `disco maint -disable -service ${shellWord(ServiceID)}`;
+
+	return warning(
+		"maintenance",
+		`${subject} is in maintenance: ${lastLine(check)}`,
+		`when the work is done, run ${disableCommand} on ${Node}`,
+	);
+}
+
+/** Looks up a failed check's output in `causes`, and falls back to general advice. */
+function diagnoseCheckOutput(output: string): { readonly code: ProblemCode | undefined; readonly advice: string } {
+	for (const [pattern, code, advice] of causes) {
+		if (pattern.test(output)) return { code, advice };
+	}
+	return { code: undefined, advice: "look at the program's log, and run the check manually" };
 }
 
 function describeInstance({ ServiceName, ServiceID, Node }: Check): string {

@@ -32,8 +32,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 /** Rules about the status that tools (balancers, registrators and template runners) announce to their agents. */
 export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	({ tools, balancers }, nowMs) => {
-		// Only balancers report routes.
-		const otherTools = tools.filter(({ Routes }) => Routes === undefined);
+		const otherTools = tools.filter((tool) => !isBalancer(tool));
 		return [...balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, nowMs));
 	},
 ];
@@ -47,53 +46,60 @@ export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
  * Returns the problems that a tool announces. If there are none, reports whether it is not ready or has outdated files.
  */
 function findToolProblems(tool: Tool, nowMs: number): readonly Finding[] {
-	const { Name, Host, Ready, Summary, Files, Problems = [] } = tool;
-	const isBalancer = tool.Routes !== undefined;
-	const toolName = `${isBalancer ? "the balancer" : Name} on ${Host}`;
-	const subject = about("tool", `${Name} on ${Host}`);
-	const defaultAdvice = `check the log of ${toolName}`;
+	const { Problems = [] } = tool;
+	if (Problems.length === 0) return findReadinessProblems(tool, nowMs);
+	return Problems.map((problem) => describeAnnouncedProblem(tool, problem));
+}
 
-	if (Problems.length > 0) {
-		return Problems.map(({ Code, Text, Advice = defaultAdvice, Container }) => {
-			// A crash is a problem of the container, not of the tool that noticed it.
-			if (isCrashCode(Code) && Container !== undefined)
-				return warning(Code, `on ${Host}, ${Text}`, Advice, {
-					...about("tool", `${Container} on ${Host}`),
-					Reason: Text,
-				});
+type AnnouncedProblem = NonNullable<Tool["Problems"]>[number];
 
-			const details = { ...subject, Reason: Text };
-			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
+function describeAnnouncedProblem(tool: Tool, problem: AnnouncedProblem): Finding {
+	const { Name, Host } = tool;
+	const toolName = formatToolName(tool);
+	const { Code, Text, Advice = `check the log of ${toolName}`, Container } = problem;
 
-			// A newer tool may announce a code that this version does not know. It is reported under a generic code.
-			if (code === undefined)
-				return failure(
-					isBalancer ? "balancer-problem" : "tool-problem",
-					`${toolName}: ${Text} (${Code})`,
-					Advice,
-					details,
-				);
-
-			const createFinding = severity === "failure" ? failure : warning;
-			return createFinding(code, `${toolName}: ${Text}`, Advice, details);
-		});
+	// A crash is a problem of the container, not of the tool that noticed it.
+	if (isCrashCode(Code) && Container !== undefined) {
+		return warning(Code, `on ${Host}, ${Text}`, Advice, { ...about("tool", `${Container} on ${Host}`), Reason: Text });
 	}
 
-	const outdated = Files.filter(({ State }) => State !== "rendered");
-	if (Ready && outdated.length === 0) return [];
+	const details = { ...about("tool", `${Name} on ${Host}`), Reason: Text };
+	const knownCode = [...severities.keys()].find((code) => code === Code);
+	// A newer tool may announce a code that this version does not know. It is reported under a generic code.
+	if (knownCode === undefined) {
+		const genericCode = isBalancer(tool) ? "balancer-problem" : "tool-problem";
+		return failure(genericCode, `${toolName}: ${Text} (${Code})`, Advice, details);
+	}
 
+	const createFinding = severities.get(knownCode) === "failure" ? failure : warning;
+	return createFinding(knownCode, `${toolName}: ${Text}`, Advice, details);
+}
+
+/** Reports a tool that is not ready or has outdated files. The result has at most one element. */
+function findReadinessProblems(tool: Tool, nowMs: number): readonly Finding[] {
+	const { Name, Host, Ready, Summary, Files } = tool;
+	const outdatedFiles = Files.filter(({ State }) => State !== "rendered");
+	if (Ready && outdatedFiles.length === 0) return [];
+
+	const toolName = formatToolName(tool);
 	const reason = Ready
-		? `${outdated.length} of its ${Files.length} files failed to render or are missing current data`
+		? `${outdatedFiles.length} of its ${Files.length} files failed to render or are missing current data`
 		: Summary;
-	const details = { ...subject, Reason: reason };
+	const advice = `check the log of ${toolName}`;
+	const details = { ...about("tool", `${Name} on ${Host}`), Reason: reason };
 
-	if (isToolStarting(tool, nowMs))
-		return [warning("starting", `${toolName} is starting: ${reason}`, defaultAdvice, details)];
+	if (isToolStarting(tool, nowMs)) return [warning("starting", `${toolName} is starting: ${reason}`, advice, details)];
 
 	const text = `${toolName} is not ready: ${reason}`;
-	return [
-		isBalancer && !Ready
-			? failure("balancer-not-ready", text, defaultAdvice, details)
-			: warning("tool-not-ready", text, defaultAdvice, details),
-	];
+	if (isBalancer(tool) && !Ready) return [failure("balancer-not-ready", text, advice, details)];
+	return [warning("tool-not-ready", text, advice, details)];
+}
+
+/** Returns whether a tool is a balancer, which is the only kind of tool that reports routes. */
+function isBalancer({ Routes }: Tool): boolean {
+	return Routes !== undefined;
+}
+
+function formatToolName(tool: Tool): string {
+	return `${isBalancer(tool) ? "the balancer" : tool.Name} on ${tool.Host}`;
 }
