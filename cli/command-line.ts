@@ -157,18 +157,21 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 
 /** The exit code if the command is missing or unknown, as in Consul. */
 const exitCodeUnknown = 127;
+/** Matches `all`, `-all` and `--all`, which make the help list every command. */
+const allOptionPattern = /^(?:--?)?all$/;
 
 /** Runs a command line and returns the exit code. User errors are reported in one line on stderr. */
 export async function runCommandLine(args: readonly string[], io: CommandIo = processIo): Promise<number> {
-	const [firstArgument, ...rest] = args;
-	const name =
-		firstArgument === "-v" || firstArgument === "-version" || firstArgument === "--version" ? "version" : firstArgument;
+	const [firstArgument, ...commandArgs] = args;
+	const isVersionFlag = firstArgument === "-v" || firstArgument === "-version" || firstArgument === "--version";
+	const name = isVersionFlag ? "version" : firstArgument;
+
 	const formatHelp = async (listsAllCommands = false) =>
 		(await import("./output/overview.ts")).formatHelpOverview(commands, listsAllCommands || isCompatible(io));
-	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");
+	const wantsAll = allOptionPattern.test(commandArgs[0] ?? "");
 
 	// `disco help kv get` is `disco kv get -h`.
-	if (name === "help" && rest.length > 0 && !wantsAll) return runCommandLine([...rest, "-h"], io);
+	if (name === "help" && commandArgs.length > 0 && !wantsAll) return runCommandLine([...commandArgs, "-h"], io);
 	if (name !== undefined && isHelp(name)) {
 		io.stdout(await formatHelp(wantsAll));
 		return 0;
@@ -193,7 +196,7 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 
 	try {
 		const command = await entry.load();
-		return await command.run(rest, io, `disco ${name}`);
+		return await command.run(commandArgs, io, `disco ${name}`);
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
 		io.stderr(errorLine(error));

@@ -90,31 +90,11 @@ export function reportConsumers(deps: {
 	function tick(): void {
 		isTickSoon = true;
 		const nowMs = clock.monotonicMs();
-		if (nowMs - prunedAtMs >= pruneMs) {
-			prunedAtMs = nowMs;
-			log.prune();
-		}
+		pruneIfDue(nowMs);
 
-		const currentTools = log.tools();
-		const toolsRepeatMs = toolsRepeatIntervalMs(currentTools);
-
-		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
-		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
-		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
-		const areClientsDue =
-			maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
-
+		const toolsRepeatMs = toolsRepeatIntervalMs(log.tools());
 		const { toolsVersion } = log;
-		const haveToolsChanged = toolsVersion !== lastToolsReport.version;
-		const areToolsDue = haveToolsChanged || nowMs - lastToolsReport.atMs >= toolsRepeatMs - toleranceMs;
-
-		// Version 0 means that no program has used this agent yet.
-		const mayReport = log.version > 0 && nowMs >= notBeforeMs;
-		const isDue = mayReport && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
-
-		const withClients = maySendClients || lastClientsReport.count <= shortListMax;
-		const isRenewalAvailable = renewal !== "" && nowMs >= noRenewalUntilMs;
-		const mayRenew = !areClientsDue && !haveToolsChanged && isRenewalAvailable;
+		const { isDue, mayRenew, withClients } = planReport(nowMs, toolsRepeatMs);
 
 		const send = async () => {
 			if (!isDue) return;
@@ -124,6 +104,35 @@ export function reportConsumers(deps: {
 			await report(nowMs, withClients, 3 * toolsRepeatMs);
 		};
 		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
+	}
+
+	function pruneIfDue(nowMs: number): void {
+		if (nowMs - prunedAtMs >= pruneMs) {
+			prunedAtMs = nowMs;
+			log.prune();
+		}
+	}
+
+	/** Decides whether a report is due, whether a renewal can replace it, and whether it includes the clients. */
+	function planReport(nowMs: number, toolsRepeatMs: number) {
+		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
+		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
+		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
+		const areClientsDue =
+			maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
+
+		const haveToolsChanged = log.toolsVersion !== lastToolsReport.version;
+		const areToolsDue = haveToolsChanged || nowMs - lastToolsReport.atMs >= toolsRepeatMs - toleranceMs;
+
+		// Version 0 means that no program has used this agent yet.
+		const mayReport = log.version > 0 && nowMs >= notBeforeMs;
+		const isRenewalAvailable = renewal !== "" && nowMs >= noRenewalUntilMs;
+
+		return {
+			isDue: mayReport && (areClientsDue || areToolsDue) && members().some(isDiscoServer),
+			mayRenew: !areClientsDue && !haveToolsChanged && isRenewalAvailable,
+			withClients: maySendClients || lastClientsReport.count <= shortListMax,
+		};
 	}
 
 	// Schedules the next tick. It comes early if the tools changed during the last report, or if one of them is about to

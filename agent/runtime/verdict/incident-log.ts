@@ -89,24 +89,15 @@ export class IncidentLog {
 			const stored = recorded.get(key);
 			const route = current.get(key);
 
-			// A stored incident is also over if the route now has a milder or different problem. That becomes a new incident.
-			const isOver =
-				stored !== undefined &&
-				(route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored));
-			const differs = stored === undefined || (isOver && !mayHideRoutes(verdict));
-			history.differsSinceMs = differs ? (history.differsSinceMs ?? nowMs) : undefined;
+			const isOver = stored !== undefined && isIncidentOver(stored, route);
+			const differsFromStored = stored === undefined || (isOver && !mayHideRoutes(verdict));
+			history.differsSinceMs = differsFromStored ? (history.differsSinceMs ?? nowMs) : undefined;
 			seen.add(history);
 			if (writes.length >= writesMax) continue;
 
-			let write: Omit<IncidentWrite, "key"> | undefined;
-			if (isOver) write = endIncident(stored, history, () => mayStillExist(key, verdict), nowMs);
-			else if (route !== undefined && !route.IsUnconfirmed) {
-				const incident = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
-				write =
-					stored === undefined
-						? beginIncident(incident, history, nowMs)
-						: reviseIncident(stored, incident, history, nowMs);
-			}
+			const write: Omit<IncidentWrite, "key"> | undefined = isOver
+				? endIncident(stored, history, () => mayStillExist(key, verdict), nowMs)
+				: recordProblem(route, stored, verdict, history, nowMs);
 			if (write === undefined) continue;
 
 			history.writtenMs = nowMs;
@@ -151,13 +142,42 @@ function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string
 		const key = incidentKey(route);
 		// Waiting for a first certificate is not an incident.
 		if (!recorded.has(key) && isRoutineOrder(route, nowMs)) continue;
-		if (!current.has(key) && (recorded.has(key) || freeSlots-- > 0)) current.set(key, route);
+		if (current.has(key)) continue;
+
+		if (recorded.has(key)) current.set(key, route);
+		else if (freeSlots > 0) {
+			freeSlots--;
+			current.set(key, route);
+		}
 	}
 	return current;
 }
 
+/**
+ * Returns whether a stored incident is over. `route` is undefined if the route has no problem any more. The incident is
+ * also over if the route now has a milder or different problem, which becomes a new incident.
+ */
+function isIncidentOver(stored: Incident, route: MergedRoute | undefined): boolean {
+	return route === undefined || isMilder(route, stored) || isCertificateResolved(route, stored);
+}
+
 function isMilder(route: MergedRoute, stored: Incident): boolean {
 	return stored.State === "down" && route.State !== "down";
+}
+
+/** Returns the write that begins or updates the incident for a route's confirmed problem, if one is due. */
+function recordProblem(
+	route: MergedRoute | undefined,
+	stored: Incident | undefined,
+	verdict: Verdict,
+	history: RouteHistory,
+	nowMs: number,
+): Omit<IncidentWrite, "key"> | undefined {
+	if (route === undefined || route.IsUnconfirmed) return undefined;
+
+	const observed = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
+	if (stored === undefined) return beginIncident(observed, history, nowMs);
+	return reviseIncident(stored, observed, history, nowMs);
 }
 
 /** Returns whether a route may still exist. A balancer with very many routes omits the healthy ones from its report. */

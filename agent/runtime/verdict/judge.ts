@@ -79,8 +79,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	// report objects.
 	let merged: { readonly balancers: readonly Tool[]; readonly routes: ReturnType<typeof mergeRoutes> } | undefined;
 	function mergeRoutesCached(balancers: readonly Tool[]) {
-		const known = isDeepStrictEqual(balancers, merged?.balancers) ? merged?.routes : undefined;
-		merged = { balancers, routes: known ?? mergeRoutes(balancers) };
+		const cachedRoutes = isDeepStrictEqual(balancers, merged?.balancers) ? merged?.routes : undefined;
+		merged = { balancers, routes: cachedRoutes ?? mergeRoutes(balancers) };
 		return merged.routes;
 	}
 
@@ -97,6 +97,22 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		return { ...facts, ...certificates, machineAddresses, disk, process: processFacts };
 	}
 
+	/**
+	 * Combines this agent's tools with those that the leader lists. For its own node, the agent's list takes precedence,
+	 * because it is current and available even without a leader. `hidesRoutes` is set if the token may not see a route.
+	 */
+	function collectTools(leaderTools: readonly Tool[], permissions: Authorizer, isAgentShown: boolean) {
+		const localTools = isAgentShown ? (consumers?.tools() ?? []) : [];
+		const visibleTools = localTools.map((tool) =>
+			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
+		);
+		const hidesRoutes = visibleTools.some((tool, index) => tool !== localTools[index]);
+
+		const otherTools = leaderTools.filter(({ Node }) => !isAgentShown || Node !== node);
+		const tools: readonly Tool[] = [...visibleTools, ...otherTools];
+		return { tools, hidesRoutes };
+	}
+
 	return async ({
 		endpoints,
 		token,
@@ -110,13 +126,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		const isRemote = datacenter !== config.datacenter;
 		const isAgentShown = mayReadAgent && !isRemote;
 
-		const pool = (isRemote ? [] : local.members()).map(({ name, address, port, tags, status }) => ({
-			Name: name,
-			Addr: address,
-			Port: port,
-			Tags: tags,
-			Status: memberStatusNumbers[status],
-		}));
+		const pool = isRemote ? [] : listGossipMembers(local);
 		const members = pool.filter(({ Name }) => mayRead(permissions, "node", Name));
 
 		// Read incidents without the caller's token: most tokens that may read routes may not read keys, and an incident
@@ -135,17 +145,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			}),
 		]);
 
-		// Use this agent's own list of its tools instead of the leader's, because it is current and available even without
-		// a leader.
-		const localTools = isAgentShown ? (consumers?.tools() ?? []) : [];
-		const visibleTools = localTools.map((tool) =>
-			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
-		);
-		const hidesRoutes = visibleTools.some((tool, index) => tool !== localTools[index]);
-		const tools: readonly Tool[] = [
-			...visibleTools,
-			...datacenterFacts.tools.filter(({ Node }) => !isAgentShown || Node !== node),
-		];
+		const { tools, hidesRoutes } = collectTools(datacenterFacts.tools, permissions, isAgentShown);
 		const balancers = findBalancers(tools);
 
 		const startedAgoMs =
@@ -153,11 +153,9 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		// A node's balancer may only be missing temporarily: it has not reported yet, its agent has failed, or it has gone
 		// silent.
 		const isBalancerExpected = (name: string) =>
-			startedAgoMs < reportMsMax ||
-			pool.some(({ Name, Status }) => Name === name && Status === memberStatusNumbers.failed) ||
-			tools.some(({ Node, Problems = [] }) => Node === name && Problems.some(({ Code }) => Code === "balancer-silent"));
+			startedAgoMs < reportMsMax || hasAgentFailed(name, pool) || hasSilentBalancer(name, tools);
 
-		const reported = withCrashLoops(mergeRoutesCached(balancers), tools);
+		const reportedRoutes = withCrashLoops(mergeRoutesCached(balancers), tools);
 
 		const facts: Facts = {
 			...emptyDoctorFacts,
@@ -172,7 +170,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			services: isAgentShown ? ownServices(local, permissions) : [],
 			tools,
 			balancers,
-			routes: withIncidents(reported, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
+			routes: withIncidents(reportedRoutes, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
 			notifyFailures: isAgentShown ? deps.notifyFailures() : [],
 			knowsAllTools:
 				consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
@@ -196,6 +194,26 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			}),
 		};
 	};
+}
+
+function listGossipMembers(local: LocalAgent) {
+	return local.members().map(({ name, address, port, tags, status }) => ({
+		Name: name,
+		Addr: address,
+		Port: port,
+		Tags: tags,
+		Status: memberStatusNumbers[status],
+	}));
+}
+
+function hasAgentFailed(node: string, members: readonly MemberFact[]): boolean {
+	return members.some(({ Name, Status }) => Name === node && Status === memberStatusNumbers.failed);
+}
+
+function hasSilentBalancer(node: string, tools: readonly Tool[]): boolean {
+	return tools.some(
+		({ Node, Problems = [] }) => Node === node && Problems.some(({ Code }) => Code === "balancer-silent"),
+	);
 }
 
 function mayRead(permissions: Authorizer, resource: "node" | "service", name: string): boolean {

@@ -60,24 +60,25 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		maxWaitMs: 0,
 		signal: cancellation.signal,
 	};
-	const noLeader = new DiscoError("NO_LEADER", "the cluster has no leader");
-	const read = <Value>(response: Promise<Value> | undefined) =>
-		response === undefined ? noLeader : settleWithin(response, responseMsMax, clock);
 
-	// These are the options for requests that any server can handle, and for those that need the leader. Each is
-	// undefined if no such server is available. The request is then skipped instead of waiting for one, and its result is
-	// `noLeader`.
-	const anyServer = leaderResult instanceof Error ? undefined : options;
-	const leaderOnly = leader === "" ? undefined : options;
+	// A request is skipped, with the result `noLeader`, if no server that could handle it is available.
+	const noLeader = new DiscoError("NO_LEADER", "the cluster has no leader");
+	const readIf = <Value>(isAvailable: boolean, send: () => Promise<Value> | undefined) => {
+		const response = isAvailable ? send() : undefined;
+		return response === undefined ? noLeader : settleWithin(response, responseMsMax, clock);
+	};
+
+	const hasServer = !(leaderResult instanceof Error);
+	const hasLeader = leader !== "";
 	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
-		read(anyServer && operator?.raftConfiguration(anyServer)),
-		read(leaderOnly && operator?.autopilotHealth(leaderOnly)),
-		read(anyServer && internal?.serviceSummaries(anyServer)),
-		read(anyServer && health.state("critical", anyServer)),
-		read(anyServer && health.state("warning", anyServer)),
-		read(leaderOnly && consumers?.tools(leaderOnly)),
-		read(anyServer && endpoints.kv.list(deploymentPrefix, anyServer)),
-		read(anyServer && request.readIncidents?.(anyServer)),
+		readIf(hasServer, () => operator?.raftConfiguration(options)),
+		readIf(hasLeader, () => operator?.autopilotHealth(options)),
+		readIf(hasServer, () => internal?.serviceSummaries(options)),
+		readIf(hasServer, () => health.state("critical", options)),
+		readIf(hasServer, () => health.state("warning", options)),
+		readIf(hasLeader, () => consumers?.tools(options)),
+		readIf(hasServer, () => endpoints.kv.list(deploymentPrefix, options)),
+		readIf(hasServer, () => request.readIncidents?.(options)),
 	]).finally(() => cancellation.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
@@ -112,24 +113,7 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 	return {
 		leader,
 		members,
-		servers:
-			configuration instanceof Error
-				? []
-				: buildServerFacts(
-						configuration.servers.map(({ id, node, address, voter }) => ({
-							ID: id,
-							Node: node,
-							Address: address,
-							Voter: voter,
-						})),
-						autopilotServers.map(({ id, healthy, leader: leads, lastIndex }) => ({
-							ID: id,
-							Healthy: healthy,
-							Leader: leads,
-							LastIndex: lastIndex,
-						})),
-						members,
-					),
+		servers: configuration instanceof Error ? [] : toServerFacts(configuration, autopilotServers, members),
 		serversError: configuration instanceof Error ? configuration.message : undefined,
 		lostServers: autopilot instanceof Error ? { error: autopilot.message } : toLostServerFacts(autopilot),
 		summaries: services?.value,
@@ -146,6 +130,29 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
 	} satisfies Partial<Facts> & { readonly incidents: unknown };
+}
+
+type RaftConfigurationResult = Awaited<ReturnType<NonNullable<Endpoints["operator"]>["raftConfiguration"]>>;
+
+/** Combines the servers of the Raft configuration with their autopilot health and their gossip status. */
+function toServerFacts(
+	configuration: RaftConfigurationResult,
+	autopilotServers: AutopilotHealth["servers"],
+	members: readonly MemberFact[],
+) {
+	const raftServers = configuration.servers.map(({ id, node, address, voter }) => ({
+		ID: id,
+		Node: node,
+		Address: address,
+		Voter: voter,
+	}));
+	const serverHealth = autopilotServers.map(({ id, healthy, leader, lastIndex }) => ({
+		ID: id,
+		Healthy: healthy,
+		Leader: leader,
+		LastIndex: lastIndex,
+	}));
+	return buildServerFacts(raftServers, serverHealth, members);
 }
 
 /** Returns the progress of the deployments whose lock is not held by a session, by project. */

@@ -76,6 +76,8 @@ interface Dependencies {
 	readonly leadership: Leadership | undefined;
 }
 
+type AdmissionApplicant = Parameters<EnrollmentEndpoints["admit"]>[0];
+
 /** Returns the endpoints that admit agents to a secure cluster, and remove them. */
 export function enrollmentEndpoints(server: Server, deps: Dependencies): EnrollmentEndpoints {
 	const { datacenter, clock, logger, leadership } = deps;
@@ -178,7 +180,7 @@ async function deleteExpiredAgents(
 async function admit(
 	server: Server,
 	deps: Dependencies & { readonly rotation: ReturnType<typeof caRotation> },
-	applicant: Parameters<EnrollmentEndpoints["admit"]>[0],
+	applicant: AdmissionApplicant,
 	options: WriteOptions,
 ): Promise<Admission> {
 	const { datacenter, rotation, clock, logger } = deps;
@@ -195,7 +197,8 @@ async function admit(
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, unlockSealKey(record.signer, access));
 
-	// Prefer the routes key from the last rotation, and fall back to the one in this server's identity file.
+	// The routes key is the secret with which balancers encrypt private keys. Prefer the one from the last rotation, and
+	// fall back to the one in this server's identity file.
 	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
 	const hasRotatedRoutesKey = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
 
@@ -208,20 +211,14 @@ async function admit(
 
 	const nowMs = clock.nowMs();
 	const certificate = issueCertificate(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
-	const admission: AdmissionRecord = {
-		nodeId: applicant.nodeId,
-		node: applicant.node,
+	const admission = buildAdmissionRecord(applicant, {
 		kind,
-		keyHash: hashPublicKey(applicant.publicKey),
+		certificate,
+		signerCertificate: record.signer.certificate,
 		tokenId: consumedToken?.id ?? previous?.tokenId ?? "",
 		admittedMs: previous?.admittedMs ?? nowMs,
-		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
-		signerId: caId(record.signer.certificate),
-		// A server's public key is stored so that the key of a future CA can be encrypted for it.
-		...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
 		accessorIds: tokens?.accessorIds ?? previousAccessorIds,
-		isRemoved: false,
-	};
+	});
 
 	const change = { kind: "admit", admission, usedToken: consumedToken?.id ?? "" } as const;
 	if (!(await server.write(options, enrollmentCommand(change)))) {
@@ -237,10 +234,10 @@ async function admit(
 	});
 
 	const { domain, authorities } = record;
-	const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
+	const commonFields = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
 	if (kind === "datacenter") {
 		const primary = { datacenter, ...settings.datacenterLinks.wanAddresses() };
-		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
+		return { ...commonFields, ...datacenterAdmission(applicant.node, primary, tokens) };
 	}
 
 	// An agent with a balancer receives the routes key when it joins, and with each renewal once the key has been
@@ -249,7 +246,7 @@ async function admit(
 	const receivesCaKey = kind === "server" && !isRenewal;
 
 	return {
-		...shared,
+		...commonFields,
 		kind,
 		datacenter,
 		join: settings.joinAddresses(),
@@ -259,6 +256,31 @@ async function admit(
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
 		...(receivesRoutesKey ? { routesKey } : {}),
 		...(receivesCaKey ? { authorityKey: toCaKey(record.signer, access) } : {}),
+	};
+}
+
+/** Builds the record that the cluster stores about an agent that has just been issued a certificate. */
+function buildAdmissionRecord(
+	{ nodeId, node, publicKey }: AdmissionApplicant,
+	details: Pick<AdmissionRecord, "kind" | "tokenId" | "admittedMs" | "accessorIds"> & {
+		readonly certificate: string;
+		readonly signerCertificate: string;
+	},
+): AdmissionRecord {
+	const { kind, tokenId, admittedMs, accessorIds, certificate, signerCertificate } = details;
+	return {
+		nodeId,
+		node,
+		kind,
+		keyHash: hashPublicKey(publicKey),
+		tokenId,
+		admittedMs,
+		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
+		signerId: caId(signerCertificate),
+		// A server's public key is stored so that the key of a future CA can be encrypted for it.
+		...(kind === "server" ? { publicKey } : {}),
+		accessorIds,
+		isRemoved: false,
 	};
 }
 

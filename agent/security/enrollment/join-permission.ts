@@ -52,41 +52,64 @@ export async function authorizeJoin(
 	}
 
 	// Any other request needs a valid join token.
-	const token = table.token(applicant.tokenId);
-	const advice = (kind: string) => `create another one on a server: disco cluster token create ${kind}`;
-	if (token === undefined || !matchesSecret(applicant.secret, token))
-		throw joinRefusedError(`the join token is unknown or was revoked; ${advice("client")}`);
-	if (token.expiresMs <= nowMs) {
-		const hint = clockHint(applicant.clockMs, nowMs);
-		throw joinRefusedError(
-			`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`,
-		);
-	}
-	if (token.node !== "" && token.node !== node)
-		throw joinRefusedError(`the join token is valid only for node "${token.node}"`);
-
-	if (!nodeIdPattern.test(nodeId)) throw joinRefusedError(`the node ID "${nodeId}" is not a UUID`);
-	// Do not validate the name of a datacenter, or of a node in a cluster that started without security (one with a
-	// `stage`), where existing nodes keep their names.
-	const allowsAnyName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
-	if (!allowsAnyName && !isIdentityName(node)) throw joinRefusedError(invalidNodeNameMessage(node));
+	const token = requireValidJoinToken(applicant, table, nowMs);
+	requireValidNodeIdAndName(applicant, token, table);
 
 	if (admission !== undefined && !isSameAgent)
 		throw joinRefusedError(
 			`another agent has or had the node ID ${nodeId}; start with an empty data directory and without -node-id`,
 		);
-	if (table.isNameTaken(node, nodeId))
-		throw joinRefusedError(
-			token.kind === "datacenter"
-				? `this datacenter has already joined; to create it again, run: disco cluster remove '${node}'`
-				: `another agent has the name "${node}"; choose a different name with -node, or run: disco cluster remove ${node}`,
-		);
+	if (table.isNameTaken(node, nodeId)) throw nameTakenError(node, token);
 
 	// The agent is already admitted, so it must have missed the response and is retrying. Do not use up the token a
 	// second time.
 	if (admission?.kind === token.kind) return undefined;
-	if (token.usesLeft <= 0) throw joinRefusedError(`the join token has already been used; ${advice(token.kind)}`);
+	if (token.usesLeft <= 0)
+		throw joinRefusedError(`the join token has already been used; ${newTokenAdvice(token.kind)}`);
 	return token;
+}
+
+/** Returns the applicant's join token. Fails if the token is unknown, has expired, or is for another node. */
+function requireValidJoinToken(applicant: BoundJoinRequest, table: EnrollmentTable, nowMs: number): JoinTokenRecord {
+	const token = table.token(applicant.tokenId);
+	if (token === undefined || !matchesSecret(applicant.secret, token))
+		throw joinRefusedError(`the join token is unknown or was revoked; ${newTokenAdvice("client")}`);
+
+	if (token.expiresMs <= nowMs) {
+		const hint = clockHint(applicant.clockMs, nowMs);
+		throw joinRefusedError(
+			`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${newTokenAdvice(token.kind)}`,
+		);
+	}
+
+	if (token.node !== "" && token.node !== applicant.node)
+		throw joinRefusedError(`the join token is valid only for node "${token.node}"`);
+	return token;
+}
+
+function requireValidNodeIdAndName(
+	{ nodeId, node }: BoundJoinRequest,
+	token: JoinTokenRecord,
+	table: EnrollmentTable,
+): void {
+	if (!nodeIdPattern.test(nodeId)) throw joinRefusedError(`the node ID "${nodeId}" is not a UUID`);
+
+	// Do not validate the name of a datacenter, or of a node in a cluster that started without security (one with a
+	// `stage`), where existing nodes keep their names.
+	const allowsAnyName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
+	if (!allowsAnyName && !isIdentityName(node)) throw joinRefusedError(invalidNodeNameMessage(node));
+}
+
+function nameTakenError(node: string, token: JoinTokenRecord): DiscoError {
+	return joinRefusedError(
+		token.kind === "datacenter"
+			? `this datacenter has already joined; to create it again, run: disco cluster remove '${node}'`
+			: `another agent has the name "${node}"; choose a different name with -node, or run: disco cluster remove ${node}`,
+	);
+}
+
+function newTokenAdvice(kind: string): string {
+	return `create another one on a server: disco cluster token create ${kind}`;
 }
 
 /**

@@ -40,9 +40,7 @@ export function joinTokenEndpoints(
 	return {
 		async createToken({ kind, ttlMs, uses, node: name, noBalancer }, options) {
 			const { settings, record } = await loadCluster(options);
-			if (!(ttlMs > 0 && ttlMs <= lifetimeMsMax))
-				throw invalidTokenError("a join token can be valid for at most 30 days");
-			if (!(uses >= 1 && uses <= usesMax)) throw invalidTokenError(`a join token can be used 1 to ${usesMax} times`);
+			requireValidLimits(ttlMs, uses);
 			if (noBalancer && kind !== "client")
 				throw invalidTokenError(
 					"-no-balancer is only for clients, because server and datacenter tokens give full control of the cluster",
@@ -60,8 +58,8 @@ export function joinTokenEndpoints(
 
 			// Reject an invalid node name now, because no agent could join with it. A cluster that started without security
 			// (one with a `stage`) accepts any name.
-			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
-				throw invalidTokenError(invalidNodeNameMessage(name));
+			const mustValidateName = !isDatacenter && name !== "" && record.stage === undefined;
+			if (mustValidateName && !isIdentityName(name)) throw invalidTokenError(invalidNodeNameMessage(name));
 
 			const nowMs = clock.nowMs();
 			// Delete the tokens that expired more than a day ago.
@@ -87,7 +85,7 @@ export function joinTokenEndpoints(
 			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
 
 			const servers = isDatacenter ? settings.datacenterLinks.wanAddresses().servers : settings.servers();
-			const text = encodeJoinToken({
+			const encodedToken = encodeJoinToken({
 				kind,
 				id,
 				secret,
@@ -97,7 +95,7 @@ export function joinTokenEndpoints(
 				authorityHash: caHash(record.signer.certificate),
 				servers: servers.slice(0, addressesMax),
 			});
-			return { id, token: text };
+			return { id, token: encodedToken };
 		},
 
 		async tokens(options) {
@@ -116,6 +114,15 @@ export function joinTokenEndpoints(
 				);
 		},
 	};
+}
+
+/** Fails if a new token's lifetime or number of uses is out of range. */
+function requireValidLimits(ttlMs: number, uses: number): void {
+	const isLifetimeValid = ttlMs > 0 && ttlMs <= lifetimeMsMax;
+	if (!isLifetimeValid) throw invalidTokenError("a join token can be valid for at most 30 days");
+
+	const isUseCountValid = uses >= 1 && uses <= usesMax;
+	if (!isUseCountValid) throw invalidTokenError(`a join token can be used 1 to ${usesMax} times`);
 }
 
 /** Returns the SHA-256 hash of the bytes in hexadecimal. */

@@ -142,13 +142,11 @@ export function followPrimary(
 				const connection = primary();
 				if (record !== undefined && connection !== undefined) {
 					const report = buildReport(record);
-					const isCatchingUp = report.signerId === "" || report.trusts.length < record.authorities.length;
+					const isCatchingUp = areAgentsCatchingUp(report, record);
 
-					const { token } = connection;
-					const name = connection.datacenter.datacenter;
-					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
 					const maxWaitMs = isCatchingUp ? backoffMs(catchUpWait, catchUpRounds) : waitMs;
-					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
+					const options = blockingQueryOptions(connection, index, maxWaitMs, signal);
+					const result = await connection.enrollment().follow(report, options);
 
 					await applyPrimaryCas(record, result.value, connection);
 					catchUpRounds = isCatchingUp && result.index === index ? catchUpRounds + 1 : 1;
@@ -162,13 +160,15 @@ export function followPrimary(
 				if (signal.aborted) return;
 				index = 0;
 				failures++;
-				const level = failures === failuresBeforeWarning ? "warn" : "debug";
-				logger[level]("failed to sync with the primary datacenter's CAs; retrying", {
-					error: errorMessage(error),
-				});
+				logFailure(error, failures);
 			}
 			await pause(backoffMs(retryDelay, failures + 1), clock, signal);
 		}
+	}
+
+	function logFailure(error: unknown, consecutiveFailures: number): void {
+		const level = consecutiveFailures === failuresBeforeWarning ? "warn" : "debug";
+		logger[level]("failed to sync with the primary datacenter's CAs; retrying", { error: errorMessage(error) });
 	}
 
 	// Stops any running loop, and starts a new one if this server leads a secondary datacenter.
@@ -181,6 +181,18 @@ export function followPrimary(
 
 	leadership?.observe(restart);
 	restart();
+}
+
+/** Returns whether some local agents still have to renew their certificates, or do not trust all CAs yet. */
+function areAgentsCatchingUp(report: FollowReport, record: EnrollmentRecord): boolean {
+	return report.signerId === "" || report.trusts.length < record.authorities.length;
+}
+
+/** Returns the options for a query that waits until the primary datacenter's index exceeds `minIndex`. */
+function blockingQueryOptions(connection: PrimaryConnection, minIndex: number, maxWaitMs: number, signal: AbortSignal) {
+	const { token } = connection;
+	const { datacenter } = connection.datacenter;
+	return { datacenter, token, consistency: "default", minIndex, signal, maxWaitMs } as const;
 }
 
 /** Returns the `caId` of the key that signed this datacenter's CA. */

@@ -209,7 +209,7 @@ async function advanceRotation(
 	const { rotation } = record;
 	if (rotation === undefined || clock.monotonicMs() < leaderSinceMs + settleMs) return;
 
-	const { next, ...rest } = rotation;
+	const { next, ...rotationWithoutNext } = rotation;
 	const ageMs = clock.nowMs() - rotation.startedMs;
 	const waiting = pendingAgents(server, deps, record);
 
@@ -220,7 +220,7 @@ async function advanceRotation(
 
 		// Throws if this server would be unable to sign with the new CA.
 		unlockSealKey(next, signerAccess());
-		if (await updateEnrollment(server, record, { signer: next, rotation: rest }))
+		if (await updateEnrollment(server, record, { signer: next, rotation: rotationWithoutNext }))
 			logger.info("a new CA now signs the cluster's certificates");
 		return;
 	}
@@ -234,18 +234,24 @@ async function advanceRotation(
 
 	for (const { admission } of waiting) await removeAgent(admission.node);
 
-	const { rotation: _, ...others } = record;
+	const change = { kind: "set", content: withRotationFinished(record), index: record.modifyIndex } as const;
+	if (await server.write(localWrite, { kind: "enrollment", change }))
+		logger.info("removed the cluster's old CA", { "agents-removed": waiting.length });
+}
+
+/**
+ * Returns the record with the signer as its only trusted CA. After an urgent rotation, the old CAs are also revoked.
+ */
+function withRotationFinished(record: EnrollmentRecord) {
+	const { rotation, ...recordWithoutRotation } = record;
 	const { certificate } = record.signer;
 	const oldCas = record.authorities.filter((each) => each !== certificate);
-	const content = {
-		...others,
-		authorities: [certificate],
-		...(rotation.isUrgent ? withRevokedCas(record, oldCas) : {}),
-	};
 
-	const change = { kind: "set", content } as const;
-	if (await server.write(localWrite, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
-		logger.info("removed the cluster's old CA", { "agents-removed": waiting.length });
+	return {
+		...recordWithoutRotation,
+		authorities: [certificate],
+		...(rotation?.isUrgent ? withRevokedCas(record, oldCas) : {}),
+	};
 }
 
 /**

@@ -20,7 +20,7 @@ export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): r
 	for (const access of accesses) {
 		for (const { permission: permissionName, names, hasMore } of uses) {
 			const permission = permissionNames.get(permissionName);
-			// Deleting a tree requires write permission on everything in it.
+			// The permission "tree" stands for deleting a key prefix, which requires write permission on everything under it.
 			const [resource, usedAccess] =
 				permission === "tree" ? (["key", "write"] as const) : [permission?.resource, permission?.access];
 			if (resource === undefined || usedAccess !== access) continue;
@@ -30,12 +30,11 @@ export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): r
 				continue;
 			}
 
-			const missing = names.filter((name) => permission === "tree" || !isCovered(rules, resource, name));
-			const covering =
+			const scopes =
 				permission === "tree"
 					? names.map((name) => ({ match: "prefix", name }) as const)
-					: generalize(resource, access, missing, hasMore);
-			rules.push(...covering.map((scope) => ({ resource, ...scope, level: access })));
+					: generalize(resource, access, findUncoveredNames(rules, resource, names), hasMore);
+			rules.push(...scopes.map((scope) => ({ resource, ...scope, level: access })));
 		}
 	}
 
@@ -45,6 +44,10 @@ export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): r
 interface Scope {
 	readonly match: "exact" | "prefix";
 	readonly name: string;
+}
+
+function findUncoveredNames(rules: readonly RuleContent[], resource: Resource, names: readonly string[]): string[] {
+	return names.filter((name) => !isCovered(rules, resource, name));
 }
 
 /**

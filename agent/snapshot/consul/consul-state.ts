@@ -125,8 +125,10 @@ export function* convertConsulState(
 		}
 	}
 
-	for (const [recordType, count] of skippedByType)
-		skipped.set(recordTypeName(recordType), (skipped.get(recordTypeName(recordType)) ?? 0) + count);
+	for (const [recordType, count] of skippedByType) {
+		const name = recordTypeName(recordType);
+		skipped.set(name, (skipped.get(name) ?? 0) + count);
+	}
 
 	for (const record of indexes.records()) {
 		add(record);

@@ -89,15 +89,25 @@ export function* writeConsulState(
 		write(typeBytes.register, registerRequest, { ...nodeRegistration(node), ...content });
 	}
 
-	for (const record of records) {
+	/** Writes a record, or saves it for a later pass if it depends on other records. */
+	function writeOrDefer(record: SnapshotRecord): void {
 		if (record.kind === "node") {
 			nodes.set(record.value.node.toLowerCase(), record.value);
 			register(record.value, {});
-		} else if (record.kind === "service") services.push(record.value);
-		else if (record.kind === "check") checks.push(record.value);
-		else if (indexKinds.has(record.kind)) indexes.push(record);
-		else if (!writeStandalone(record as { kind: Kind; value: never }, write))
-			leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
+		} else if (record.kind === "service") {
+			services.push(record.value);
+		} else if (record.kind === "check") {
+			checks.push(record.value);
+		} else if (indexKinds.has(record.kind)) {
+			indexes.push(record);
+		} else {
+			const isWritten = writeStandalone(record as { kind: Kind; value: never }, write);
+			if (!isWritten) leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
+		}
+	}
+
+	for (const record of records) {
+		writeOrDefer(record);
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
 
@@ -107,11 +117,9 @@ export function* writeConsulState(
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
 
-	const servers = new Set(services.filter(({ id }) => id === serverServiceId).map(({ node }) => node.toLowerCase()));
-	const isLeftOut = ({ checkId, status, node }: CheckRecord) =>
-		beforeJoin && checkId === memberCheckId && status === "passing" && !servers.has(node.toLowerCase());
+	const serverNodes = findServerNodes(services);
 	for (const check of checks) {
-		if (isLeftOut(check)) continue;
+		if (beforeJoin && isLiveClientCheck(check, serverNodes)) continue;
 		const node = nodes.get(check.node.toLowerCase());
 		if (node !== undefined) register(node, { Check: check });
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
@@ -119,6 +127,16 @@ export function* writeConsulState(
 
 	for (const [Key, Value] of toIndexRows(indexes, nodes)) write(typeBytes.index, indexRow, { Key, Value });
 	yield writer.finish();
+}
+
+/** Returns the lowercase names of the nodes that are servers. */
+function findServerNodes(services: readonly ServiceRecord[]): ReadonlySet<string> {
+	return new Set(services.filter(({ id }) => id === serverServiceId).map(({ node }) => node.toLowerCase()));
+}
+
+/** Returns whether a check is the passing `serfHealth` check of a client agent. */
+function isLiveClientCheck({ checkId, status, node }: CheckRecord, serverNodes: ReadonlySet<string>): boolean {
+	return checkId === memberCheckId && status === "passing" && !serverNodes.has(node.toLowerCase());
 }
 
 type Write = <Value>(type: number, codec: Codec<Value>, value: Value) => void;

@@ -287,24 +287,16 @@ export class CatalogReads {
 			});
 		}
 
-		// Try to patch the previous result with the checks that have changed since.
-		const { checkLists, checks } = this.#tables;
-		const checkAt = (sortKey: string) => {
-			const check = checks.get(sortKey);
-			return check !== undefined && hasStatus(check) ? check : undefined;
-		};
-		const refreshed = isFiltered ? undefined : checkLists.refresh(cacheKey, checkAt);
-		if (refreshed !== undefined) {
-			const result = this.#cachedList(cacheKey, index, () => refreshed.list);
-			checkLists.keep(cacheKey, result);
-			return result;
-		}
+		const patchedResult = isFiltered ? undefined : this.#patchCheckList(cacheKey, index, hasStatus);
+		if (patchedResult !== undefined) return patchedResult;
 
 		// Otherwise, scan all checks in steps.
+		const { checkLists, checks } = this.#tables;
 		const { position } = checkLists;
 		// Collect the matching nodes now, because they can change between steps.
-		const nodes = isFiltered ? new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node))) : undefined;
-		const matches = (check: CheckRecord) => hasStatus(check) && nodes?.has(foldCase(check.node)) !== false;
+		const nodeNames = isFiltered ? this.#findNodeNames(meta) : undefined;
+		const matches = (check: CheckRecord) =>
+			hasStatus(check) && (nodeNames === undefined || nodeNames.has(foldCase(check.node)));
 		const found = yield* this.#matchingChecks(checks.clone(), matches);
 
 		const isCurrent = this.#buildChecksQuery(status, undefined, meta).index === index;
@@ -313,6 +305,33 @@ export class CatalogReads {
 			: { index: atLeastOne(index), value: Object.freeze(found) };
 		if (!isFiltered) checkLists.keep(cacheKey, result, position);
 		return result;
+	}
+
+	/**
+	 * Updates the previous result of a query with the checks that have changed since. Returns undefined if that is not
+	 * possible.
+	 */
+	#patchCheckList(
+		cacheKey: string,
+		index: number,
+		hasStatus: (check: CheckRecord) => boolean,
+	): QueryResult<readonly CheckRecord[]> | undefined {
+		const { checkLists, checks } = this.#tables;
+		const matchingCheckAt = (sortKey: string) => {
+			const check = checks.get(sortKey);
+			return check !== undefined && hasStatus(check) ? check : undefined;
+		};
+		const refreshed = checkLists.refresh(cacheKey, matchingCheckAt);
+		if (refreshed === undefined) return undefined;
+
+		const result = this.#cachedList(cacheKey, index, () => refreshed.list);
+		checkLists.keep(cacheKey, result);
+		return result;
+	}
+
+	/** Returns the case-folded names of the nodes that have this metadata. */
+	#findNodeNames(meta: StringMap): ReadonlySet<string> {
+		return new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node)));
 	}
 
 	*#matchingChecks(

@@ -11,6 +11,9 @@ import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
 import { loadPolicyOptions, policyFlags } from "./policies.ts";
 
 const exitCodeDenied = 2;
+const httpMethodPattern = /^[a-z]+$/i;
+/** Matches the start of an absolute path or of an HTTP(S) URL. */
+const pathOrUrlPattern = /^(?:https?:\/)?\//i;
 
 export const aclExplain = simpleCommand({
 	usage: "[options] METHOD PATH | PERMISSION [NAME] ...",
@@ -46,7 +49,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 	},
 	literal: hasDashesOnlyInNames,
 	async run({ values, rest }, io) {
-		const json = wantsJson(values.format);
+		const isJson = wantsJson(values.format);
 		const defaultPolicy = parseDefaultPolicy(values["default-policy"]);
 		const request = parseRequest(rest);
 		// Without a request, the arguments list the permissions to check (the "needs").
@@ -61,24 +64,29 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		}
 		for (const warning of (policies ?? []).flatMap(({ warnings }) => warnings)) io.stderr(`Warning: ${warning}\n`);
 
+		const explainOnAgent = async (client: Client) => {
+			const { "accessor-id": accessor, data } = values;
+			const tokenField = accessor === undefined ? {} : { AccessorID: await resolveAccessorId(client, accessor) };
+			const bodyField = data === undefined ? {} : { Body: data };
+			return fetchExplanation(client, { ...tokenField, ...bodyField, ...request }, needs);
+		};
+
 		// Policies from the command line are evaluated locally. Otherwise, the agent explains the result for a token.
 		const explanation: AclExplanation =
 			policies === undefined
-				? await withClient(values, io, async (client) => {
-						const { "accessor-id": accessor, data } = values;
-						const token = accessor === undefined ? {} : { AccessorID: await resolveAccessorId(client, accessor) };
-						const body = data === undefined ? {} : { Body: data };
-						return fetchExplanation(client, { ...token, ...body, ...request }, needs);
-					})
+				? await withClient(values, io, explainOnAgent)
 				: explainNeeds(policies, defaultPolicy, needs);
-		io.stdout(json ? jsonText(explanation) : formatExplanation(explanation, outputWidth(io)));
-
-		const { Allowed, Needs, Lists = [], OtherError } = explanation;
-		// The request would fail before any permission is checked, so it is neither allowed nor denied.
-		if (OtherError !== undefined && Needs.length + Lists.length === 0) return 1;
-		return Allowed ? 0 : exitCodeDenied;
+		io.stdout(isJson ? jsonText(explanation) : formatExplanation(explanation, outputWidth(io)));
+		return chooseExitCode(explanation);
 	},
 });
+
+function chooseExitCode({ Allowed, Needs, Lists = [], OtherError }: AclExplanation): number {
+	// Such a request would fail before any permission is checked, so it is neither allowed nor denied.
+	const failsBeforeAuthorization = OtherError !== undefined && Needs.length + Lists.length === 0;
+	if (failsBeforeAuthorization) return 1;
+	return Allowed ? 0 : exitCodeDenied;
+}
 
 function parseDefaultPolicy(text = "deny"): DefaultPolicy {
 	if (text === "allow" || text === "deny") return text;
@@ -88,7 +96,7 @@ function parseDefaultPolicy(text = "deny"): DefaultPolicy {
 /** Parses a request such as `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
 function parseRequest(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
 	const [method = "", path = "", ...extraWords] = words;
-	if (!/^[a-z]+$/i.test(method) || !/^(?:https?:\/)?\//i.test(path)) return undefined;
+	if (!httpMethodPattern.test(method) || !pathOrUrlPattern.test(path)) return undefined;
 	if (extraWords.length > 0)
 		throw new DiscoError("ARGUMENT_INVALID", `unexpected argument "${extraWords[0]}" after METHOD and PATH`);
 	return { Method: method.toUpperCase(), Path: path };

@@ -70,14 +70,9 @@ export async function readPreviousCluster(
 			`${file} belongs to a client; use a server's file, which contains the CA key`,
 		);
 
-	const membershipRecord = records.find(({ kind }) => kind === "membership");
-	const membership = membershipRecord?.kind === "membership" ? membershipRecord.value : undefined;
-	const isAdmitted = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
+	const membership = findEnrollmentRecord(snapshot);
 	const trustedCaIds = new Set(identity.authorities.map(caId));
-
-	// The file matches the snapshot if the snapshot lists its server, or if both trust the same CA.
-	const sharesCa = () => membership?.authorities?.some((each) => trustedCaIds.has(caId(each))) === true;
-	if (mustMatch && !isAdmitted && !sharesCa())
+	if (mustMatch && !belongsToCluster(identity.nodeId, trustedCaIds, snapshot))
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} does not belong to the cluster of this snapshot; copy the file from one of that cluster's servers`,
@@ -105,6 +100,21 @@ export async function readPreviousCluster(
 		// Agents follow the servers with the highest incarnation, so each restore must use a higher number than the last.
 		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
 	};
+}
+
+/** Returns the snapshot's record of the cluster's CAs and keys, which only a secure cluster has. */
+function findEnrollmentRecord({ records }: SnapshotContent) {
+	const record = records.find(({ kind }) => kind === "membership");
+	return record?.kind === "membership" ? record.value : undefined;
+}
+
+/** Returns whether the snapshot lists this server, or has one of the CAs that the server trusts. */
+function belongsToCluster(nodeId: string, trustedCaIds: ReadonlySet<string>, snapshot: SnapshotContent): boolean {
+	const isAdmitted = snapshot.records.some(({ kind, value }) => kind === "admission" && value.nodeId === nodeId);
+	if (isAdmitted) return true;
+
+	const snapshotCas = findEnrollmentRecord(snapshot)?.authorities ?? [];
+	return snapshotCas.some((each) => trustedCaIds.has(caId(each)));
 }
 
 /**

@@ -18,19 +18,34 @@ export function describeRecentDenials(uses: readonly AclTokenUses[], tokens: rea
 		const tokenName = (descriptions.get(id) || `token ${id}`).replaceAll(/\s+/g, " ");
 		const from = address === undefined ? "" : ` from ${address}`;
 
-		return Uses.flatMap(({ Permission: permission, Names, SecondsAgo: ages }) => {
-			const recent = Names.map((name, index) => ({ name, age: ages[index] ?? 0 }))
-				.filter(({ age }) => age <= recentSeconds)
-				.sort((a, b) => a.age - b.age);
-			const [newest] = recent;
-			if (newest === undefined) return [];
-
-			const names = recent.filter(({ name }) => name !== "").map(({ name }) => JSON.stringify(name));
-			const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
-			const resources = names.length === 0 ? "" : ` on ${names.slice(0, namesMax).join(", ")}${more}`;
-			return [`${tokenName}${from}: ${permission}${resources}, ${newest.age} s ago`];
+		return Uses.flatMap((use) => {
+			const description = describeRecentUse(use);
+			return description === undefined ? [] : [`${tokenName}${from}: ${description}`];
 		});
 	});
 
 	return lines.length > linesMax ? [...lines.slice(0, linesMax), `and ${lines.length - linesMax} more`] : lines;
+}
+
+/**
+ * Describes the use of one permission, as in `key:read on "config/a", 12 s ago`. Returns undefined if it is not recent.
+ */
+function describeRecentUse({ Permission, Names, SecondsAgo }: AclTokenUses["Uses"][number]): string | undefined {
+	const recentUses = Names.map((name, index) => ({ name, ageSeconds: SecondsAgo[index] ?? 0 }))
+		.filter(({ ageSeconds }) => ageSeconds <= recentSeconds)
+		.sort((a, b) => a.ageSeconds - b.ageSeconds);
+	const [newest] = recentUses;
+	if (newest === undefined) return undefined;
+
+	const resources = formatResourceNames(recentUses.map(({ name }) => name));
+	return `${Permission}${resources}, ${newest.ageSeconds} s ago`;
+}
+
+/** Returns a suffix such as ` on "a", "b", "c" and 2 more`, or an empty string for a permission without names. */
+function formatResourceNames(names: readonly string[]): string {
+	const quotedNames = names.filter((name) => name !== "").map((name) => JSON.stringify(name));
+	if (quotedNames.length === 0) return "";
+
+	const more = quotedNames.length > namesMax ? ` and ${quotedNames.length - namesMax} more` : "";
+	return ` on ${quotedNames.slice(0, namesMax).join(", ")}${more}`;
 }

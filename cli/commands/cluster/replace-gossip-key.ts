@@ -5,7 +5,7 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
-/** How often to check whether all agents have the new key. */
+/** The maximum number of polls while waiting for all agents to have the new key. */
 const pollsMax = 30;
 /**
  * A keyring request is retried, because a busy agent may reply too late, and an agent that has just failed still counts

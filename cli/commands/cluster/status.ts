@@ -28,20 +28,12 @@ export const status = simpleCommand({
 			}),
 		);
 
-		const describeStatusCode = (code: number) => (code === aliveStatus ? "alive" : "not reachable");
-		const statesByNode = new Map(members.map(({ Name: name, Status: code }) => [name, describeStatusCode(code)]));
+		const statesByNode = collectNodeStates(members, wanMembers);
+		const describeState = (admitted: AdmittedAgent) => {
+			if (admitted.Removed) return "removed";
 
-		// Another datacenter has a single entry, `*.NAME`, and is alive if any of its servers is.
-		for (const { Status: code, Tags: tags } of wanMembers) {
-			const entry = `*.${tags["dc"]}`;
-			if (code === aliveStatus || !statesByNode.has(entry)) statesByNode.set(entry, describeStatusCode(code));
-		}
-
-		const isUnknownDatacenter = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
-
-		const describeState = (each: AdmittedAgent) => {
-			if (each.Removed) return "removed";
-			return statesByNode.get(each.Node) ?? (isUnknownDatacenter(each) ? "unknown here" : "not in the pool");
+			const isUnknownDatacenter = admitted.Kind === "datacenter" && wanMembers.length === 0;
+			return statesByNode.get(admitted.Node) ?? (isUnknownDatacenter ? "unknown here" : "not in the pool");
 		};
 
 		if (wantsJson(values.format)) {
@@ -68,6 +60,24 @@ export const status = simpleCommand({
 		return 0;
 	},
 });
+
+type GossipMembers = Awaited<ReturnType<Client["agent"]["members"]>>;
+
+/** Returns the gossip state of each node, and of each datacenter. */
+function collectNodeStates(members: GossipMembers, wanMembers: GossipMembers): ReadonlyMap<string, string> {
+	const statesByNode = new Map(members.map(({ Name: name, Status: code }) => [name, describeStatusCode(code)]));
+
+	// Another datacenter has a single entry, `*.NAME`, and is alive if any of its servers is.
+	for (const { Status: code, Tags: tags } of wanMembers) {
+		const entry = `*.${tags["dc"]}`;
+		if (code === aliveStatus || !statesByNode.has(entry)) statesByNode.set(entry, describeStatusCode(code));
+	}
+	return statesByNode;
+}
+
+function describeStatusCode(code: number): string {
+	return code === aliveStatus ? "alive" : "not reachable";
+}
 
 /** Returns the stage of a cluster that is still being secured, or undefined if it is secure. */
 async function unfinishedStage(membership: Client["membership"]): Promise<string | undefined> {

@@ -3,6 +3,15 @@
  * the quoting.
  */
 
+const wordSeparatorPattern = /[ \t\n]/;
+/** The characters that a backslash escapes inside double quotes. */
+const escapableInDoubleQuotesPattern = /["$`\\]/;
+/** The characters that need a backslash outside of quotes, and those that need one inside double quotes. */
+const specialUnquotedPattern = /[^\w@%+=:,./\u0080-\uffff-]/g;
+const specialInDoubleQuotesPattern = /[$`\\]/g;
+/** The characters that a completion must not contain inside double quotes. */
+const unsafeInDoubleQuotesPattern = /[!"]/;
+
 /**
  * Splits an unfinished line into words, and removes their quoting. The last word may be empty. `quote` is the quotation
  * mark that is still open at the end of the line, or an empty string.
@@ -14,14 +23,15 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
 
 	for (let index = 0; index < line.length; index++) {
 		const char = line.charAt(index);
-		if (quote === "" && /[ \t\n]/.test(char)) {
+		if (quote === "" && wordSeparatorPattern.test(char)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
 			continue;
 		}
 
 		// Outside of quotes, a backslash escapes any character. Inside double quotes, it escapes only a few.
-		const isEscape = char === "\\" && (quote === "" || (quote === '"' && /["$`\\]/.test(line.charAt(index + 1))));
+		const isEscape =
+			char === "\\" && (quote === "" || (quote === '"' && escapableInDoubleQuotesPattern.test(line.charAt(index + 1))));
 
 		word ??= "";
 		if (char === quote) quote = "";
@@ -45,10 +55,10 @@ export function bashReplacements(completions: readonly string[], line: string, w
 
 	return completions.flatMap((each) => {
 		const text = each.slice(prefixLength);
-		if (quote === "") return text.replace(/[^\w@%+=:,./\u0080-\uffff-]/g, "\\$&");
+		if (quote === "") return text.replace(specialUnquotedPattern, "\\$&");
 
 		// Skip a completion with a character that cannot be escaped inside the open quotation marks.
 		if (quote === "'") return text.includes("'") ? [] : text;
-		return /[!"]/.test(text) ? [] : text.replace(/[$`\\]/g, "\\$&");
+		return unsafeInDoubleQuotesPattern.test(text) ? [] : text.replace(specialInDoubleQuotesPattern, "\\$&");
 	});
 }

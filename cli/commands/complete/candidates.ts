@@ -39,6 +39,12 @@ const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = 
 	watch: { "-key": "key", "-prefix": "key", "-service": "service" },
 };
 
+const controlCharacterPattern = /\p{Cc}/u;
+/** Matches `-NAME=` or `--NAME=` at the start of a word, and captures the name. */
+const optionPrefixPattern = /^--?([^=]+)=/;
+/** Matches `-NAME` or `-NAME=VALUE`, with one or two dashes, and captures the name and the value. */
+const optionPattern = /^--?([^-=][^=]*)(?:=(.*))?$/s;
+
 /**
  * Returns the completions of the last, unfinished word: subcommands, options, or names from `lookUp`. Returns an empty
  * list if something else is expected; the shell then offers files.
@@ -52,16 +58,16 @@ export async function findCompletions(
 	// `disco help kv get` has the same subcommands as `disco kv get`.
 	const isHelp = words[0] === "help" && words.length > 1;
 	const finishedWords = words.slice(isHelp ? 1 : 0, -1);
-	const { path, command, rest } = await findCommand(finishedWords, commands);
+	const { path, command, remainingWords } = await findCommand(finishedWords, commands);
 	const flags = command.flags ?? {};
-	const { options, argumentCount, pendingOption, isAfterOptions } = parsePartialLine(rest, flags);
+	const { options, argumentCount, pendingOption, isAfterOptions } = parsePartialLine(remainingWords, flags);
 
 	const lookUpNames = async (position: string, prefix = "") => {
 		const kind = nameKinds[path]?.[position];
 		const found = kind === undefined ? [] : await lookUp(kind, partialWord.slice(prefix.length), options);
 		// A line break or an escape sequence must not reach the shell, and a name that starts with a dash would become an
 		// option.
-		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isAfterOptions || !name.startsWith("-"));
+		const isUsable = (name: string) => !controlCharacterPattern.test(name) && (isAfterOptions || !name.startsWith("-"));
 		return found.filter(isUsable).map((name) => `${prefix}${name}`);
 	};
 
@@ -73,7 +79,7 @@ export async function findCompletions(
 
 	// The word is an option with its value, as in `-service=we`, or the start of an option's name.
 	if (partialWord.startsWith("-") && !isAfterOptions) {
-		const [prefix, name] = /^--?([^=]+)=/.exec(partialWord) ?? [];
+		const [prefix, name] = optionPrefixPattern.exec(partialWord) ?? [];
 		if (prefix !== undefined) return matching(await lookUpNames(`-${name}`, prefix));
 		return matching(
 			visibleNames(flags).map((each) => `-${each}`),
@@ -81,7 +87,7 @@ export async function findCompletions(
 		);
 	}
 
-	const subcommands = rest.length === 0 ? visibleNames(command.commands ?? {}) : [];
+	const subcommands = remainingWords.length === 0 ? visibleNames(command.commands ?? {}) : [];
 	return matching([...subcommands, ...(await lookUpNames(String(argumentCount)))]);
 }
 
@@ -89,7 +95,7 @@ function visibleNames(entries: Readonly<Record<string, { readonly hidden?: boole
 	return Object.entries(entries).flatMap(([name, { hidden }]) => (hidden === true ? [] : [name]));
 }
 
-/** Follows the subcommands at the start of the words. `rest` contains the words after them. */
+/** Follows the subcommands at the start of the words. `remainingWords` contains the words after them. */
 async function findCommand(words: readonly string[], commands: Readonly<Record<string, CommandEntry>>) {
 	let command: Pick<Command, "flags" | "commands"> = { commands };
 	let depth = 0;
@@ -100,7 +106,7 @@ async function findCommand(words: readonly string[], commands: Readonly<Record<s
 		command = await entry.load();
 		depth++;
 	}
-	return { path: words.slice(0, depth).join(" "), command, rest: words.slice(depth) };
+	return { path: words.slice(0, depth).join(" "), command, remainingWords: words.slice(depth) };
 }
 
 /**
@@ -114,7 +120,7 @@ function parsePartialLine(words: readonly string[], flags: FlagSpecs) {
 	let isAfterOptions = false;
 
 	for (const word of words) {
-		const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+		const [, name, value] = optionPattern.exec(word) ?? [];
 		if (pendingOption !== undefined) {
 			options[pendingOption] = word;
 			pendingOption = undefined;

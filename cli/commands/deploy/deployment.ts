@@ -93,10 +93,7 @@ export class Deployment {
 		const { output, journal, routes } = this.#run;
 		printError(error, output);
 
-		// The cause is stored in the cluster, so it must not include text from other programs, which may contain secrets.
-		const isInterruption = error === this.#sequence.run.signal.reason;
-		const isSafeToStore = error instanceof BadVersion || error instanceof Halt || isInterruption;
-		const cause = isSafeToStore ? error.message : "a host or a balancer failed";
+		const cause = this.#describeCause(error);
 		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
 
 		const failedRollouts = startedRollouts.filter(
@@ -117,13 +114,7 @@ export class Deployment {
 		if (outages.length > 0)
 			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
 
-		// Check for a failed version that was not rolled back, although a previous version exists that the user could
-		// return to.
-		const hasStoppedPrevious = (rollout: Rollout) =>
-			rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
-		const notRolledBack = failedRollouts
-			.filter(({ target }) => target.key in journal.pending)
-			.find((rollout) => hasStoppedPrevious(rollout) || this.#plan.unreleased?.includes(rollout.target.key));
+		const notRolledBack = this.#findNotRolledBack(failedRollouts);
 		if (notRolledBack !== undefined) {
 			const pauseNote = mustPause ? "Paused because failure_action is set to pause. " : "";
 			const state = `${pauseNote}The failed version of ${notRolledBack.target.service.name} is still deployed.`;
@@ -135,6 +126,28 @@ export class Deployment {
 		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
 		if (isUnfinished) return this.#finish("failed", unfinishedAdvice, cause);
 		return this.#finish("rolled-back", describeRollback(services), cause);
+	}
+
+	/**
+	 * Returns the cause of a failure as it is stored in the cluster. It must not include text from other programs, which
+	 * may contain secrets.
+	 */
+	#describeCause(error: DiscoError): string {
+		const isInterruption = error === this.#sequence.run.signal.reason;
+		const isSafeToStore = error instanceof BadVersion || error instanceof Halt || isInterruption;
+		return isSafeToStore ? error.message : "a host or a balancer failed";
+	}
+
+	/**
+	 * Finds a failed rollout that was not rolled back, although a previous version exists that the user could return to.
+	 */
+	#findNotRolledBack(failedRollouts: readonly Rollout[]): Rollout | undefined {
+		const hasStoppedPrevious = (rollout: Rollout) =>
+			rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
+
+		return failedRollouts
+			.filter(({ target }) => target.key in this.#run.journal.pending)
+			.find((rollout) => hasStoppedPrevious(rollout) || this.#plan.unreleased?.includes(rollout.target.key));
 	}
 
 	/** Restarts any stopped orphans, and releases the requests that the balancers are still holding. */

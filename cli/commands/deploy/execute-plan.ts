@@ -40,17 +40,23 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 
 	if (!hasWork) {
 		const report = printPlan(plan, hasWork, session);
-		const outages = routes.findOutagesBefore();
-		const failed = { Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` } as const;
-		return { report: outages.length === 0 ? report : { ...report, ...failed }, isCommitted: false };
+		return { report: withExistingOutages(report, routes), isCommitted: false };
 	}
 
+	// Record each route's normal traffic, so that the next run can use it if this one fails.
 	journal.usual = new Map([...baseline.routes].map(([route, { usual }]) => [route, usual]));
 
 	const { clock, signal, readyMs, startMs } = session;
 	const run = { clock, signal, readyMs, output, journal, routes, project: project.name };
 	const deployment = new Deployment(plan, run, userOptions.selectionFlags);
 	return { report: await deployment.run(startMs), isCommitted: deployment.isCommitted };
+}
+
+/** Turns the report of a deployment with nothing to do into a failure if some routes are already down. */
+function withExistingOutages(report: Report, routes: ProjectRoutes): Report {
+	const outages = routes.findOutagesBefore();
+	if (outages.length === 0) return report;
+	return { ...report, Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` };
 }
 
 function printPlan({ targets, orphans }: Plan, hasWork: boolean, { output }: Session): Report {

@@ -2,6 +2,14 @@ import type { Container } from "./container.ts";
 import { listNewVersionLabels, routeLabelPattern } from "./labels.ts";
 import { anonymousVolumes, hasConcurrentWriters, type Versions, writablePaths } from "./mounts.ts";
 
+const automaticPortPattern = /^0?$/;
+/** Matches `SERVICE_ID`, and `SERVICE_80_ID` for a single port. */
+const serviceIdLabelPattern = /^SERVICE_(?:\d+_)?ID$/i;
+/** Matches a TCP route with a name, such as `tcp://db`, but not one with only a port, such as `tcp://:5432`. */
+const tcpNamePattern = /tcp:\/\/[^:]/i;
+const balanceLabelPattern = /^SERVICE_.*_BALANCE$/i;
+const enabledValuePattern = /^(?:true|1|on|yes)$/i;
+
 /**
  * Returns why the two versions must not run at the same time, or undefined if they may. `peers` are the containers on
  * the same host; if one of them already writes to the same data, the application can evidently share it.
@@ -35,8 +43,7 @@ function findConflict(versions: Versions): string | undefined {
 	if (network_mode === "host") return "it uses the host's network";
 	if (network_mode.includes(":")) return "it uses the network of another container";
 
-	// Docker picks a free host port if `published` is empty or 0.
-	if (ports?.some(({ published = "" }) => !/^0?$/.test(published))) return "it publishes a fixed port";
+	if (ports?.some(({ published = "" }) => isFixedPort(published))) return "it publishes a fixed port";
 
 	const hasFixedAddress = Object.values(networks ?? {}).some(
 		(network) => network?.ipv4_address ?? network?.ipv6_address ?? network?.mac_address,
@@ -47,13 +54,21 @@ function findConflict(versions: Versions): string | undefined {
 	if (volume !== undefined) return `an additional container would not get its anonymous volume ${volume}`;
 	if (pre_start !== undefined) return "Compose skips pre_start while a replica is running";
 
+	return findLabelConflict(versions);
+}
+
+/** Docker picks a free host port if `published` is empty or 0. */
+function isFixedPort(published: string): boolean {
+	return !automaticPortPattern.test(published);
+}
+
+/** Returns why the new version's labels allow only one instance at a time, or undefined if they allow more. */
+function findLabelConflict(versions: Versions): string | undefined {
 	const labels = listNewVersionLabels(versions);
-	if (labels.some(([name]) => /^SERVICE_(?:\d+_)?ID$/i.test(name))) return "it has a fixed SERVICE_ID";
+	if (labels.some(([name]) => serviceIdLabelPattern.test(name))) return "it has a fixed SERVICE_ID";
 
 	// An internal TCP name, such as `tcp://db`, points to one instance at a time unless load balancing is enabled for it.
-	const hasTcpName = labels.some(([name, value]) => routeLabelPattern.test(name) && /tcp:\/\/[^:]/i.test(value));
-	const isBalanced = labels.some(
-		([name, value]) => /^SERVICE_.*_BALANCE$/i.test(name) && /^(?:true|1|on|yes)$/i.test(value),
-	);
+	const hasTcpName = labels.some(([name, value]) => routeLabelPattern.test(name) && tcpNamePattern.test(value));
+	const isBalanced = labels.some(([name, value]) => balanceLabelPattern.test(name) && enabledValuePattern.test(value));
 	return hasTcpName && !isBalanced ? "its TCP name points to a single instance" : undefined;
 }

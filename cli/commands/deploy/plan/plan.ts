@@ -22,7 +22,7 @@ export interface HostState {
 	readonly node: string;
 	/** All containers of the project, including those of unselected services. */
 	readonly containers: readonly Container[];
-	/** The containers whose services are no longer in the Compose file. */
+	/** The orphans: containers whose services are no longer in the Compose file. */
 	readonly orphans: readonly Container[];
 	readonly removesOrphans: boolean;
 	/** The names of the containers that `docker compose up` would recreate. */
@@ -110,7 +110,8 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 			isApplication: application.has(service.name),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
-		updates.push({ ...update, writeConflict: versions && findWriteConflict(versions, unclaimedOrphans) });
+		const writeConflict = versions === undefined ? undefined : findWriteConflict(versions, unclaimedOrphans);
+		updates.push({ ...update, writeConflict });
 	}
 
 	// A job also runs if any service that depends on it changes, directly or through other jobs.
@@ -164,9 +165,8 @@ function planService(
 	const containers = [...renamed, ...serviceContainers];
 
 	const outdated = [...renamed, ...serviceContainers.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
-	const current = containers.filter((container) => !outdated.includes(container));
-	// When scaling down, keep running containers in preference to stopped ones.
-	const surplus = current.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a))).slice(service.replicas);
+	const upToDate = containers.filter((container) => !outdated.includes(container));
+	const surplus = findSurplus(upToDate, service.replicas);
 
 	const versions = { service, image, containers };
 	const instances = instancesOf(containers, host.instances);
@@ -175,18 +175,14 @@ function planService(
 	const routeOwners = [...serviceContainers, ...renamed.filter((orphan) => claimsSameRoute(versions, orphan))];
 	const hasRoute = instancesOf(routeOwners, instances).some((each) => each.hasRoute) || declaresRoute(versions);
 
-	const isJob = (container: Container) =>
-		project.all.some((each) => each.isJob && each.name === serviceName(container));
-	const peers = host.containers.filter((container) => !isJob(container));
+	const peers = findLongRunningContainers(project, host);
 	const obstacle = outdated.length === 0 ? undefined : overlapObstacle(versions, hasRoute, peers);
+	const action = chooseAction(service, containers, {
+		hasOutdated: outdated.length > 0,
+		mayOverlap: obstacle === undefined,
+		isResumed: pendingIds !== undefined,
+	});
 
-	const isComplete =
-		containers.length === service.replicas && containers.every(service.isJob ? hasCompleted : isRunning);
-	let action: Update["action"] = isComplete && pendingIds === undefined ? "none" : "start";
-	if (outdated.length > 0 && service.replicas > 0) action = obstacle === undefined ? "start-first" : "stop-first";
-
-	// After an unfinished run, only the containers that it recorded belong to the previous version.
-	const recordedContainers = containers.filter((container) => pendingIds?.includes(shortId(container)) ?? true);
 	const hasNewImage = outdated.some(({ Image }) => Image !== image?.Id);
 	const [dataPath] = writablePaths(versions);
 	const replaced = { ...versions, containers: outdated };
@@ -199,8 +195,7 @@ function planService(
 		reason: action === "stop-first" && !service.isJob ? obstacle : undefined,
 		containers,
 		obsolete: [...outdated, ...surplus],
-		// If none of the recorded containers is running, a rollback must keep the ones that are serving now.
-		previous: recordedContainers.some(isRunning) ? recordedContainers : containers,
+		previous: findPreviousContainers(containers, pendingIds),
 		isResumed: pendingIds !== undefined,
 		hasNewImage,
 		changes: findChanges(replaced),
@@ -210,4 +205,41 @@ function planService(
 		isDatabaseUpgrade: mayBeDatabase && hasNewImage,
 		movedData: service.replicas > 0 ? findMovedData(replaced) : [],
 	};
+}
+
+/** Returns the containers to remove when scaling down. Running containers are kept in preference to stopped ones. */
+function findSurplus(containers: readonly Container[], replicas: number): readonly Container[] {
+	const runningFirst = containers.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)));
+	return runningFirst.slice(replicas);
+}
+
+/** Returns the host's containers, except those of jobs. */
+function findLongRunningContainers(project: Project, host: HostState): readonly Container[] {
+	const isJob = (container: Container) =>
+		project.all.some((each) => each.isJob && each.name === serviceName(container));
+	return host.containers.filter((container) => !isJob(container));
+}
+
+function chooseAction(
+	service: Service,
+	containers: readonly Container[],
+	state: { readonly hasOutdated: boolean; readonly mayOverlap: boolean; readonly isResumed: boolean },
+): Update["action"] {
+	if (state.hasOutdated && service.replicas > 0) return state.mayOverlap ? "start-first" : "stop-first";
+
+	const isComplete =
+		containers.length === service.replicas && containers.every(service.isJob ? hasCompleted : isRunning);
+	return isComplete && !state.isResumed ? "none" : "start";
+}
+
+/**
+ * Returns the containers that a rollback returns to. After an unfinished run, these are the ones that the run recorded
+ * (`recordedIds`). If none of those is running, a rollback must keep the ones that are serving now.
+ */
+function findPreviousContainers(
+	containers: readonly Container[],
+	recordedIds: readonly string[] | undefined,
+): readonly Container[] {
+	const recorded = containers.filter((container) => recordedIds?.includes(shortId(container)) ?? true);
+	return recorded.some(isRunning) ? recorded : containers;
 }

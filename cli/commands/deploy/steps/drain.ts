@@ -1,3 +1,4 @@
+import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, polls } from "../context.ts";
@@ -77,23 +78,21 @@ export async function drain(
 		}
 
 		const report = await host.agent.traffic(instances.map(({ service }) => service));
-		const readings = selectReadings(
-			report,
-			host.node,
-			instances.map(({ id }) => id),
-		);
+		const instanceIds = instances.map(({ id }) => id);
+		const readings = selectReadings(report, host.node, instanceIds);
 
 		// A balancer has confirmed the drain if it reports none of the instances as in rotation.
-		const sending = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
+		const sendingBalancers = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
 		for (const { Node } of report.Balancers) confirmed.add(Node);
-		for (const balancer of sending) confirmed.delete(balancer);
+		for (const balancer of sendingBalancers) confirmed.delete(balancer);
 
-		// If the report mentions no balancer at all, the host's own balancer counts as silent.
-		const silent = report.Balancers.length + report.Silent.length === 0 ? [host.node] : report.Silent;
-		unconfirmed = [...new Set([...silent, ...sending])].filter((balancer) => !confirmed.has(balancer));
+		const silentBalancers = findSilentBalancers(report, host.node);
+		unconfirmed = [...new Set([...silentBalancers, ...sendingBalancers])].filter(
+			(balancer) => !confirmed.has(balancer),
+		);
 
-		const open = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
-		const isDrained = unconfirmed.length === 0 && silent.length === 0 && open === 0;
+		const openCount = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
+		const isDrained = unconfirmed.length === 0 && silentBalancers.length === 0 && openCount === 0;
 		if (isDrained) break;
 
 		const limitMs = deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0);
@@ -102,13 +101,27 @@ export async function drain(
 			continue;
 		}
 
-		if (open > 0)
-			context.output.line(
-				`  ${open} ${open === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${onHost} after ${formatSeconds(deadlineMs)} of draining`,
-			);
+		if (openCount > 0) context.output.line(describeOpenRequests(openCount, containers, onHost, deadlineMs));
 		break;
 	}
 	return unconfirmed;
+}
+
+/**
+ * Returns the balancers that sent no report. If no balancer is mentioned at all, the one on `node` counts as silent.
+ */
+function findSilentBalancers(report: TrafficReport, node: string): readonly string[] {
+	const mentionsNoBalancer = report.Balancers.length + report.Silent.length === 0;
+	return mentionsNoBalancer ? [node] : report.Silent;
+}
+
+function describeOpenRequests(
+	count: number,
+	containers: readonly Container[],
+	onHost: string,
+	deadlineMs: number,
+): string {
+	return `  ${count} ${count === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${onHost} after ${formatSeconds(deadlineMs)} of draining`;
 }
 
 /**

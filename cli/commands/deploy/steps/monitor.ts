@@ -21,8 +21,9 @@ import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
 /**
- * Each obstacle has a time limit, which restarts when the kind of obstacle changes. So that alternating obstacles
- * cannot delay a deployment forever, the total wait is capped at this multiple of the limit.
+ * An obstacle is a reason why a container cannot move on to its next phase yet. Each obstacle has a time limit, which
+ * restarts when the kind of obstacle changes. So that alternating obstacles cannot delay a deployment forever, the
+ * total wait is capped at this multiple of the limit.
  */
 const limitFactorMax = 4;
 
@@ -255,24 +256,16 @@ export class Monitor {
 	async #findRouteObstacles(candidates: readonly Candidate[]): Promise<readonly [Candidate, Obstacle | undefined][]> {
 		const target = this.#target;
 		const { routes, readyMs } = this.#run;
-		const instancesInPhase = (phase: Candidate["phase"]) =>
-			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routedInstances(container));
-		const listServices = (instances: readonly Instance[]) => [...new Set(instances.map(({ service }) => service))];
+		const startingInstances = this.#findInstancesInPhase(candidates, "starting");
+		const readyInstances = this.#findInstancesInPhase(candidates, "ready");
 
-		// During a rename, the balancers still report the route under the previous service's name, so query that service
-		// too.
-		const previousMembers = routes.baseline.members.all.filter(({ container }) =>
-			isAmong(target.containers, container),
-		);
-		const servicesToQuery = (instances: readonly Instance[]) =>
-			instances.length === 0 ? [] : listServices([...instances, ...previousMembers.map(({ instance }) => instance)]);
-
-		const [startingInstances, readyInstances] = [instancesInPhase("starting"), instancesInPhase("ready")];
-		const probed = await this.#prober.read(servicesToQuery(startingInstances), ({ Node, ID }) =>
+		const probed = await this.#prober.read(this.#findServicesToQuery(startingInstances), ({ Node, ID }) =>
 			startingInstances.some(({ id }) => id === ID && Node === target.host.node),
 		);
 		const report =
-			readyInstances.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(readyInstances));
+			readyInstances.length === 0
+				? probed.report
+				: await target.host.agent.traffic(this.#findServicesToQuery(readyInstances));
 
 		return candidates.map((candidate) => {
 			const instances = this.#routedInstances(candidate.container);
@@ -280,17 +273,37 @@ export class Monitor {
 			const { container, phase } = candidate;
 			const state = { target, container, instances, baseline: routes.baseline, readyMs };
 
-			if (phase !== "starting")
-				return [
-					candidate,
-					findRotationObstacle({ ...state, report, readings: selectReadings(report, target.host.node, ids) }),
-				];
+			if (phase !== "starting") {
+				const readings = selectReadings(report, target.host.node, ids);
+				return [candidate, findRotationObstacle({ ...state, report, readings })];
+			}
 
 			const readings = probed.readings.filter(({ ID }) => ids.includes(ID));
 			const obstacle = findProbingObstacle({ ...state, report: probed.report, readings });
+			// The container has passed its probes, so its routes must not disappear from now on.
 			if (obstacle === undefined) for (const { route } of readings) routes.expected.set(route, [container]);
 			return [candidate, obstacle];
 		});
+	}
+
+	/** Returns the routed instances of the candidates that are in this phase. */
+	#findInstancesInPhase(candidates: readonly Candidate[], phase: Candidate["phase"]): readonly Instance[] {
+		return candidates
+			.filter((each) => each.phase === phase)
+			.flatMap(({ container }) => this.#routedInstances(container));
+	}
+
+	/**
+	 * Returns the services under which the balancers report these instances' routes. This includes the previous version's
+	 * services, because during a rename the balancers still report a route under the old name.
+	 */
+	#findServicesToQuery(instances: readonly Instance[]): string[] {
+		if (instances.length === 0) return [];
+
+		const previousInstances = this.#run.routes.baseline.members.all
+			.filter(({ container }) => isAmong(this.#target.containers, container))
+			.map(({ instance }) => instance);
+		return [...new Set([...instances, ...previousInstances].map(({ service }) => service))];
 	}
 
 	/** Moves a container to its next phase if it has no obstacle. Throws if an obstacle has outlasted its time limit. */

@@ -54,6 +54,7 @@ export interface RoutingState {
 	readonly container: Container;
 	readonly instances: readonly Instance[];
 	readonly report: TrafficReport;
+	/** Each reading is one balancer's report about one instance on one route. */
 	readonly readings: readonly Reading[];
 	readonly baseline: Baseline;
 	readonly readyMs: number;
@@ -61,7 +62,7 @@ export interface RoutingState {
 
 /** Returns why a container must not receive requests yet. */
 export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
-	const { target, container, instances, report, readings, baseline, readyMs } = state;
+	const { target, instances, report, readings, readyMs } = state;
 	if (instances.length === 0) return undefined;
 
 	const silence = describeSilence(report);
@@ -71,33 +72,46 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMsMax);
 
 	for (const reading of readings) {
-		const obstacle = findProbeObstacle(reading, baseline.routes.get(reading.route)?.probe);
-		if (obstacle === undefined) continue;
-
-		const { kind, text } = obstacle;
-		if (kind === "silent" && /refused/.test(text)) return timedObstacle("does not listen", readyMs);
-
-		// How long each kind may last. A container that has passed its health check has finished starting, so it gets less
-		// time to respond.
-		const limits = {
-			pending: Math.max(probeMsMax, readyMs),
-			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, unresponsiveMsMax),
-			starting: readyMs,
-			worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMsMax : worseMsMax),
-		};
-		const advice =
-			kind === "worse" || kind === "starting" ? "; if that is intended, set a different path with ROUTE_PROBE" : "";
-		return { kind, text: `fails its probe for ${reading.route}: ${text}${advice}`, limitMs: limits[kind] };
+		const obstacle = findFailedProbe(reading, state);
+		if (obstacle !== undefined) return obstacle;
 	}
+	return findConnectionObstacle(readings, readyMs);
+}
 
-	// For instances without a probe, such as those of TCP routes, it is enough that one balancer can connect.
-	const unprobed = readings.filter(({ ID }) => !readings.some((other) => other.ID === ID && other.Probe !== undefined));
+/** Returns an obstacle if an instance has not passed one balancer's probe. */
+function findFailedProbe(
+	reading: Reading,
+	{ target, container, baseline, readyMs }: RoutingState,
+): Obstacle | undefined {
+	const obstacle = findProbeObstacle(reading, baseline.routes.get(reading.route)?.probe);
+	if (obstacle === undefined) return undefined;
+
+	const { kind, text } = obstacle;
+	const isConnectionRefused = kind === "silent" && /refused/.test(text);
+	if (isConnectionRefused) return timedObstacle("does not listen", readyMs);
+
+	// How long each kind may last. A container that has passed its health check has finished starting, so it gets less
+	// time to respond.
+	const limitMsByKind = {
+		pending: Math.max(probeMsMax, readyMs),
+		silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, unresponsiveMsMax),
+		starting: readyMs,
+		worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMsMax : worseMsMax),
+	};
+	const advice =
+		kind === "worse" || kind === "starting" ? "; if that is intended, set a different path with ROUTE_PROBE" : "";
+	return { kind, text: `fails its probe for ${reading.route}: ${text}${advice}`, limitMs: limitMsByKind[kind] };
+}
+
+/** Checks the instances without a probe, such as those of TCP routes. It is enough that one balancer can connect. */
+function findConnectionObstacle(readings: readonly Reading[], readyMs: number): Obstacle | undefined {
+	const isProbed = ({ ID }: Reading) => readings.some((other) => other.ID === ID && other.Probe !== undefined);
+	const unprobed = readings.filter((reading) => !isProbed(reading));
 	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
-	const isUntried = ({ ID }: Reading) => !unprobed.some((other) => other.ID === ID && other.Reachable === true);
-	return unprobed.some(isUntried)
-		? { ...timedObstacle("was not tried", connectionAttemptMsMax), passesOnTimeout: true }
-		: undefined;
+	const wasReached = ({ ID }: Reading) => unprobed.some((other) => other.ID === ID && other.Reachable === true);
+	if (unprobed.every(wasReached)) return undefined;
+	return { ...timedObstacle("was not tried", connectionAttemptMsMax), passesOnTimeout: true };
 }
 
 /** Returns why a container that has been switched on is not yet receiving requests from all balancers. */

@@ -31,7 +31,10 @@ export interface RouteResults {
 /** Maps each route of the new containers to one container that serves it. */
 type ExpectedRoutes = ReadonlyMap<string, readonly Container[]>;
 
-/** Probes the containers that are serving now, and compares the results with the baseline. */
+/**
+ * Probes the containers that are serving now, and compares the results with the baseline, which is the state of the
+ * routes before the deployment.
+ */
 export class RouteProbes {
 	readonly #hosts: readonly Host[];
 	readonly #baseline: Baseline;
@@ -71,27 +74,45 @@ export class RouteProbes {
 			const { route, Probe } = reading;
 			probes.set(route, bestProbe([probes.get(route), Probe]));
 
-			// An existing container is compared with its own baseline, because it may already have been the one bad replica.
-			const before = this.#baseline.routes.get(route);
-			const previousProbe = before?.probes.has(member.container.Id)
-				? before.probes.get(member.container.Id)
-				: before?.probe;
-			const obstacle = findProbeObstacle(reading, previousProbe);
-
-			// An instance that was already failing is not this deployment's fault, so it is reported only while its probe is
-			// pending.
-			const hadWorked = previousProbe !== undefined && previousProbe.State !== "fails";
-			if (obstacle !== undefined && (hadWorked || obstacle.kind === "pending"))
-				findings.push({ ...obstacle, route, member, containers: [member.container], status: Probe?.Status });
+			const finding = this.#compareWithBaseline(reading, member);
+			if (finding !== undefined) findings.push(finding);
 		}
 
-		// Report routes that have disappeared. This covers the baseline's routes, and those that new containers had when
-		// they became ready, because the balancers may have dropped one of those since.
-		const owners = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
-		for (const [route, containers] of new Map([...owners, ...this.#expected])) {
+		findings.push(...this.#findVanishedRoutes(probes));
+		return { findings, probes };
+	}
+
+	/** Returns a finding if an instance's probe is still pending, or is worse than before the deployment. */
+	#compareWithBaseline(reading: Reading, member: RouteMember): RouteFinding | undefined {
+		const { route, Probe } = reading;
+		const { container } = member;
+
+		// An existing container is compared with its own baseline, because it may already have been the one bad replica.
+		const before = this.#baseline.routes.get(route);
+		const previousProbe = before?.probes.has(container.Id) ? before.probes.get(container.Id) : before?.probe;
+		const obstacle = findProbeObstacle(reading, previousProbe);
+		if (obstacle === undefined) return undefined;
+
+		// An instance that was already failing is not this deployment's fault, so it is reported only while its probe is
+		// pending.
+		const hadWorked = previousProbe !== undefined && previousProbe.State !== "fails";
+		if (!hadWorked && obstacle.kind !== "pending") return undefined;
+		return { ...obstacle, route, member, containers: [container], status: Probe?.Status };
+	}
+
+	/**
+	 * Returns a finding for each route that has disappeared. This covers the baseline's routes, and those that new
+	 * containers had when they became ready, because the balancers may have dropped one of those since.
+	 */
+	#findVanishedRoutes(probes: RouteResults["probes"]): readonly RouteFinding[] {
+		const baselineRoutes = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
+		const containersByRoute = new Map([...baselineRoutes, ...this.#expected]);
+
+		const findings: RouteFinding[] = [];
+		for (const [route, containers] of containersByRoute) {
 			if (!probes.has(route))
 				findings.push({ kind: "silent", text: "it has no instances", route, member: undefined, containers });
 		}
-		return { findings, probes };
+		return findings;
 	}
 }

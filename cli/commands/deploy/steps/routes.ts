@@ -211,8 +211,10 @@ export class ProjectRoutes {
 	/** Returns an outage if nearly all of the route's requests fail, or if its probe fails. */
 	#findOutage(route: string, probe: InstanceProbe | undefined): Outage | undefined {
 		const counts = this.#lastTraffic?.counts(route) ?? noCounts;
-		const [failed, finished] = [failedRequests(counts), finishedRequests(counts)];
-		if (failed >= 2 && failed >= 0.9 * finished) return { route, reason: `${failed} of ${finished} requests failed` };
+		const failedCount = failedRequests(counts);
+		const finishedCount = finishedRequests(counts);
+		const areNearlyAllFailing = failedCount >= 2 && failedCount >= 0.9 * finishedCount;
+		if (areNearlyAllFailing) return { route, reason: `${failedCount} of ${finishedCount} requests failed` };
 		if (probe?.State !== "fails") return undefined;
 
 		const before = this.baseline.routes.get(route);
@@ -221,7 +223,7 @@ export class ProjectRoutes {
 
 		// The probed path may always have failed, while real requests use other paths. Let those requests decide or, if
 		// there were none during the deployment, the requests from before it.
-		const evidence = finished > 0 ? counts : before.usual;
+		const evidence = finishedCount > 0 ? counts : before.usual;
 		return mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
 	}
 

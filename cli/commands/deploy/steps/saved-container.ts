@@ -6,6 +6,7 @@ import { findImageName } from "./releases.ts";
 import type { Target } from "./target.ts";
 
 const tarNameBytesMax = 100;
+const containerIdPattern = /[0-9a-f]{64}/;
 
 /** Everything that is needed to recreate a container. It contains secrets, so it is kept only in memory. */
 export interface SavedContainer {
@@ -49,7 +50,7 @@ export async function restoreContainer(
 
 	// A container whose network or volumes this one shares may have been recreated too, so refer to it by name.
 	const replaceIdWithName = (reference: string) =>
-		reference.replace(/[0-9a-f]{64}/, (id) => projectContainers.find(({ Id }) => Id === id)?.Name ?? id);
+		reference.replace(containerIdPattern, (id) => projectContainers.find(({ Id }) => Id === id)?.Name ?? id);
 
 	const endpoints = Object.entries(NetworkSettings.Networks).map(
 		([network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress }]) =>

@@ -28,7 +28,7 @@ export interface Plan {
 	readonly hosts: readonly [Host, ...Host[]];
 	/** Ordered by service, so that each service is updated on all hosts before the next one. */
 	readonly targets: readonly Target[];
-	/** The orphans to remove. */
+	/** The orphans to remove: containers whose services are no longer in the Compose file. */
 	readonly orphans: readonly Orphans[];
 	/** The keys of the targets that an earlier, unfinished run has left on an image that is not in the last release. */
 	readonly unreleased?: readonly string[];
@@ -39,7 +39,7 @@ export interface Plan {
  * and `commit` removes them. Everything before `commit` can be rolled back as a whole.
  */
 export class Sequence {
-	/** The rollouts that have started so far, in order. */
+	/** The rollouts that have started so far, in order. A rollout is the update of one service on one host. */
 	readonly startedRollouts: Rollout[] = [];
 	hasStoppedOrphans = false;
 	isCommitted = false;

@@ -1,8 +1,10 @@
+import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { polls } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
 import { listReadings } from "../plan/readings.ts";
 import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import type { RouteMember } from "./members.ts";
 import { routingMsMax } from "./readiness.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
@@ -25,14 +27,7 @@ export class StartFirst extends Rollout {
 		const [first] = routed;
 		if (first === undefined) return;
 
-		// Name the containers that serve, which puts all others in standby. If an interrupted run has already switched to a
-		// version, that version keeps serving.
-		for (const rollout of routed) {
-			const { key, containers, previous } = rollout.target;
-			const recorded = run.journal.switches.get(key)?.Serving ?? [];
-			const serving = containers.filter((container) => isRunning(container) && recorded.includes(container.Name));
-			rollout.#setServing(serving.length > 0 ? serving : previous);
-		}
+		for (const rollout of routed) rollout.#keepServingCurrentVersion(run);
 		await run.journal.save();
 
 		const members = run.routes.baseline.members.all.filter(({ container }) =>
@@ -43,18 +38,24 @@ export class StartFirst extends Rollout {
 
 		for await (const elapsedMs of polls(run)) {
 			const report = await first.target.host.agent.traffic(services);
-			// A balancer reports the role `none` until it has seen the journal's new entry.
-			const unaware = listReadings(report).filter(
-				({ Node, ID, Role }) =>
-					Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
-			);
-			const unconfirmed = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
+			const unconfirmed = findUnconfirmedBalancers(report, members);
 			if (unconfirmed.length === 0) return;
 			if (elapsedMs > routingMsMax)
 				throw deployError(
 					`the balancer on ${unconfirmed.join(", ")} has not confirmed that new containers stay in standby`,
 				);
 		}
+	}
+
+	/**
+	 * Names the containers that serve, which puts all others in standby. If an interrupted run has already switched to a
+	 * version, that version keeps serving.
+	 */
+	#keepServingCurrentVersion(run: Run): void {
+		const { key, containers, previous } = this.target;
+		const recordedNames = run.journal.switches.get(key)?.Serving ?? [];
+		const serving = containers.filter((container) => isRunning(container) && recordedNames.includes(container.Name));
+		this.#setServing(serving.length > 0 ? serving : previous);
 	}
 
 	/** Switches visitors to the new version on all hosts at the same time, and watches it. */
@@ -156,4 +157,14 @@ export class StartFirst extends Rollout {
 		await this.releaseDependents(run);
 		return undefined;
 	}
+}
+
+/** Returns the balancers that are silent, or that have not yet seen which of these instances may serve. */
+function findUnconfirmedBalancers(report: TrafficReport, members: readonly RouteMember[]): readonly string[] {
+	// A balancer reports the role `none` until it has seen the journal's new entry.
+	const readingsWithoutRole = listReadings(report).filter(
+		({ Node, ID, Role }) =>
+			Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
+	);
+	return [...new Set([...readingsWithoutRole.map(({ balancer }) => balancer), ...report.Silent])];
 }

@@ -5,6 +5,7 @@ import {
 	type Container,
 	finalName,
 	type Image,
+	type Instance,
 	instancesOf,
 	isAmong,
 	isRunning,
@@ -23,6 +24,8 @@ import type { Target } from "./target.ts";
 
 /** How long Compose may need, after a container has stopped, to remove it and rename its replacement. */
 const renameMs = 5_000;
+/** Matches the values of `pull_policy` with which Compose may pull an image that the host already has. */
+const refreshingPullPolicyPattern = /^(?:always|daily|weekly|every_)/;
 
 /**
  * Reads the state of all hosts and returns the plan, without changing anything. `projectOn` returns the project for one
@@ -48,7 +51,10 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
 }
 
-/** Reads the state of one host, and plans its updates. */
+/**
+ * Reads the state of one host, and plans its updates. Also returns the orphans to remove, which are containers whose
+ * services are no longer in the Compose file.
+ */
 async function surveyHost(
 	project: Project,
 	host: Host,
@@ -71,11 +77,8 @@ async function surveyHost(
 		project === session.project ? findOrphans(project, host, containers, session) : [],
 		host.agent.instances(),
 	]);
-	const proxies = await findProxies(
-		project,
-		host,
-		containers.filter((each) => instancesOf([each], instances).length > 0),
-	);
+	const registeredContainers = containers.filter((each) => instancesOf([each], instances).length > 0);
+	const proxies = await findProxies(project, host, registeredContainers);
 
 	const state = {
 		node: host.node,
@@ -104,13 +107,16 @@ async function surveyHost(
 	if (unclaimed.length === 0) return { targets, orphans: undefined };
 	if (userOptions.removesOrphans) return { targets, orphans: { host, onHost, containers: unclaimed } };
 
-	const isRouted = instancesOf(unclaimed, instances).some(({ hasRoute }) => hasRoute);
-	const unroutedOutcome = unclaimed.some(isRunning) ? "keep running" : "are kept";
-	const outcome = isRouted ? "keep running and serving their routes" : unroutedOutcome;
-	output.warn(
-		`the Compose file has no service for ${listNames(unclaimed)}${onHost}; such containers ${outcome} until you deploy with -remove-orphans`,
-	);
+	output.warn(describeKeptOrphans(unclaimed, instances, onHost));
 	return { targets, orphans: undefined };
+}
+
+/** Returns the warning about orphans that the deployment leaves in place. */
+function describeKeptOrphans(orphans: readonly Container[], instances: readonly Instance[], onHost: string): string {
+	const isRouted = instancesOf(orphans, instances).some(({ hasRoute }) => hasRoute);
+	const unroutedOutcome = orphans.some(isRunning) ? "keep running" : "are kept";
+	const outcome = isRouted ? "keep running and serving their routes" : unroutedOutcome;
+	return `the Compose file has no service for ${listNames(orphans)}${onHost}; such containers ${outcome} until you deploy with -remove-orphans`;
 }
 
 /** Returns the services that have dependencies and whose containers run nothing but a proxy. */
@@ -176,7 +182,7 @@ async function findOrphans(
 function mayFetch({ image, definition }: Service, { project, userOptions }: Session): boolean {
 	const builders = project.services.filter((other) => other.image === image && other.definition.build !== undefined);
 	const isBuilt = builders.some((builder) => userOptions.build || builder.definition.pull_policy === "build");
-	return isBuilt || userOptions.pull || /^(?:always|daily|weekly|every_)/.test(definition.pull_policy ?? "");
+	return isBuilt || userOptions.pull || refreshingPullPolicyPattern.test(definition.pull_policy ?? "");
 }
 
 /**

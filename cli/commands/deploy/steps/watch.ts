@@ -15,7 +15,6 @@ const containerCheckMs = 500;
  */
 export async function watch(rollouts: readonly Rollout[], run: Run): Promise<void> {
 	const { clock, output, routes } = run;
-	const listActive = () => rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
 	const lastRollout = rollouts.at(-1);
 	if (lastRollout === undefined || rollouts.every(({ monitor }) => monitor.containers.length === 0)) return;
 
@@ -30,7 +29,8 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 	let lastTrafficCheckMs = Number.NEGATIVE_INFINITY;
 	let lastContainerCheckMs = Number.NEGATIVE_INFINITY;
 	for await (const elapsedMs of polls(run, earlyPhase.pollMs)) {
-		if (elapsedMs > earlyPhase.forMs && elapsedMs - lastTrafficCheckMs < pollMs) continue;
+		const isTooSoonToPoll = elapsedMs > earlyPhase.forMs && elapsedMs - lastTrafficCheckMs < pollMs;
+		if (isTooSoonToPoll) continue;
 		lastTrafficCheckMs = elapsedMs;
 		await failIfDefined(await routes.checkTraffic(run));
 
@@ -42,15 +42,27 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 
 		// A container may restart during its first startup. The requests that failed in the meantime do not show that the
 		// version is bad, so start a new count.
-		if (listActive().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
+		if (findActiveRollouts(rollouts).some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
 
-		const hasServed = ({ monitor, target }: Rollout) => (monitor.servingMs ?? -1) >= target.service.monitorMs;
-		const isOver = listActive().length === 0 || (listActive().every(hasServed) && elapsedMs >= monitorMs);
+		const activeRollouts = findActiveRollouts(rollouts);
+		const isOver = activeRollouts.length === 0 || (activeRollouts.every(hasServedLongEnough) && elapsedMs >= monitorMs);
+		// Keep watching while the traffic so far does not show whether the new version is bad.
 		if (isOver && !routes.traffic?.isUndecided(monitorMs, clock.monotonicMs())) break;
 	}
 
 	await failIfDefined(routes.traffic?.conclude());
 	printSummary(rollouts, clock.monotonicMs() - startMs, run);
+}
+
+/** Returns the rollouts that have a container that has not run to completion. */
+function findActiveRollouts(rollouts: readonly Rollout[]): readonly Rollout[] {
+	return rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
+}
+
+function hasServedLongEnough({ monitor, target }: Rollout): boolean {
+	// `servingMs` is undefined until all containers are serving, which must fall short even of a `monitor` time of 0.
+	const servingMs = monitor.servingMs ?? -1;
+	return servingMs >= target.service.monitorMs;
 }
 
 function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
@@ -59,8 +71,7 @@ function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output,
 			output.line(`  ${Name}${target.onHost} has completed`);
 
 	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
-	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
 
-	if (running.length > 0) output.line(`  watched for ${formatSeconds(watchedMs)}: ${text}`);
+	if (findActiveRollouts(rollouts).length > 0) output.line(`  watched for ${formatSeconds(watchedMs)}: ${text}`);
 	for (const warning of warnings) output.warn(warning);
 }
