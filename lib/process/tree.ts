@@ -179,7 +179,7 @@ export class ProcessTree implements ProcessSet {
 			for (const member of stopRecipients(orphan, members, effectiveSignal)) this.#signalOnce(member, effectiveSignal);
 		}
 
-		// The program is taking too long to exit, so stop relying on parents to forward the signal.
+		// If the program is taking too long to exit, stop relying on parents to forward the signal.
 		if (!isOverdue) return;
 		for (const member of members)
 			if (!isWorker(member) && !killsChildEarly(member, members)) this.#signalOnce(member, signal);
