@@ -74,7 +74,7 @@ export function createRestartCoordinator(clock: Clock, logger: Logger): RestartC
 			signal.addEventListener("abort", stopWaiting);
 		}
 
-		// `waitForTurn` is undefined if the wait was aborted before the lock was acquired.
+		// `turn` is undefined if the wait was aborted before the lock was acquired.
 		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
 		deadline.removeEventListener("abort", stopWaiting);
 		closing.signal.removeEventListener("abort", stopWaiting);

@@ -109,7 +109,7 @@ describe("values that are written in other ways", () => {
 		['check { name = "a" tcp = "a:1" interval = "10" }', /check\.interval: "10" is not a duration such as/],
 		['check { name = "a" ttl = 10 }', /check\.ttl: 10 is not a duration such as "10s" or "1m30s"$/],
 		["default_query_time = 10", /default_query_time: 10 is not a duration such as "10s" or "1m30s"$/],
-		['tls { defaults { tls_min_version = "1.2" } }', /tls\.defaults\.tls_min_version: "1\.2"/],
+		['tls { defaults { tls_min_version = "1.2" } }', /tls\.defaults\.tls_min_version: invalid value "1\.2"/],
 		['retry_join = ["http://10.0.0.1"]', /retry_join: "http/],
 		['syslog_facility = "LOCAL9"', /syslog_facility: "LOCAL9"/],
 		['data_dir = "/etc/passwd"', /data_dir: \/etc\/passwd is a file/],

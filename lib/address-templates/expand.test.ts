@@ -169,7 +169,7 @@ describe("templates in addresses", () => {
 		['{{ GetAllInterfaces | offset 99 | attr "address" }}', /greater than the number of addresses \(13\)/],
 		['{{ GetPrivateIP | attr "address" }}', /not a string/],
 		['{{ GetAllInterfaces | math "address" "1" | attr "address" }}', /expected \+N or -N/],
-		["{{ GetPrivateIP", /has \{\{ without \}\}/],
+		["{{ GetPrivateIP", /has a \{\{ without a matching \}\}/],
 		["{{ GetPrivateIP | }}", /a function is missing/],
 	])("%s is refused", (template, reason) => {
 		expect(() => expand(template)).toThrow(reason);

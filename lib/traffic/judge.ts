@@ -22,7 +22,7 @@ export interface BadJudgement {
 	readonly state: "bad";
 	/**
 	 * - `errors`: too many requests failed.
-	 * - `unansweredRate`: too many requests have no response yet. This is a snapshot, which may have been taken in the
+	 * - `unanswered`: too many requests have no response yet. This is a snapshot, which may have been taken in the
 	 *   middle of a burst, so callers act on it only if it persists.
 	 * - `slow`: the mean response time is too high.
 	 */

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { ExecMode } from "./types.ts";
 
-/** Matches `reloadPattern`, `reload.sh` and `force-reload`, but not `preload`. */
+/** Matches `reload`, `reload.sh` and `force-reload`, but not `preload`. */
 const reloadPattern = /(?<![a-z])reload(?![a-z])/i;
 
 /**

@@ -96,7 +96,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const template = isBundle ? bundleTemplates(unit) : (unit.members[0] as Member).template;
 	const label = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 
-	// For each member that removes its obsolete files (`pruneFiles`), the record of the files that it has written.
+	// For each member that removes its obsolete files (`prune`), the record of the files that it has written.
 	const ownerships = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();

@@ -10,7 +10,7 @@ import { requireFamily } from "./families.ts";
 
 /**
  * `/v1/disco/agents/NODE/ACTION` (disco only) makes the agent on another node act as if its `/v1/agent/ACTION` endpoint
- * had been called. The actions are `maintenanceAction`, `service/maintenance/ID`, `service/drain/ID` and
+ * had been called. The actions are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
  * `service/deregister/ID`.
  */
 export const agentsRoutes: readonly Route[] = [

@@ -13,8 +13,8 @@ export interface Column<Row> {
 	readonly width?: number | string;
 	/**
 	 * The CSS classes of the cells. `end` aligns a cell to the right. On a phone, each row has two lines, and a cell is
-	 * hidden unless it has one of these classes: `beside` (next to the name), `expandedContent` (under the name), or
-	 * `after` (next to the `expandedContent` cell).
+	 * hidden unless it has one of these classes: `beside` (next to the name), `below` (under the name), or
+	 * `after` (next to the `below` cell).
 	 */
 	readonly class?: string;
 	readonly cell: (row: Row) => ComponentChildren;

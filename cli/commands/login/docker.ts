@@ -93,7 +93,7 @@ async function readContainerProfile(container: string, io: CommandIo): Promise<P
 	}
 }
 
-/** Runs the `runDocker` CLI, so that it reaches the same engine as the user's other commands. */
+/** Runs the `docker` CLI, so that it reaches the same engine as the user's other commands. */
 function runDocker(args: readonly string[], { env }: CommandIo): Promise<string> {
 	return new Promise((resolve, reject) => {
 		execFile("docker", args, { env, timeout: timeoutMs }, (error, stdout, stderr) => {

@@ -10,7 +10,7 @@ export const rtt = simpleCommand({
 	about: "Estimate the round trip time between two nodes. The second node defaults to the agent's own.",
 	examples: ["disco rtt node-1 node-2"],
 	flags: {
-		wan: { kind: "bool", usage: "Use the servers of all datacenters, specified as NODE.DATACENTER" },
+		wan: { kind: "bool", usage: "Use WAN coordinates; specify each server as NODE.DATACENTER" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {

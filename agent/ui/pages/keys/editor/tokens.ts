@@ -7,7 +7,7 @@ export interface Token {
 	readonly from: number;
 	readonly to: number;
 	/**
-	 * The name of the regular expression group that matched: `key`, `string`, `number`, `wordPattern` or `comment`. It is
+	 * The name of the regular expression group that matched: `key`, `string`, `number`, `word` or `comment`. It is
 	 * also a CSS class.
 	 */
 	readonly kind: string;
