@@ -49,9 +49,9 @@ export function parseAgentAddress(input: string, options: { readonly tls?: boole
 
 	// A host name cannot consist of digits only, so a bare number such as `8500` is treated as a port.
 	const isBarePort = scheme === undefined && barePortPattern.test(address);
-	const rest = isBarePort ? `:${address}` : address;
-	const match = hostPortPathPattern.exec(rest);
-	if (match === null) return parseBareIpv6(rest, protocol) ?? throwInvalidFormat(text);
+	const hostPortPath = isBarePort ? `:${address}` : address;
+	const match = hostPortPathPattern.exec(hostPortPath);
+	if (match === null) return parseBareIpv6(hostPortPath, protocol) ?? throwInvalidFormat(text);
 
 	const [, hostText = "", portText = "", path = ""] = match;
 	const host = withoutBrackets(hostText) || "127.0.0.1";
@@ -79,11 +79,13 @@ function parseSocketAddress(text: string): AgentAddress {
 }
 
 /** Parses an IPv6 address without brackets or a port. Returns undefined if the text is not one. */
-function parseBareIpv6(rest: string, protocol: "http" | "https"): AgentAddress | undefined {
+function parseBareIpv6(hostPortPath: string, protocol: "http" | "https"): AgentAddress | undefined {
 	// A string such as `::1:8500` is a valid IPv6 address, but was almost certainly meant as an address plus a port.
-	const [, host, port] = /^(::1|::):(\d{4,5})$/.exec(rest) ?? [];
-	if (host !== undefined) throw invalidAddress(rest, `an IPv6 address must be in brackets: [${host}]:${port}`);
-	return /^[0-9a-f]*:[0-9a-f:.]+$/i.test(rest) ? tcpAddress(protocol, rest, defaultPort, "") : undefined;
+	const [, host, port] = /^(::1|::):(\d{4,5})$/.exec(hostPortPath) ?? [];
+	if (host !== undefined) throw invalidAddress(hostPortPath, `an IPv6 address must be in brackets: [${host}]:${port}`);
+	return /^[0-9a-f]*:[0-9a-f:.]+$/i.test(hostPortPath)
+		? tcpAddress(protocol, hostPortPath, defaultPort, "")
+		: undefined;
 }
 
 function tcpAddress(protocol: "http" | "https", host: string, port: number, pathPrefix: string): AgentAddress {

@@ -80,7 +80,7 @@ export async function* watch<T>(
 	// The index of the last yielded response, or -1 if the next response must be yielded in any case.
 	let yieldedIndex = -1;
 	let failures = 0;
-	let quickResponses = 0;
+	let quickResponseCount = 0;
 	let isFiltered = false;
 	/**
 	 * Set if the agent was unreachable. It may have lost its data, and its index would then take a long time to catch up
@@ -121,7 +121,7 @@ export async function* watch<T>(
 		}
 
 		const isQuick = options.clock.monotonicMs() - startedAtMs < quickResponseMs;
-		quickResponses = isQuick ? quickResponses + 1 : 0;
+		quickResponseCount = isQuick ? quickResponseCount + 1 : 0;
 
 		const wentBackwards = response.index < index;
 		// After an outage, yield the response even if its index is unchanged: if the agent has lost its data, the same
@@ -140,7 +140,7 @@ export async function* watch<T>(
 		index = wentBackwards ? 0 : response.index;
 		if (wentBackwards) yieldedIndex = -1;
 
-		const pauseMs = pauseBeforeNextReadMs(response.index, quickResponses, options);
+		const pauseMs = pauseBeforeNextReadMs(response.index, quickResponseCount, options);
 		if (pauseMs !== undefined) await pause(pauseMs, options.clock, signal);
 	}
 }

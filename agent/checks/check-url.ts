@@ -29,11 +29,12 @@ export function parseCheckUrl(input: string): URL {
 		throw new CheckUrlError(`unsupported protocol scheme "${reportedScheme}"; ${advice}`);
 	}
 
-	const rest = text.slice(scheme.length + 1);
-	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; use ${scheme}://HOST:PORT/PATH`);
+	const afterScheme = text.slice(scheme.length + 1);
+	if (!/^\/\/[^/?#\\]/.test(afterScheme))
+		throw new CheckUrlError(`no Host in request URL; use ${scheme}://HOST:PORT/PATH`);
 
 	// The authority is `[user:password@]host[:port]`, and the address is the part after the credentials.
-	const authority = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
+	const authority = /^\/\/([^/?#]*)/.exec(afterScheme)?.[1] ?? "";
 	const address = authority.slice(authority.lastIndexOf("@") + 1);
 	const withHost = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
 	if (URL.canParse(withHost)) return new URL(withHost);

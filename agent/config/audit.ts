@@ -15,8 +15,8 @@ export function auditConfig({
 }: Fragment): AuditFileConfig | undefined {
 	if (!enabled) return undefined;
 
-	const [sink, ...more] = sinks;
-	if (sink === undefined || more.length > 0)
+	const [sink, ...extraSinks] = sinks;
+	if (sink === undefined || extraSinks.length > 0)
 		throw invalid('audit must have one sink, as in sink "file" { path = "/var/log/disco/audit.json" }');
 
 	const { path = "", type = "file", format = "json", delivery_guarantee: guarantee = "best-effort" } = sink.content;

@@ -138,7 +138,7 @@ export function aclWithIdentity(
 }
 
 const httpsPort = 8501;
-const loopback = /^(?:127\.|::1$)/;
+const loopbackPattern = /^(?:127\.|::1$)/;
 
 /**
  * Returns the API's addresses in a cluster that `disco cluster init` created: plain HTTP only on loopback and Unix
@@ -153,7 +153,7 @@ export function apiWithIdentity(
 	const { http, https } = api;
 	if (identity === undefined || identity.stage !== undefined) return api;
 
-	const isLocal = (address: string) => loopback.test(address) || address.startsWith("unix:");
+	const isLocal = (address: string) => loopbackPattern.test(address) || address.startsWith("unix:");
 	const local = http.addresses.filter(isLocal);
 	const remote = https.addresses.filter((address) => !isLocal(address));
 

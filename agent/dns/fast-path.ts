@@ -192,10 +192,10 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 
 		// The answer is too large. Like the general path, remove at least one record unless it is far over the limit, in
 		// which case keep exactly as many as fit.
-		const fitting = countFitting(question, chosen, limits.untruncatedBytesMax);
-		if (fitting === undefined) return undefined;
+		const fittingCount = countFitting(question, chosen, limits.untruncatedBytesMax);
+		if (fittingCount === undefined) return undefined;
 		const isFarOverLimit = bytes - limits.searchBytesMax > stepwiseBytesMax;
-		const keptCount = isFarOverLimit ? fitting : Math.min(fitting, chosen.length - 1);
+		const keptCount = isFarOverLimit ? fittingCount : Math.min(fittingCount, chosen.length - 1);
 		return write(chosen.slice(0, keptCount), "matching");
 	}
 }

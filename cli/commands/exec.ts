@@ -115,7 +115,7 @@ async function collectOutput(
 	const { io, waitMs, signal } = options;
 	const seenKeys = new Set<string>();
 	const reportedNodes = new Set<string>();
-	const acknowledged = new Set<string>();
+	const acknowledgedNodes = new Set<string>();
 	const exitCodes = new Map<string, string>();
 	let lastOutputAtMs = performance.now();
 
@@ -131,7 +131,7 @@ async function collectOutput(
 
 			lastOutputAtMs = performance.now();
 			if (kind === "ack") {
-				acknowledged.add(node);
+				acknowledgedNodes.add(node);
 				options.progress(`${node} has started the command`);
 			} else if (kind === "exit") {
 				exitCodes.set(node, kvText(pair));
@@ -143,7 +143,7 @@ async function collectOutput(
 		printNewExitCodes(io, exitCodes, reportedNodes);
 
 		// Wait twice as long while a command is still running, because it may print nothing for some time.
-		const isStillRunning = acknowledged.size > exitCodes.size;
+		const isStillRunning = acknowledgedNodes.size > exitCodes.size;
 		const quietMsMax = isStillRunning ? waitMs * 2 : waitMs;
 		// Measure up to the start of the last poll, not up to now. Otherwise, if this process was suspended after the poll,
 		// it would give up without reading the output that arrived in the meantime.
@@ -151,7 +151,7 @@ async function collectOutput(
 		await sleep(pollIntervalMs);
 	}
 
-	printSummary(io, exitCodes.size, acknowledged.size);
+	printSummary(io, exitCodes.size, acknowledgedNodes.size);
 	const hasFailed = [...exitCodes.values()].some((code) => code !== "0");
 	return hasFailed ? exitCodeCommandFailed : 0;
 }

@@ -28,18 +28,18 @@ export const maint = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const { enable = false, disable = false, reason, service, node } = values;
-		if (enable && disable) throw invalid("specify either -enable or -disable, not both");
-		if (!enable && reason !== undefined) throw invalid("-reason needs -enable");
+		if (enable && disable) throw argumentError("specify either -enable or -disable, not both");
+		if (!enable && reason !== undefined) throw argumentError("-reason needs -enable");
 
 		const onlyLists = !enable && !disable;
-		if (onlyLists && service !== undefined) throw invalid("-service needs -enable or -disable");
-		if (onlyLists && node !== undefined) throw invalid("-node needs -enable or -disable");
+		if (onlyLists && service !== undefined) throw argumentError("-service needs -enable or -disable");
+		if (onlyLists && node !== undefined) throw argumentError("-node needs -enable or -disable");
 
 		return withClient(values, io, async (client) => {
 			if (onlyLists) {
-				const found = await listMaintenance(client.agent);
-				if (found.length === 0) io.stderr("Neither the node nor any of its services is in maintenance\n");
-				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(formatEntry).join("\n"));
+				const entries = await listMaintenance(client.agent);
+				if (entries.length === 0) io.stderr("Neither the node nor any of its services is in maintenance\n");
+				io.stdout(wantsJson(values.format) ? jsonText(entries) : entries.map(formatEntry).join("\n"));
 				return 0;
 			}
 
@@ -100,6 +100,6 @@ function formatEntry({ Node: node, ServiceID: id, Reason: reason }: MaintenanceE
 		: `Node:\n  Name:   ${node}\n  Reason: ${reason}\n`;
 }
 
-function invalid(text: string): DiscoError {
+function argumentError(text: string): DiscoError {
 	return new DiscoError("ARGUMENT_INVALID", text);
 }

@@ -94,7 +94,7 @@ export class ProcessTree implements ProcessSet {
 	}
 
 	/** Returns the members that should receive a reload signal, or an empty list if the child has exited. */
-	#reloadRecipients(signal: NodeJS.Signals): readonly ProcessInfo[] {
+	#findReloadTargets(signal: NodeJS.Signals): readonly ProcessInfo[] {
 		const members = this.#scanMembers();
 		const child = members.find(({ pid }) => pid === this.#child.pid);
 		return child === undefined ? [] : reloadRecipients(child, members, signal);
@@ -105,12 +105,12 @@ export class ProcessTree implements ProcessSet {
 	}
 
 	handles(signal: NodeJS.Signals): boolean {
-		return this.#reloadRecipients(signal).some((member) => handlesReload(member, signal));
+		return this.#findReloadTargets(signal).some((member) => handlesReload(member, signal));
 	}
 
 	notify(signal: NodeJS.Signals): void {
 		// SIGCONT goes to every process, because any of them may have been suspended.
-		const recipients = signal === "SIGCONT" ? this.#scanMembers() : this.#reloadRecipients(signal);
+		const recipients = signal === "SIGCONT" ? this.#scanMembers() : this.#findReloadTargets(signal);
 		for (const { pid } of recipients) signalProcess(pid, signal);
 	}
 
@@ -129,12 +129,12 @@ export class ProcessTree implements ProcessSet {
 
 		// Suspend the wrappers, and scan again before we signal. Otherwise a wrapper could start its program after our
 		// scan. That program would never receive the signal, and the wrapper would wait for it forever.
-		const wrappers = this.#stopRecipients(members, signal).filter((member) => maySuspend(member, members));
+		const wrappers = this.#findStopTargets(members, signal).filter((member) => maySuspend(member, members));
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
 		try {
 			const currentMembers = wrappers.length === 0 ? members : this.#scanMembers();
-			for (const member of this.#stopRecipients(currentMembers, signal)) this.#signalOnce(member, signal);
+			for (const member of this.#findStopTargets(currentMembers, signal)) this.#signalOnce(member, signal);
 			if (this.#child.leadsGroup) this.#signalGroupMembers(currentMembers, signal);
 		} finally {
 			for (const { pid } of wrappers) signalProcess(pid, "SIGCONT");
@@ -145,7 +145,7 @@ export class ProcessTree implements ProcessSet {
 	 * Returns the members that should receive a stop signal first. Excludes daemons, because the child may need them
 	 * during its shutdown.
 	 */
-	#stopRecipients(members: readonly ProcessInfo[], signal: NodeJS.Signals): readonly ProcessInfo[] {
+	#findStopTargets(members: readonly ProcessInfo[], signal: NodeJS.Signals): readonly ProcessInfo[] {
 		const child = members.find(({ pid }) => pid === this.#child.pid);
 		return child === undefined ? [] : stopRecipients(child, members, signal);
 	}

@@ -191,11 +191,11 @@ export function describeRequestPaths({ Ways = [] }: RouteInstanceReport): readon
 	});
 }
 
-function sumTraffic(all: readonly RouteTraffic[]): RouteTraffic {
+function sumTraffic(trafficReports: readonly RouteTraffic[]): RouteTraffic {
 	// Adds up one field, rounded to one decimal.
 	const total = (field: keyof RouteTraffic) =>
-		Math.round(10 * all.reduce((subtotal, traffic) => subtotal + (traffic[field] ?? 0), 0)) / 10;
-	const [ClientErrors, Open, MeanMs] = [total("ClientErrors"), total("Open"), meanMs(all)];
+		Math.round(10 * trafficReports.reduce((subtotal, traffic) => subtotal + (traffic[field] ?? 0), 0)) / 10;
+	const [ClientErrors, Open, MeanMs] = [total("ClientErrors"), total("Open"), meanMs(trafficReports)];
 
 	return {
 		Requests: total("Requests"),
@@ -212,9 +212,9 @@ function sumTraffic(all: readonly RouteTraffic[]): RouteTraffic {
  * Returns the mean response time, weighted by each balancer's request rate. If all balancers are idle, they count
  * equally.
  */
-function meanMs(all: readonly RouteTraffic[]): number | undefined {
+function meanMs(trafficReports: readonly RouteTraffic[]): number | undefined {
 	let [sumMs, weights] = [0, 0];
-	for (const { MeanMs, RequestsPerSecond } of all) {
+	for (const { MeanMs, RequestsPerSecond } of trafficReports) {
 		if (MeanMs === undefined) continue;
 		const weight = RequestsPerSecond || Number.EPSILON;
 		sumMs += weight * MeanMs;

@@ -53,7 +53,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 
 	// Reject an empty CA directory, because without any CA, the system's CAs would be trusted instead.
 	if (ca.length === 0 && tls.caFolder !== "")
-		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
+		throw invalidFileError(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
 
 	const keyPair = readKeyPair(tls);
 	const files: TlsFiles = { ...settings, ...(ca.length === 0 ? {} : { ca }), ...keyPair };
@@ -69,11 +69,11 @@ function readKeyPair(tls: InterfaceTls): Pick<TlsFiles, "cert" | "key"> {
 
 	if (cert === undefined || key === undefined) {
 		const [present, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
-		throw invalid(`${missing} is missing; ${present} requires it`);
+		throw invalidFileError(`${missing} is missing; ${present} requires it`);
 	}
 
 	const problem = findKeyProblem({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
-	if (problem !== undefined) throw invalid(`key_file ${problem}`);
+	if (problem !== undefined) throw invalidFileError(`key_file ${problem}`);
 	return { cert, key };
 }
 
@@ -82,7 +82,7 @@ function assertOpenSslAccepts(files: TlsFiles, tls: InterfaceTls): void {
 		// The empty `ca` keeps Node from parsing its built-in CA list, which takes a tenth of an agent's startup time.
 		createSecureContext({ ca: [], ...files });
 	} catch (error) {
-		throw invalid(
+		throw invalidFileError(
 			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; create a new certificate and key`,
 			error,
 		);
@@ -116,7 +116,7 @@ function readDir(dir: string): string[] {
 	try {
 		return readCertificatesInDirectory(dir);
 	} catch (error) {
-		throw invalid(
+		throw invalidFileError(
 			`failed to read ca_path ${dir}: ${errorMessage(error)}; specify a directory of PEM certificates`,
 			error,
 		);
@@ -126,7 +126,7 @@ function readDir(dir: string): string[] {
 function readCertificates(path: string): string {
 	const found = readOrThrow(path, () => readCertificatesInFile(path));
 	if (found !== undefined) return found;
-	throw invalid(`${path} has no certificate; specify a PEM file with -----BEGIN CERTIFICATE-----`);
+	throw invalidFileError(`${path} has no certificate; specify a PEM file with -----BEGIN CERTIFICATE-----`);
 }
 
 function readOrThrow<T>(path: string, read: () => T): T {
@@ -134,10 +134,13 @@ function readOrThrow<T>(path: string, read: () => T): T {
 		return read();
 	} catch (error) {
 		// Keep only the start of Node's message, because the rest repeats the path.
-		throw invalid(`failed to read ${path}: ${errorMessage(error).split(", ")[0]}; specify a readable PEM file`, error);
+		throw invalidFileError(
+			`failed to read ${path}: ${errorMessage(error).split(", ")[0]}; specify a readable PEM file`,
+			error,
+		);
 	}
 }
 
-function invalid(text: string, cause?: unknown): DiscoError {
+function invalidFileError(text: string, cause?: unknown): DiscoError {
 	return new DiscoError("TLS_FILE_INVALID", `TLS: ${text}`, cause === undefined ? {} : { cause });
 }

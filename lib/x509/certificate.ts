@@ -122,10 +122,10 @@ function encodeName(parts: readonly NamePart[]): Buffer {
 
 function encodeExtensions(content: CertificateContent): Buffer[] {
 	const { caConstraints, dnsNames = [], ipAddresses = [], uris = [], usages = [] } = content;
-	const list: Buffer[] = [];
+	const extensions: Buffer[] = [];
 	const [critical, nonCritical] = [true, false];
 	const add = (id: string, isCritical: boolean, value: Uint8Array) =>
-		list.push(sequence(objectIdentifier(id), ...(isCritical ? [boolean(true)] : []), octetString(value)));
+		extensions.push(sequence(objectIdentifier(id), ...(isCritical ? [boolean(true)] : []), octetString(value)));
 
 	// The key usage bits, counted from the left (RFC 5280 §4.2.1.3), are 0 for digitalSignature, 2 for keyEncipherment,
 	// 5 for keyCertSign and 6 for cRLSign. The second argument of `bitString` is the number of trailing zero bits.
@@ -152,7 +152,7 @@ function encodeExtensions(content: CertificateContent): Buffer[] {
 		add(oid.nameConstraints, critical, encodeNameConstraints(caConstraints));
 	}
 
-	return list;
+	return extensions;
 }
 
 /**

@@ -56,17 +56,17 @@ export class CrashLoops {
 			return;
 		}
 
-		const known = this.#containers.get(id);
-		const lastRun = isRunning ? known?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
+		const history = this.#containers.get(id);
+		const lastRun = isRunning ? history?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
 		// If a container is running when it is first seen, its restarts may have happened long ago, so count only one.
-		const newRestarts = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
+		const newRestarts = history === undefined && isRunning ? 1 : restarts - (history?.restarts ?? 0);
 		const continuesSeries = lastRun === undefined || isCrash(lastRun);
-		const crashes = continuesSeries ? (known?.crashes ?? 0) + newRestarts : 0;
+		const crashes = continuesSeries ? (history?.crashes ?? 0) + newRestarts : 0;
 
-		const isSameState = known?.startedAtMs === startedAtMs && known.isRunning === isRunning;
-		const changedAtMs = isSameState ? known.changedAtMs : this.#clock.monotonicMs();
+		const isSameState = history?.startedAtMs === startedAtMs && history.isRunning === isRunning;
+		const changedAtMs = isSameState ? history.changedAtMs : this.#clock.monotonicMs();
 		// A stopped container has no services, so keep the last known ones.
-		const services = instances.length > 0 ? instances : (known?.instances ?? []);
+		const services = instances.length > 0 ? instances : (history?.instances ?? []);
 		this.#containers.set(id, {
 			name,
 			restarts,
@@ -81,12 +81,18 @@ export class CrashLoops {
 
 	/** Records a `die` event. An event from before the container's latest start is outdated, and is ignored. */
 	died(id: string, exitCode: number, timeMs: number): void {
-		const known = this.#containers.get(id);
-		if (known === undefined || timeMs < known.startedAtMs) return;
+		const history = this.#containers.get(id);
+		if (history === undefined || timeMs < history.startedAtMs) return;
 
-		const lastRun = { exitCode, lengthMs: timeMs - known.startedAtMs };
-		const crashes = isCrash(lastRun) ? known.crashes : 0;
-		this.#containers.set(id, { ...known, crashes, lastRun, isRunning: false, changedAtMs: this.#clock.monotonicMs() });
+		const lastRun = { exitCode, lengthMs: timeMs - history.startedAtMs };
+		const crashes = isCrash(lastRun) ? history.crashes : 0;
+		this.#containers.set(id, {
+			...history,
+			crashes,
+			lastRun,
+			isRunning: false,
+			changedAtMs: this.#clock.monotonicMs(),
+		});
 	}
 
 	forget(id: string): void {

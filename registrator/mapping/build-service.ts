@@ -19,27 +19,27 @@ export interface BuiltService extends NamedPort {
  * value of `-tags`. With `compat`, the features that the original registrator does not have are left out.
  */
 export function buildService(
-	named: NamedPort,
+	namedPort: NamedPort,
 	container: Container,
 	forcedTags: string,
 	options: MappingOptions,
 ): BuiltService {
-	const { id, name, port, endpoint } = named;
+	const { id, name, port, endpoint } = namedPort;
 	const { compat } = options;
 
 	const { metadata, warnings: secretWarnings } = compat
-		? { metadata: named.metadata, warnings: [] }
-		: buildPublishedMetadata(named, options);
+		? { metadata: namedPort.metadata, warnings: [] }
+		: buildPublishedMetadata(namedPort, options);
 	const { meta, warnings: metaWarnings } = serviceMeta(metadata, compat);
 
-	const { check, warnings: checkWarnings } = buildCheck(named, metadata, container, compat);
+	const { check, warnings: checkWarnings } = buildCheck(namedPort, metadata, container, compat);
 	const health = compat ? undefined : serviceHealth(container, metadata);
 	const { drainMs, warnings: drainWarnings } = compat
 		? { drainMs: 0, warnings: [] }
 		: serviceDrain(metadata, options.drainMs);
 
 	const tagOverride = !compat && enablesTagOverride(metadata);
-	const tags = buildTags(metadata.values.get("tags") ?? "", forcedTags, named.protocolTag, compat);
+	const tags = buildTags(metadata.values.get("tags") ?? "", forcedTags, namedPort.protocolTag, compat);
 
 	const service: WantedService = {
 		id,
@@ -54,8 +54,8 @@ export function buildService(
 		innerPort: port.innerPort,
 		containerHostName: container.hostName,
 	};
-	const warnings = [...named.warnings, ...secretWarnings, ...metaWarnings, ...checkWarnings, ...drainWarnings];
-	return { ...named, service, warnings };
+	const warnings = [...namedPort.warnings, ...secretWarnings, ...metaWarnings, ...checkWarnings, ...drainWarnings];
+	return { ...namedPort, service, warnings };
 }
 
 /** Returns whether `SERVICE_ENABLE_TAG_OVERRIDE` is on, which allows other programs to change the service's tags. */
@@ -70,12 +70,12 @@ function enablesTagOverride(metadata: Metadata): boolean {
  * and route warnings last.
  */
 function buildPublishedMetadata(
-	named: NamedPort,
+	namedPort: NamedPort,
 	options: MappingOptions,
 ): { readonly metadata: Metadata; readonly warnings: readonly string[] } {
-	const { metadata, routes, portRoutes } = named;
+	const { metadata, routes, portRoutes } = namedPort;
 	const { meta = new Map<string, string>(), warnings: routeWarnings = [], check } = portRoutes ?? {};
-	const problem = findPublishingProblem(named, options);
+	const problem = findPublishingProblem(namedPort, options);
 	const routeKeys = fitRoutesIntoMeta(problem === undefined ? meta : withProblem(meta, problem));
 
 	const written = [...metadata.values].filter(([key]) => !routes?.replaces(key) && !routeKeys.has(key));

@@ -2,7 +2,7 @@
  * Finds typos in route settings that would otherwise silently leave a route unprotected: a variable without a value
  * (`SERVICE_ROUTE_AUTH:admins`), and an option without `ROUTE_` (`SERVICE_AUTH=admins`).
  */
-import type { NearLabel } from "./labels/index.ts";
+import type { MisspeltLabel } from "./labels/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
 import { unquote } from "./route-keys.ts";
 
@@ -41,7 +41,7 @@ const valuePatternByOption = new Map([
 	["body_max", /^\d/],
 ]);
 
-export function findRouteTypos(metadata: ContainerMetadata): readonly NearLabel[] {
+export function findRouteTypos(metadata: ContainerMetadata): readonly MisspeltLabel[] {
 	return [...variablesWithoutValue(metadata), ...optionsWithoutRoute(metadata)];
 }
 
@@ -51,12 +51,12 @@ export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
 	return [...emptyKeys, ...metadata.withoutValue].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
 }
 
-function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[] {
+function variablesWithoutValue(metadata: ContainerMetadata): readonly MisspeltLabel[] {
 	return metadata.withoutValue.flatMap((variable) => checkVariableWithoutValue(variable, metadata) ?? []);
 }
 
 /** Returns the typo in a variable that has no `=`, or undefined if it is unrelated to routes or is harmless. */
-function checkVariableWithoutValue(variable: string, metadata: ContainerMetadata): NearLabel | undefined {
+function checkVariableWithoutValue(variable: string, metadata: ContainerMetadata): MisspeltLabel | undefined {
 	const [, ports, routeNumber, option, textAfterName = ""] = valuelessVariablePattern.exec(variable) ?? [];
 	if (option === undefined) return undefined;
 
@@ -81,7 +81,7 @@ function checkVariableWithoutValue(variable: string, metadata: ContainerMetadata
 	};
 }
 
-function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] {
+function optionsWithoutRoute(metadata: ContainerMetadata): readonly MisspeltLabel[] {
 	return metadata.written.flatMap(({ variable, fullKey, value }) => {
 		const [, ports, metaKey, routeNumber, option = ""] = keyWithoutRoutePattern.exec(fullKey) ?? [];
 		if (!valuePatternByOption.get(option)?.test(unquote(value))) return [];

@@ -1,15 +1,15 @@
 import type { Container } from "../docker/container.ts";
 import { isLoopback } from "./addresses.ts";
 import {
-	findNearLabels,
+	findMisspeltLabels,
 	type LabelDialect,
+	type MisspeltLabel,
 	metaByPort,
-	type NearLabel,
 	type Neighbours,
 	type TraefikSettings,
 	type TranslatedCheck,
 	translateLabels,
-	withNearLabels,
+	withMisspeltLabels,
 } from "./labels/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
 import { nameFromImage } from "./names.ts";
@@ -90,22 +90,22 @@ export function containerRoutes(
 		if (hasAddress(meta)) routed.set(port, withOptions(meta, readRouteMeta(metadata, port)));
 	}
 
-	const nearMisses = [...findNearLabels(container, metadata.spelling), ...findRouteTypos(metadata)];
+	const misspeltLabels = [...findMisspeltLabels(container, metadata.spelling), ...findRouteTypos(metadata)];
 	if (routed.size === 0) {
 		const isEmpty = hasEmptyRoute(metadata);
 		if (isEmpty) warnings.push(emptyRouteWarning);
 
 		// If a mistake explains why there is no route, publish it, so that `disco routes` can show it.
-		const misspelt = nearMisses.find(({ addresses }) => addresses !== undefined);
+		const misspeltAddressLabel = misspeltLabels.find(({ addresses }) => addresses !== undefined);
 		const emptyRoute = isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined;
-		const mistake = misspelt ?? emptyRoute;
+		const mistake = misspeltAddressLabel ?? emptyRoute;
 
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
 
 	const strayOptionProblem = findStrayOption(metadata, new Set(routed.keys()));
-	const ports = [...withNearLabels(routed, nearMisses)].map(([port, meta]): [number, PortRoutes] => [
+	const ports = [...withMisspeltLabels(routed, misspeltLabels)].map(([port, meta]): [number, PortRoutes] => [
 		port,
 		{
 			...translated.get(port),
@@ -114,13 +114,13 @@ export function containerRoutes(
 		},
 	]);
 
-	const nearKeys = new Set(nearMisses.map(({ metaKey }) => metaKey));
+	const misspeltKeys = new Set(misspeltLabels.map(({ metaKey }) => metaKey));
 	return {
 		ports: new Map(ports),
 		name: translation.name ?? stableName(container),
 		network: translation.network,
-		replaces: (key) => isRouteKey(key) || nearKeys.has(key),
-		warnings: [...warnings, ...nearMisses.map(({ problem }) => problem)],
+		replaces: (key) => isRouteKey(key) || misspeltKeys.has(key),
+		warnings: [...warnings, ...misspeltLabels.map(({ problem }) => problem)],
 	};
 }
 
@@ -136,7 +136,7 @@ function definesCheck(metadata: ContainerMetadata, innerPort: number): boolean {
  */
 function problemWithoutAddress(
 	container: Container,
-	label: Pick<NearLabel, "problem" | "port">,
+	label: Pick<MisspeltLabel, "problem" | "port">,
 ): ContainerRoutes["ports"] {
 	const port = tcpPorts(container)[0] ?? label.port ?? 80;
 	return new Map([[port, { meta: new Map([[`route_${problemOption}`, problemText(label.problem)]]) }]]);

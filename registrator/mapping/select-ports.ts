@@ -43,9 +43,9 @@ export function selectPorts(container: Container, settings: Settings, options: M
 		return servicePorts({ ...container, exposedPorts: [...exposedPorts, ...declared] }, options.compat);
 	};
 
-	const routed = [...(routes?.ports?.keys() ?? [])];
-	const implied = options.compat ? [] : impliedPorts(metadata, listPortsIncluding(routed));
-	const all = listPortsIncluding([...routed, ...implied]).map((port) =>
+	const routedPorts = [...(routes?.ports?.keys() ?? [])];
+	const implied = options.compat ? [] : impliedPorts(metadata, listPortsIncluding(routedPorts));
+	const all = listPortsIncluding([...routedPorts, ...implied]).map((port) =>
 		toCandidate(port, container, settings, options),
 	);
 
@@ -64,7 +64,7 @@ export function selectPorts(container: Container, settings: Settings, options: M
 	const count = direct.filter(isCounted).length || all.filter(isCounted).length;
 	const usable = [...direct, ...linked].map((candidate) => {
 		const hasRouteName = candidate.isRouted && routes?.name !== undefined;
-		return { ...candidate, needsSuffix: (hasRouteName ? routed.length : count) > 1 };
+		return { ...candidate, needsSuffix: (hasRouteName ? routedPorts.length : count) > 1 };
 	});
 
 	return { all, usable };
@@ -88,9 +88,9 @@ function toCandidate(port: ServicePort, container: Container, settings: Settings
  */
 function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]): number[] {
 	const taken = new Set(known.flatMap(({ innerPort, binding }) => [innerPort, binding?.hostPort]));
-	const named = metadata.namedPorts((key) => key === "name" || key === "register");
+	const mentionedPorts = metadata.namedPorts((key) => key === "name" || key === "register");
 
-	return named.filter((innerPort) => {
+	return mentionedPorts.filter((innerPort) => {
 		const merged = metadata.forPort(innerPort);
 		const portSpecificValue = (key: string) =>
 			merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined;

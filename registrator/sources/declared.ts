@@ -96,8 +96,8 @@ function parseVariables(value: unknown, where: string): string[] {
 function parsePairs(value: unknown, where: string): [string, string][] {
 	if (Array.isArray(value)) {
 		return value.map((element: unknown) => {
-			const [key = "", ...rest] = expectText(element, where).split("=");
-			return [key, rest.join("=")];
+			const [key = "", ...valueParts] = expectText(element, where).split("=");
+			return [key, valueParts.join("=")];
 		});
 	}
 

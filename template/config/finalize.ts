@@ -200,22 +200,22 @@ function retryConfig(layer: RetryLayer | undefined, mode: RunMode): RetryConfig 
 }
 
 function nomadRetryLayer({ nomad }: ConfigLayer): RetryLayer {
-	const { backoff, max_backoff, ...rest } = nomad?.retry ?? {};
-	return { ...rest, ...optional("backoffMs", backoff), ...optional("maxBackoffMs", max_backoff) };
+	const { backoff, max_backoff, ...otherSettings } = nomad?.retry ?? {};
+	return { ...otherSettings, ...optional("backoffMs", backoff), ...optional("maxBackoffMs", max_backoff) };
 }
 
 function tlsConfig(layer: SslLayer = {}): TlsConfig {
-	const { enabled, verify, ...rest } = layer;
+	const { enabled, verify, ...otherSettings } = layer;
 	return {
 		// Unless `enabled` is set, any other TLS setting turns TLS on.
-		enabled: enabled ?? (verify === true || Object.values(rest).some((value) => value !== "")),
+		enabled: enabled ?? (verify === true || Object.values(otherSettings).some((value) => value !== "")),
 		verify: verify ?? true,
-		...optional("cert", rest.cert),
-		...optional("key", rest.key),
-		...optional("caCert", rest.caCert),
-		...optional("caCertBytes", rest.caCertBytes || undefined),
-		...optional("caPath", rest.caPath),
-		...optional("serverName", rest.serverName),
+		...optional("cert", otherSettings.cert),
+		...optional("key", otherSettings.key),
+		...optional("caCert", otherSettings.caCert),
+		...optional("caCertBytes", otherSettings.caCertBytes || undefined),
+		...optional("caPath", otherSettings.caPath),
+		...optional("serverName", otherSettings.serverName),
 	};
 }
 
@@ -282,13 +282,13 @@ function dedupConfig(layer: DedupLayer | undefined): DedupConfig | undefined {
 	return { prefix: layer.prefix ?? "consul-template/dedup/", ttlMs: layer.ttlMs ?? 15_000 };
 }
 
-function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: RunMode): TemplateConfig {
+function templateConfig(layer: TemplateLayer, topLevel: ConfigLayer, mode: RunMode): TemplateConfig {
 	const command = nonEmptyCommand(layer.exec?.enabled === false ? undefined : (layer.exec?.command ?? layer.command));
 	const wait = mode.once ? undefined : resolveWaitConfig(layer.wait);
 
 	// `-template-error-fatal` overrides the setting of every template. In compatibility mode, errors are fatal by
 	// default, as in consul-template (RUNNER.md).
-	const errorFatal = top.templateErrorFatal ?? layer.errorFatal ?? (mode.compat ? true : undefined);
+	const errorFatal = topLevel.templateErrorFatal ?? layer.errorFatal ?? (mode.compat ? true : undefined);
 
 	if (layer.prune === true && layer.forEach === undefined) {
 		throw new DiscoError(
@@ -315,12 +315,12 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: RunMode): 
 		createDirs: layer.createDirs ?? true,
 		errorOnMissingKey: layer.errorOnMissingKey ?? false,
 		...optional("errorFatal", errorFatal),
-		leftDelimiter: layer.leftDelimiter ?? top.delimiters?.left ?? "{{",
-		rightDelimiter: layer.rightDelimiter ?? top.delimiters?.right ?? "}}",
+		leftDelimiter: layer.leftDelimiter ?? topLevel.delimiters?.left ?? "{{",
+		rightDelimiter: layer.rightDelimiter ?? topLevel.delimiters?.right ?? "}}",
 		...optional("wait", wait),
 		...optional("sandboxPath", layer.sandboxPath),
 		functionDenylist: layer.functionDenylist ?? [],
-		partials: [...(top.partials ?? []), ...(layer.partials ?? [])],
+		partials: [...(topLevel.partials ?? []), ...(layer.partials ?? [])],
 		limits: limitsConfig(layer),
 		...optional("verify", nonEmptyCommand(layer.verify)),
 		verifyTimeoutMs: layer.verifyTimeoutMs ?? 30_000,
@@ -389,7 +389,7 @@ function resolveOnStale(
 	return action;
 }
 
-function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: RunMode): GroupConfig {
+function groupConfig(layer: GroupLayer, topLevel: ConfigLayer, mode: RunMode): GroupConfig {
 	const name = layer.name ?? "";
 	const templates = (layer.templates ?? []).map((template) => {
 		for (const key of ["command", "exec", "verify", "onFail", "maxAgeMs", "onStale", "wait", "errorFatal"] as const) {
@@ -401,13 +401,13 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: RunMode): GroupC
 				);
 			}
 		}
-		return templateConfig(template, top, mode);
+		return templateConfig(template, topLevel, mode);
 	});
 	if (templates.length === 0) throw new DiscoError("CONFIG_VALUE_INVALID", `group "${name}" has no template`);
 
 	// A group's actions have the same keys and defaults as those of a template, so the group is read as if it were one.
 	const { command, commandTimeoutMs, commandEnvironment, verify, verifyTimeoutMs, onFail, errorFatal, maxAgeMs, wait } =
-		templateConfig(withoutUndefined({ ...layer, templates: undefined, name: undefined }), top, mode);
+		templateConfig(withoutUndefined({ ...layer, templates: undefined, name: undefined }), topLevel, mode);
 
 	return {
 		name,

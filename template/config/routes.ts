@@ -95,13 +95,13 @@ export type RoutesLayer = ParsedFlags<typeof routeSettings>["values"] & { readon
 export type RoutesConfig = Readonly<ReturnType<typeof routesConfig>>;
 
 const fieldByKind = { string: field.text, int: field.int, list: field.texts, bool: field.bool };
-const rows = Object.entries(routeSettings).map(([name, { kind }]) => [
+const blockFields = Object.entries(routeSettings).map(([name, { kind }]) => [
 	name.replaceAll("-", "_"),
 	{ name, field: fieldByKind[kind] },
 ]);
 
 export const routesBlock = block<RoutesLayer>({
-	...Object.fromEntries(rows),
+	...Object.fromEntries(blockFields),
 	config: to<RoutesLayer, "config">("config", field.text),
 });
 

@@ -33,12 +33,12 @@ const cacheSizeMax = 20_000;
  * Returns a function that parses each argument only once, because a template with a thousand services passes the same
  * thousand strings in every pass (each execution of the template).
  */
-function withCache(make: (text: string) => Dependency): (text: string) => Dependency {
+function withCache(parseDependency: (text: string) => Dependency): (text: string) => Dependency {
 	const cache = new BoundedMap<string, Dependency>({ entriesMax: cacheSizeMax });
 	return (text) => {
 		const cached = cache.peek(text);
 		if (cached !== undefined) return cached;
-		const dependency = make(text);
+		const dependency = parseDependency(text);
 		cache.set(text, dependency);
 		return dependency;
 	};
@@ -109,7 +109,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	 * Returns the data of a dependency, or `placeholder` if it has not arrived. If the argument is empty, nothing is
 	 * read.
 	 */
-	const read = <T>(argument: string, dependency: (text: string) => Dependency, placeholder: T): T =>
+	const readData = <T>(argument: string, dependency: (text: string) => Dependency, placeholder: T): T =>
 		argument === "" ? placeholder : ((context.data(dependency(argument)) as T | undefined) ?? placeholder);
 
 	/** Like `readData`, but for functions whose argument is optional, so it also reads if the argument is empty. */
@@ -119,7 +119,8 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 		placeholder: T,
 	): T => (context.data(dependency(parts.join(""))) as T | undefined) ?? placeholder;
 
-	const fn = (signature: string, call: (...raw: never[]) => unknown) => goFunc(signature, call, recordTypes);
+	const goFuncWithRecords = (signature: string, call: (...raw: never[]) => unknown) =>
+		goFunc(signature, call, recordTypes);
 	const noPairs: readonly KeyPairRecord[] = [];
 	const serviceByText = (text: string) =>
 		context.compat ? dependencyFor.service(text) : resolveServiceDependency(text, context);
@@ -138,63 +139,63 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	};
 
 	return {
-		key: fn("func(string) (string, error)", (key: string) => read(key, dependencyFor.key, "")),
-		keyExists: fn("func(string) (bool, error)", (key: string) => {
+		key: goFuncWithRecords("func(string) (string, error)", (key: string) => readData(key, dependencyFor.key, "")),
+		keyExists: goFuncWithRecords("func(string) (bool, error)", (key: string) => {
 			if (key === "") return false;
 			const value = context.data(dependencyFor.optionalKey(key));
 			return value !== undefined && value !== null;
 		}),
-		keyOrDefault: fn("func(string, string) (string, error)", (key: string, fallback: string) => {
+		keyOrDefault: goFuncWithRecords("func(string, string) (string, error)", (key: string, fallback: string) => {
 			if (key === "") return fallback;
 			const value = context.data(dependencyFor.optionalKey(key)) as string | null | undefined;
 			// The fallback also replaces an empty value.
 			return value || fallback;
 		}),
-		ls: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			directChildren(read(prefix, dependencyFor.keyList, noPairs)),
+		ls: goFuncWithRecords("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
+			directChildren(readData(prefix, dependencyFor.keyList, noPairs)),
 		),
-		safeLs: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			directChildren(read(prefix, dependencyFor.children, noPairs)),
+		safeLs: goFuncWithRecords("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
+			directChildren(readData(prefix, dependencyFor.children, noPairs)),
 		),
-		tree: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			descendants(read(prefix, dependencyFor.keyList, noPairs)),
+		tree: goFuncWithRecords("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
+			descendants(readData(prefix, dependencyFor.keyList, noPairs)),
 		),
-		safeTree: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
-			descendants(read(prefix, dependencyFor.descendants, noPairs)),
+		safeTree: goFuncWithRecords("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
+			descendants(readData(prefix, dependencyFor.descendants, noPairs)),
 		),
-		service: fn("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) => {
+		service: goFuncWithRecords("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) => {
 			const text = parts.join("|");
-			return isReadable(text) ? read(text, serviceByText, noRecords) : noRecords;
+			return isReadable(text) ? readData(text, serviceByText, noRecords) : noRecords;
 		}),
-		connect: fn("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) =>
-			read(parts.join("|"), dependencyFor.connect, noRecords),
+		connect: goFuncWithRecords("func(...string) ([]*dependency.HealthService, error)", (...parts: string[]) =>
+			readData(parts.join("|"), dependencyFor.connect, noRecords),
 		),
-		instances: fn(
+		instances: goFuncWithRecords(
 			"func(string, ...string) ([]*dependency.HealthService, error)",
 			(name: string, ...statuses: string[]) => {
 				const filter = statuses.length === 0 ? "passing" : statuses.join(",");
 				if (!isReadable(name)) return noRecords;
-				return read(name, () => dependencyFor.instances(`${filter}|${name}`), noRecords);
+				return readData(name, () => dependencyFor.instances(`${filter}|${name}`), noRecords);
 			},
 		),
-		services: fn("func(...string) ([]*dependency.CatalogSnippet, error)", (...parts: string[]) =>
+		services: goFuncWithRecords("func(...string) ([]*dependency.CatalogSnippet, error)", (...parts: string[]) =>
 			readWithOptionalArgument(parts, dependencyFor.services, noRecords),
 		),
-		nodes: fn("func(...string) ([]*dependency.Node, error)", (...parts: string[]) =>
+		nodes: goFuncWithRecords("func(...string) ([]*dependency.Node, error)", (...parts: string[]) =>
 			readWithOptionalArgument(parts, dependencyFor.nodes, noRecords),
 		),
 		// Returns an untyped nil until the data has arrived, so that `(node).Node.Node` does not fail in the first pass.
-		node: fn("func(...string) (any, error)", (...parts: string[]) => {
+		node: goFuncWithRecords("func(...string) (any, error)", (...parts: string[]) => {
 			const record = readWithOptionalArgument<NodeDetailRecord | undefined>(parts, dependencyFor.node, undefined);
 			return record === undefined ? null : goPointer(catalogNodeType, record);
 		}),
-		datacenters: fn("func(...bool) ([]string, error)", (...ignoreFailing: boolean[]) => {
+		datacenters: goFuncWithRecords("func(...bool) ([]string, error)", (...ignoreFailing: boolean[]) => {
 			if (ignoreFailing.length > 1) {
 				throw new Error(`datacenters: wrong number of arguments, expected 0 or 1, but got ${ignoreFailing.length}`);
 			}
 			return context.data(datacentersDependency(ignoreFailing[0] ?? false)) ?? [];
 		}),
-		file: fn("func(string) (string, error)", (path: string) => {
+		file: goFuncWithRecords("func(string) (string, error)", (path: string) => {
 			if (path === "") return "";
 			if (context.sandboxPath !== undefined) resolveInsideSandbox(context.sandboxPath, path);
 			const text = (context.data(fileDependency(path, context.sandboxPath)) as string | undefined) ?? "";

@@ -119,9 +119,9 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 	if (struct !== undefined) {
 		// In `jsonMembers`, a name that ends in "?" is left out if its value is empty.
 		const memberNames = jsonMembers.get(struct) ?? [...struct.fields.keys()];
-		return memberNames.flatMap((listed) => {
-			const name = listed.replace("?", "");
-			const omitIfEmpty = listed !== name;
+		return memberNames.flatMap((listedName) => {
+			const name = listedName.replace("?", "");
+			const omitIfEmpty = listedName !== name;
 			const item = fieldValue(value, name);
 			return omitIfEmpty && item === "" ? [] : [member(name, item)];
 		});
@@ -167,8 +167,8 @@ const jsonEscapes: Readonly<Record<string, string>> = {
 /** Quotes a string for JSON, with the same escapes as Go 1.22 and later. */
 export function jsonString(text: string, html = true): string {
 	const escaped = text.replace(/["\\\u2028\u2029<>&]|\p{Cc}|\p{Surrogate}/gu, (character) => {
-		const short = jsonEscapes[character];
-		if (short !== undefined) return short;
+		const shortEscape = jsonEscapes[character];
+		if (shortEscape !== undefined) return shortEscape;
 		if (/[<>&]/.test(character) && !html) return character;
 		// Go does not escape DEL and the C1 control characters.
 		if (character >= "\u007f" && character <= "\u009f") return character;

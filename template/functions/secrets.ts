@@ -165,12 +165,12 @@ function certificateFile({ template }: FunctionContext) {
  */
 function secretData(secret: Secret, id: string, context: FunctionContext): GoValue {
 	const data = toTemplateValue(secret.Data);
-	const inner = versionedData(secret)?.data;
-	if (!(data instanceof Map) || inner === undefined || context.compat) return data;
+	const versionedValues = versionedData(secret)?.data;
+	if (!(data instanceof Map) || versionedValues === undefined || context.compat) return data;
 
 	const has = data.has.bind(data);
 	const hasWithWarning = (name: string) => {
-		if (!has(name) && Object.hasOwn(inner, name)) {
+		if (!has(name) && Object.hasOwn(versionedValues, name)) {
 			const suggestion = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
 			context.warnOnce(
 				`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${suggestion}`,

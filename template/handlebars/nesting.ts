@@ -22,12 +22,12 @@ export function rejectDeepNesting(name: string, text: string): void {
 	let blockDepth = 0;
 	let callDepth = 0;
 
-	for (const { 0: tag, 1: blockMarker, 2: chainedElse, index } of text.matchAll(nestingTokens)) {
-		if (tag === "(") callDepth++;
-		else if (tag === ")") callDepth = Math.max(0, callDepth - 1);
-		else if (tag === "}}") callDepth = 0;
+	for (const { 0: token, 1: blockMarker, 2: chainedElse, index } of text.matchAll(nestingTokens)) {
+		if (token === "(") callDepth++;
+		else if (token === ")") callDepth = Math.max(0, callDepth - 1);
+		else if (token === "}}") callDepth = 0;
 		else if (blockMarker === "/") blockDepth -= blocks.pop() ?? 0;
-		else if (blockMarker !== undefined && !isTagEndAt(text, index + tag.length)) {
+		else if (blockMarker !== undefined && !isTagEndAt(text, index + token.length)) {
 			blocks.push(1);
 			blockDepth++;
 		} else if (chainedElse !== undefined && blocks.length > 0) {

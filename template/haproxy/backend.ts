@@ -141,10 +141,10 @@ export function createBackend(config: HaproxyBackendConfig, writesServerLines: b
 
 			// A server in maintenance is a free slot in `slots` mode. In `dynamic` mode it is about to be removed, so it is
 			// not adopted.
-			const found = running ?? section?.servers ?? [];
+			const existingServers = running ?? section?.servers ?? [];
 			const slot = mode === "slots";
 			const keys = new Map(placements.map(({ name, key }) => [name, key]));
-			placements = found
+			placements = existingServers
 				.filter(({ state }) => slot || state !== "maint")
 				.map(({ name, address, port }) => ({ name, slot, key: keys.get(name), address, port }));
 

@@ -203,13 +203,13 @@ export class TargetBackend {
 	async #applySteps(goal: BackendGoal, steps: readonly Step[]): Promise<readonly Rejection[]> {
 		const rejections: Rejection[] = [];
 		/** Servers that were not added or still have their old address. They must not become ready. */
-		const notReady = new Set<string>();
+		const blockedServers = new Set<string>();
 
 		for (const step of steps) {
 			const server = stepServerName(step);
-			if (step.kind === "add" && this.#cannotAdd) notReady.add(server);
+			if (step.kind === "add" && this.#cannotAdd) blockedServers.add(server);
 			const takesOutOfService = step.kind === "state" && step.state !== "ready";
-			if (notReady.has(server) && !takesOutOfService) continue;
+			if (blockedServers.has(server) && !takesOutOfService) continue;
 
 			const command = formatStepCommand(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
 			const reply = await this.#options.process.sendChange(command, { experimental: step.kind === "add" });
@@ -227,7 +227,7 @@ export class TargetBackend {
 			// If the socket does not permit changes, the remaining commands would be rejected too.
 			if (permissionRejection.test(reason)) break;
 
-			if (step.kind === "add" || step.kind === "address") notReady.add(server);
+			if (step.kind === "add" || step.kind === "address") blockedServers.add(server);
 			if (step.kind === "add" && rejection.mayReload) this.#disableAdding(rejection, reason);
 		}
 

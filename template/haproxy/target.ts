@@ -212,7 +212,7 @@ class PolledTarget implements Target {
 			throw thrown;
 		}
 
-		const missingItems = this.#missingItems();
+		const missingItems = this.#collectMissingItems();
 		// Do not report missing items while a reload is in progress, because the new process may have them.
 		if (isPollDue && missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs)
 			onMissingItems?.(missingItems);
@@ -258,8 +258,8 @@ class PolledTarget implements Target {
 		let rejection: string | undefined;
 		for (const name of known) {
 			const servers = allServers ?? (await this.#process.servers(name));
-			const rejected = await this.#getOrCreateBackend(name).converge(servers.get(name) ?? []);
-			rejection ??= rejected;
+			const backendRejection = await this.#getOrCreateBackend(name).converge(servers.get(name) ?? []);
+			rejection ??= backendRejection;
 		}
 
 		return rejection;
@@ -327,7 +327,7 @@ class PolledTarget implements Target {
 		return this.#isPassDue || this.#dirty.size > 0;
 	}
 
-	#missingItems(): readonly string[] {
+	#collectMissingItems(): readonly string[] {
 		return [...this.#backends.values()]
 			.filter(({ missingItems }) => missingItems.length > 0)
 			.flatMap(({ missingItems }) => missingItems);
@@ -359,7 +359,7 @@ class PolledTarget implements Target {
 			error: this.#error,
 			restored: this.#restoreCount,
 			commands,
-			missingItems: this.#missingItems(),
+			missingItems: this.#collectMissingItems(),
 		};
 	}
 

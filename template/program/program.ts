@@ -163,12 +163,12 @@ async function runSessions(
 
 		for (;;) {
 			secrets.startTokenRenewal();
-			const running = session.run();
+			const sessionExit = session.run();
 
-			let next: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
-			while (next === undefined) {
+			let pendingReload: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
+			while (pendingReload === undefined) {
 				// The event is either the exit status of the session or the name of a signal.
-				const event = await Promise.race([running, signals.next()]);
+				const event = await Promise.race([sessionExit, signals.next()]);
 				if (typeof event === "number") return event;
 
 				const isSigterm = event === "SIGTERM" && !config.compat;
@@ -179,22 +179,22 @@ async function runSessions(
 				if (shouldExit) {
 					process.stderr.write("Cleaning up...\n");
 					await session.stop();
-					await running;
+					await sessionExit;
 					if (!config.compat) await stopDaemons(event, config.exec?.killTimeoutMs ?? daemonsMsMax, nodeClock);
 					return exitCodes.interrupted;
 				}
 
 				isTerminating ||= isSigterm;
 				if (event !== config.reloadSignal) session.forward(event);
-				else if (!isTerminating) next = await prepareReload(commandLine, config, secrets);
+				else if (!isTerminating) pendingReload = await prepareReload(commandLine, config, secrets);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
 				if (isSigterm) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
 			}
 
 			process.stderr.write("Reloading configuration...\n");
 			await session.stop();
-			await running;
-			({ config, session } = next);
+			await sessionExit;
+			({ config, session } = pendingReload);
 			secrets.configure(config.secrets);
 		}
 	} catch (error) {

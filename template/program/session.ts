@@ -424,7 +424,7 @@ function createSessionWatches(
 	};
 
 	// This remembers which permission errors were already logged, so that repetitions are logged only at debug level.
-	const refusals = createDenialTracker();
+	const denials = createDenialTracker();
 	// Combining reads into fewer requests is disabled for etcd, and with -compat, because the agent must then receive
 	// exactly the requests that consul-template would send.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
@@ -487,7 +487,7 @@ function createSessionWatches(
 		},
 		onResponse({ id }) {
 			health.succeeded(id);
-			refusals.answered(id);
+			denials.answered(id);
 			runner().readFinished(id, true);
 		},
 		onHang({ id }) {
@@ -502,7 +502,7 @@ function createSessionWatches(
 			const wait = formatDuration(Math.round(retryInMs));
 			const retryNote = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
 			const firstLevel = error.code === "READ_DENIED" ? "error" : "warn";
-			const level = config.compat || refusals.shouldLog(id, error) ? firstLevel : "debug";
+			const level = config.compat || denials.shouldLog(id, error) ? firstLevel : "debug";
 			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${retryNote}`);
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),

@@ -66,10 +66,10 @@ export function watchSources(
 	}
 
 	// An edit between the first read and the start of the watcher triggers no event, so every source is read once more.
-	let startupCheck: NodeJS.Timeout | undefined;
+	let startupCheckTimer: NodeJS.Timeout | undefined;
 	watcher.once("ready", () => {
 		const stamps = templates.map(readStamp);
-		startupCheck = setTimeout(() => {
+		startupCheckTimer = setTimeout(() => {
 			// Skip sources that are still being written, because they trigger an event when they are complete.
 			for (const [at, entry] of templates.entries())
 				if (readStamp(entry) === stamps[at]) void reload(entry, /* isStartupCheck */ true);
@@ -94,7 +94,7 @@ export function watchSources(
 			for (const entry of templates) void reload(entry);
 		},
 		close() {
-			clearTimeout(startupCheck);
+			clearTimeout(startupCheckTimer);
 			return watcher.close();
 		},
 	};

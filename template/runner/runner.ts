@@ -158,7 +158,7 @@ class PassRunner implements Runner {
 
 		if (hasExecuted && !parseOnly) this.#releaseUnused();
 
-		await this.#commands.run(this.#dueForCommands());
+		await this.#commands.run(this.#findTemplatesWithDueCommand());
 		if (this.#end === undefined) await this.#afterPass();
 	}
 
@@ -166,13 +166,13 @@ class PassRunner implements Runner {
 	 * Returns the templates whose command must run. This includes templates whose command failed earlier and is identical
 	 * to one that is due now, because that run applies their files too.
 	 */
-	#dueForCommands(): readonly TemplateState[] {
+	#findTemplatesWithDueCommand(): readonly TemplateState[] {
 		const isDue = (state: TemplateState) =>
 			(this.#changed.has(state) || state.commandRetry.isDue) && !this.#commands.blocks(state);
-		const keys = new Set(this.#states.filter(isDue).flatMap(({ spec }) => spec.commandKey ?? []));
+		const dueCommandKeys = new Set(this.#states.filter(isDue).flatMap(({ spec }) => spec.commandKey ?? []));
 
 		const failedWithDueCommand = ({ spec, commandRetry, text }: TemplateState) =>
-			commandRetry.error !== undefined && text !== undefined && keys.has(spec.commandKey ?? "");
+			commandRetry.error !== undefined && text !== undefined && dueCommandKeys.has(spec.commandKey ?? "");
 		return this.#states.filter((state) => isDue(state) || failedWithDueCommand(state));
 	}
 
@@ -265,16 +265,16 @@ class PassRunner implements Runner {
 		if (dirty) return false;
 
 		const before = used.map(({ id }) => data.get(id));
-		const fresh = await spec.snapshot(used, (id) => data.get(id)?.value);
-		if (fresh === undefined) return false;
+		const snapshotValues = await spec.snapshot(used, (id) => data.get(id)?.value);
+		if (snapshotValues === undefined) return false;
 
 		// If a watch delivered newer data while the snapshot was being read, discard the snapshot. Storing it could
 		// overwrite that data, which the watch will not deliver again. Its arrival has already requested another pass.
 		if (used.some(({ id }, position) => data.get(id) !== before[position])) return false;
 
-		const different = [...fresh].filter(([id, value]) => data.get(id)?.value !== value);
-		for (const [id, value] of different) data.receive(id, value);
-		return different.length === 0;
+		const changedValues = [...snapshotValues].filter(([id, value]) => data.get(id)?.value !== value);
+		for (const [id, value] of changedValues) data.receive(id, value);
+		return changedValues.length === 0;
 	}
 
 	/**
@@ -288,21 +288,21 @@ class PassRunner implements Runner {
 	}
 
 	#shareableData({ used }: TemplateState): ReadonlyMap<string, unknown> {
-		const others = used.filter(({ local }) => local !== true);
-		return new Map(others.map(({ id }) => [id, this.#data.get(id)?.value]));
+		const sharedDependencies = used.filter(({ local }) => local !== true);
+		return new Map(sharedDependencies.map(({ id }) => [id, this.#data.get(id)?.value]));
 	}
 
 	/** Stops the watches that no template uses anymore, and forgets their data. */
 	#releaseUnused(): void {
-		const alive = this.#states.filter(({ permanentError }) => permanentError === undefined);
+		const activeStates = this.#states.filter(({ permanentError }) => permanentError === undefined);
 		const before = this.#watchedIds;
-		this.#watchedIds = alive.map(({ usedIds }) => usedIds);
+		this.#watchedIds = activeStates.map(({ usedIds }) => usedIds);
 
-		const isSame = before.length === alive.length && before.every((ids, at) => ids === this.#watchedIds[at]);
+		const isSame = before.length === activeStates.length && before.every((ids, at) => ids === this.#watchedIds[at]);
 		// With `sharing`, the set of watched dependencies also changes when the leader does.
 		if (isSame && this.#settings.sharing === undefined) return;
 
-		const used = new Set(alive.flatMap((state) => this.#dependenciesToWatch(state).map(({ id }) => id)));
+		const used = new Set(activeStates.flatMap((state) => this.#dependenciesToWatch(state).map(({ id }) => id)));
 		for (const id of this.#settings.watches.release(used)) this.#data.forget(id);
 	}
 

@@ -95,7 +95,7 @@ export interface Watches {
 export function createWatches(settings: WatchSettings): Watches {
 	const running = new Map<string, RunningWatch>();
 	const longestReadMs = settings.waitMs + settings.waitMs / 16 + hangMarginMs;
-	const order = createStartOrder(settings.clock);
+	const startOrder = createStartOrder(settings.clock);
 	let closed = false;
 	let hangCheckTimer: Timer | undefined;
 
@@ -111,7 +111,7 @@ export function createWatches(settings: WatchSettings): Watches {
 
 		// Start the loop in a later microtask, so that no callback is called synchronously from `ensure`, in the middle of
 		// a runner's pass.
-		const ended = Promise.resolve().then(() => runWatch(dependency, settings, order, abort.signal, heartbeat));
+		const ended = Promise.resolve().then(() => runWatch(dependency, settings, startOrder, abort.signal, heartbeat));
 		running.set(dependency.id, { dependency, abort, ended, heartbeat });
 	}
 
@@ -142,7 +142,7 @@ export function createWatches(settings: WatchSettings): Watches {
 			return dropped;
 		},
 		size: () => running.size,
-		isBusy: order.isBusy,
+		isBusy: startOrder.isBusy,
 		async close() {
 			closed = true;
 			hangCheckTimer?.cancel();
@@ -150,7 +150,7 @@ export function createWatches(settings: WatchSettings): Watches {
 			const all = [...running.values()];
 			running.clear();
 			for (const { abort, heartbeat } of all) if (!heartbeat.hasEnded) abort.abort(abortReason);
-			order.close();
+			startOrder.close();
 			await Promise.all(all.map(({ ended }) => ended));
 		},
 	};
@@ -178,7 +178,7 @@ interface Heartbeat {
 async function runWatch(
 	dependency: Dependency,
 	settings: WatchSettings,
-	order: StartOrder,
+	startOrder: StartOrder,
 	signal: AbortSignal,
 	heartbeat: Heartbeat,
 ): Promise<void> {
@@ -186,7 +186,7 @@ async function runWatch(
 	const retry = dependency.server === "nomad" ? settings.nomadRetry : settings.retry;
 	const noRetry = settings.honourNoRetry && dependency.noRetry === true;
 	let retries = 0;
-	let isFirst = true;
+	let isFirstValue = true;
 
 	try {
 		const readNow = async (query: Query) => {
@@ -199,7 +199,7 @@ async function runWatch(
 		// Reads without an index return immediately, and are queued so that they do not all start at the same time.
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
 		const readInOrder = (query: Query) =>
-			query.index > 0 ? readNow(query) : order.runInitialRead(() => readNow(query), isJoined);
+			query.index > 0 ? readNow(query) : startOrder.runInitialRead(() => readNow(query), isJoined);
 
 		const responses = watch(readInOrder, {
 			clock,
@@ -230,9 +230,9 @@ async function runWatch(
 			if (settings.firstValueOnly) return;
 
 			const remainingGapMs = receivedAtMs + responseGapMs - clock.monotonicMs();
-			if (isFirst) await order.waitToStartBlocking();
+			if (isFirstValue) await startOrder.waitToStartBlocking();
 			else if (remainingGapMs > 0) await pause(remainingGapMs, clock, signal);
-			isFirst = false;
+			isFirstValue = false;
 		}
 	} catch (thrown) {
 		if (signal.aborted) return;

@@ -28,7 +28,7 @@ const noAgent = new Error("test cases run without an agent");
 /** Renders one case without an agent, using only the case's own data, clock and environment. */
 export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	const { template: config, data, expected } = spec;
-	const failed = (failure: string, text?: string): CaseResult => ({ failure, text });
+	const failedResult = (failure: string, text?: string): CaseResult => ({ failure, text });
 
 	let rendering: Rendering;
 	try {
@@ -43,25 +43,26 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	if (expected.waits !== undefined) {
 		const expectedIds = [...expected.waits].sort().join(", ");
 		const actualIds = [...missing].sort().join(", ");
-		if (expectedIds === actualIds) return passed();
-		return failed(`expected the template to wait for ${expectedIds}, but it waits for ${actualIds || "nothing"}`);
+		if (expectedIds === actualIds) return passedResult();
+		return failedResult(`expected the template to wait for ${expectedIds}, but it waits for ${actualIds || "nothing"}`);
 	}
 
 	if (missing.length > 0)
-		return failed(
-			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${knownIds(data)}`,
+		return failedResult(
+			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${formatKnownIds(data)}`,
 		);
 
 	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed.message, expected.error);
 	const { text } = rendering.result;
-	if (expected.error !== undefined) return failed(`rendered without the expected error "${expected.error}"`, text);
+	if (expected.error !== undefined)
+		return failedResult(`rendered without the expected error "${expected.error}"`, text);
 
 	const difference = config.forEach === undefined ? textDifference(spec, text) : filesDifference(spec, text);
-	if (difference !== "") return failed(difference, text);
+	if (difference !== "") return failedResult(difference, text);
 
-	if (!expected.check) return passed(text);
+	if (!expected.check) return passedResult(text);
 	const rejection = await runChecks(spec, text);
-	return rejection === undefined ? passed(text) : failed(rejection, text);
+	return rejection === undefined ? passedResult(text) : failedResult(rejection, text);
 }
 
 /** Returns rendering dependencies that use the case's environment and clock, and never contact an agent. */
@@ -78,7 +79,7 @@ function createOfflineDependencies(spec: SpecCase): RenderingDependencies {
 	};
 }
 
-function passed(text?: string): CaseResult {
+function passedResult(text?: string): CaseResult {
 	return { failure: undefined, text };
 }
 
@@ -87,14 +88,14 @@ function passed(text?: string): CaseResult {
  * text.
  */
 function checkExpectedError(message: string, expectedText: string | undefined): CaseResult {
-	if (expectedText !== undefined && message.includes(expectedText)) return passed();
+	if (expectedText !== undefined && message.includes(expectedText)) return passedResult();
 	return {
 		failure: expectedText === undefined ? message : `expected the error "${expectedText}", got "${message}"`,
 		text: undefined,
 	};
 }
 
-function knownIds(data: SpecCase["data"]): string {
+function formatKnownIds(data: SpecCase["data"]): string {
 	return Object.keys(data).sort().join(", ") || "none";
 }
 

@@ -332,7 +332,7 @@ function bundleTemplates({ group, members }: Unit): Template {
 				if (pacer.isSliceOver()) await pacer.startNextSlice();
 			}
 
-			const failed = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
+			const firstFailure = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
 			const uniqueDependencies = (list: "used" | "missing") => [
 				...new Map(
 					parts.flatMap(({ rendering }) => rendering[list]).map((dependency) => [dependency.id, dependency]),
@@ -348,7 +348,7 @@ function bundleTemplates({ group, members }: Unit): Template {
 			return {
 				used: uniqueDependencies("used"),
 				missing: uniqueDependencies("missing"),
-				result: failed ?? { text: bundleText(files) },
+				result: firstFailure ?? { text: bundleText(files) },
 				sourceOf(id) {
 					const part = parts.find(({ rendering }) => rendering.used.some((dependency) => dependency.id === id));
 					return part?.rendering.sourceOf?.(id) ?? part?.template.name;

@@ -38,9 +38,9 @@ export function buildTrace(
 	const { index, serviceName = "", serviceId = "", node = "", checkName = "", before, after, kind } = record;
 	const commit = commits.get(index);
 	// Only recent commits are remembered. For an older one, use the time in the record.
-	const committed = commit ?? { startMs: record.timeMs, endMs: record.timeMs };
+	const commitSpan = commit ?? { startMs: record.timeMs, endMs: record.timeMs };
 
-	const steps: TimedStep[] = findRegistrationSteps(record, reported, committed);
+	const steps: TimedStep[] = findRegistrationSteps(record, reported, commitSpan);
 	if (commit !== undefined)
 		steps.push({ Name: "raft", Program: "disco", Host: leader, Node: leader, Target: "", ...commit });
 
@@ -50,7 +50,7 @@ export function buildTrace(
 		if (index <= change.Since || index > change.Index || !isSameName(change.Service, serviceName)) continue;
 		const toolSteps = toTimedSteps(tool, change);
 		const receivedMs = toolSteps[0]?.startMs ?? 0;
-		const startMs = Math.min(committed.endMs, receivedMs);
+		const startMs = Math.min(commitSpan.endMs, receivedMs);
 		// The "watch" step is the time from the commit until the tool received the change.
 		steps.push(
 			{ ...programFields(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs },
@@ -58,8 +58,8 @@ export function buildTrace(
 		);
 	}
 
-	const startMs = Math.min(committed.startMs, ...steps.map((step) => step.startMs));
-	const endMs = Math.max(committed.endMs, ...steps.map((step) => step.endMs));
+	const startMs = Math.min(commitSpan.startMs, ...steps.map((step) => step.startMs));
+	const endMs = Math.max(commitSpan.endMs, ...steps.map((step) => step.endMs));
 	return {
 		Index: index,
 		ID: traceId(datacenter, record),
@@ -89,7 +89,7 @@ function findRegistrationSteps(
 	reported: readonly ReportedChange[],
 	commit: { readonly startMs: number; readonly endMs: number },
 ): TimedStep[] {
-	const found = reported
+	const overlappingWrites = reported
 		.filter(({ change }) => change.Instance === serviceId && serviceId !== "" && change.Service === serviceName)
 		.map(({ tool, change }) => toTimedSteps(tool, change))
 		.filter((steps) => {
@@ -99,7 +99,7 @@ function findRegistrationSteps(
 		});
 
 	const distance = (steps: readonly TimedStep[]) => Math.abs((steps.at(-1)?.startMs ?? 0) - commit.startMs);
-	const [nearest = []] = found.sort((a, b) => distance(a) - distance(b));
+	const [nearest = []] = overlappingWrites.sort((a, b) => distance(a) - distance(b));
 	return nearest;
 }
 

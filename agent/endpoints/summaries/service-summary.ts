@@ -26,8 +26,8 @@ export function* summarizeService(
 	const seenChecks = new Set<CheckRecord>();
 	const instancesPerNode = new Map<string, number>();
 	const tags = new Set<string>();
-	const sources = new Set<string>();
-	let worst: CheckRecord | undefined;
+	const externalSources = new Set<string>();
+	let worstCheck: CheckRecord | undefined;
 	let isConnectNative = false;
 	let hasRoutes = false;
 
@@ -38,7 +38,7 @@ export function* summarizeService(
 		for (const tag of service.tags ?? []) tags.add(tag);
 
 		const source = service.meta?.[sourceKey];
-		if (source) sources.add(source);
+		if (source) externalSources.add(source);
 		isConnectNative ||= service.connect?.["Native"] === true;
 		hasRoutes ||= routeKeys.some((key) => service.meta?.[key]);
 
@@ -46,7 +46,7 @@ export function* summarizeService(
 			if (seenChecks.has(check)) continue;
 			seenChecks.add(check);
 			checkCounts[check.status] = (checkCounts[check.status] ?? 0) + 1;
-			worst = worseCheck(worst, check);
+			worstCheck = worseCheck(worstCheck, check);
 		}
 	});
 
@@ -61,12 +61,12 @@ export function* summarizeService(
 	const digest: ServiceDigest = {
 		Name: first?.service.service ?? "",
 		Status: stateOfService(instanceCounts),
-		Reason: failureReason(worst === undefined ? [] : [worst]),
+		Reason: failureReason(worstCheck === undefined ? [] : [worstCheck]),
 		Datacenter: first?.node.datacenter ?? "",
 		Tags: tags.size === 0 ? null : [...tags].sort(compareUtf8),
 		Nodes: nodes,
 		NodeCount: instancesPerNode.size,
-		ExternalSources: sources.size === 0 ? null : [...sources],
+		ExternalSources: externalSources.size === 0 ? null : [...externalSources],
 		InstanceCount: instances.length,
 		InstancesPassing: instanceCounts.passing,
 		InstancesWarning: instanceCounts.warning,

@@ -125,10 +125,10 @@ async function produceReply(
 	const { exchange, item, query } = incoming;
 	const { method } = exchange;
 
-	const blocked =
+	const blockedReply =
 		restrictions.checkPath(incoming.path) ??
 		crossSiteGuard.check(method, exchange.headers, () => exchange.remoteAddress);
-	if (blocked !== undefined) return blocked;
+	if (blockedReply !== undefined) return blockedReply;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
 	if (operation === undefined) {
@@ -138,14 +138,16 @@ async function produceReply(
 
 	const mayBeRestricted = method !== "GET" && restrictions.restrictsWrites;
 	// This address is defined only for external clients, which come from outside through the balancer.
-	const visitor = visitorAddress(exchange.headers);
-	const restricted = mayBeRestricted ? restrictions.checkWrite(exchange.remoteAddress, visitor) : undefined;
-	if (restricted !== undefined) return restricted;
+	const externalAddress = visitorAddress(exchange.headers);
+	const restrictedReply = mayBeRestricted
+		? restrictions.checkWrite(exchange.remoteAddress, externalAddress)
+		: undefined;
+	if (restrictedReply !== undefined) return restrictedReply;
 
 	try {
 		const explicitToken = extractToken(exchange.headers, query);
 		// External clients need a token for everything except the web UI's static files.
-		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
+		if (externalAddress !== undefined && route.path !== options.ui?.contentPath) {
 			const rejection = await checkVisitor(explicitToken, options);
 			if (rejection !== undefined) return rejection;
 		}

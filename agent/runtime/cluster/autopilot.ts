@@ -77,10 +77,10 @@ function planJoinOrAddressChange({ selfId, servers, members, mayJoin }: ClusterF
 
 		// If another ID is configured at this address, the machine was reinstalled and the previous server will not come
 		// back. Remove that server first, unless it is the leader itself.
-		const holder = servers.find((server) => server.address === address && server.id !== id);
-		if (holder !== undefined && holder.id !== selfId)
-			return { kind: "remove", id: holder.id, why: `its address now belongs to ${member.name}` };
-		if (holder !== undefined) continue;
+		const serverAtAddress = servers.find((server) => server.address === address && server.id !== id);
+		if (serverAtAddress !== undefined && serverAtAddress.id !== selfId)
+			return { kind: "remove", id: serverAtAddress.id, why: `its address now belongs to ${member.name}` };
+		if (serverAtAddress !== undefined) continue;
 
 		if (existing?.voter === true) return { kind: "add-voter", id, address, why: "its address has changed" };
 		return { kind: "add-non-voter", id, address, why: "it joined" };

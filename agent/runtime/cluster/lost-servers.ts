@@ -36,9 +36,9 @@ export function createLostServers(parts: {
 	readonly logger: Logger;
 }): LostServers {
 	const { store, write, clock, logger } = parts;
-	const listed = () => store.autopilot().value?.lostServers ?? [];
+	const readLostServers = () => store.autopilot().value?.lostServers ?? [];
 
-	async function replace(servers: readonly LostServer[]): Promise<void> {
+	async function writeLostServers(servers: readonly LostServer[]): Promise<void> {
 		const { value } = store.autopilot();
 		if (value !== undefined) {
 			const { createIndex: _, modifyIndex, ...settings } = value;
@@ -53,7 +53,7 @@ export function createLostServers(parts: {
 		async remember({ id, name: gossipName, address }) {
 			// If an earlier attempt already recorded the server, keep that record, because it may list services that have
 			// since been deregistered.
-			if (listed().some((each) => each.id === id)) return;
+			if (readLostServers().some((each) => each.id === id)) return;
 
 			const name = gossipName ?? store.nodeById(id)?.node ?? address;
 			const instances = (store.nodeServices(name).value?.services ?? []).filter(({ service }) => service !== "consul");
@@ -67,7 +67,7 @@ export function createLostServers(parts: {
 				instanceCount: instances.length,
 			};
 
-			await replace([...listed().filter((each) => each.name !== name), lost].slice(-serversMax));
+			await writeLostServers([...readLostServers().filter((each) => each.name !== name), lost].slice(-serversMax));
 			logger.warn("a server is lost; disco status reports it until it returns", {
 				server: name,
 				instances: instances.length,
@@ -78,7 +78,8 @@ export function createLostServers(parts: {
 			const isNoLongerLost = ({ id, name }: LostServer) =>
 				store.enrollment.admission(id)?.isRemoved === true ||
 				working.some((each) => each.id === id || each.name.toLowerCase() === name.toLowerCase());
-			if (listed().some(isNoLongerLost)) await replace(listed().filter((lost) => !isNoLongerLost(lost)));
+			if (readLostServers().some(isNoLongerLost))
+				await writeLostServers(readLostServers().filter((lost) => !isNoLongerLost(lost)));
 		},
 	};
 }

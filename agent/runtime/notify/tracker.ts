@@ -86,11 +86,11 @@ export class Tracker {
 
 	/** Returns the problems whose end this agent will report. */
 	reported(): readonly ReportedProblem[] {
-		return this.#ownedBy(this.#node).map(({ problem }) => problem);
+		return this.#findOwnedBy(this.#node).map(({ problem }) => problem);
 	}
 
 	claims(): Claims {
-		const marks = this.#ownedBy(this.#node).map(({ mark }) => mark);
+		const marks = this.#findOwnedBy(this.#node).map(({ mark }) => mark);
 		return { open: marks.slice(-openClaimsMax), closed: this.#closed, hasMore: marks.length > openClaimsMax };
 	}
 
@@ -105,7 +105,7 @@ export class Tracker {
 		return [...starts, ...this.#reportEnds(verdict, starts.length > 0, nowMs, unixMs)];
 	}
 
-	#ownedBy(owner: string | undefined): readonly Entry[] {
+	#findOwnedBy(owner: string | undefined): readonly Entry[] {
 		return [...this.#entries.values()].filter((entry) => entry.owner === owner);
 	}
 
@@ -205,7 +205,7 @@ export class Tracker {
 
 	#reportStarts(rank: number, nowMs: number): readonly Change[] {
 		const due = findDueBatch(
-			this.#ownedBy(undefined),
+			this.#findOwnedBy(undefined),
 			({ firstMs }) => firstMs + reportAfterMs + rank * rankDelayMs,
 			nowMs,
 			batchWindowMs,
@@ -233,8 +233,8 @@ export class Tracker {
 	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
 		// Hold back the end of a problem while another problem with the same subject is waiting to be reported. One problem
 		// may have turned into the other, as when a failed server is removed, and the end alone would look like good news.
-		const pendingSubjects = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectKey(problem)));
-		const owned = this.#ownedBy(this.#node).filter(({ problem }) => !pendingSubjects.has(subjectKey(problem)));
+		const pendingSubjects = new Set(this.#findOwnedBy(undefined).map(({ problem }) => subjectKey(problem)));
+		const owned = this.#findOwnedBy(this.#node).filter(({ problem }) => !pendingSubjects.has(subjectKey(problem)));
 
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
 			absentSinceMs + (isFlapping ? flappingEndAfterMs : endAfterMs);

@@ -64,7 +64,7 @@ export async function startJoining(
 	if (config.compat)
 		for (const { pool: targetPool, start } of targets) if (start.length > 0) await targetPool?.joinAny(start);
 
-	const retrying: RetryJoin[] = [];
+	const retryJoins: RetryJoin[] = [];
 	const firstAttempts: Promise<void>[] = [];
 	for (const { pool: targetPool, start, retry, retryMax, retryIntervalMs, label } of targets) {
 		const addresses = config.compat ? retry : [...new Set([...start, ...retry])];
@@ -84,14 +84,14 @@ export async function startJoining(
 			onGiveUp();
 		});
 
-		retrying.push(joining);
+		retryJoins.push(joining);
 		if (start.length > 0) firstAttempts.push(joining.tried);
 	}
 
-	void Promise.all(retrying.map(({ tried }) => tried)).then(deps.onTried);
+	void Promise.all(retryJoins.map(({ tried }) => tried)).then(deps.onTried);
 	await Promise.all(firstAttempts);
 	return () => {
-		for (const each of retrying) each.close();
+		for (const each of retryJoins) each.close();
 	};
 }
 

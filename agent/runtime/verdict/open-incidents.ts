@@ -117,8 +117,8 @@ function explainUnconfirmed(
  * Otherwise a visitor must have been served since `afterMs`.
  */
 function hasRecovered({ ServedAt, Traffic, Instances }: MergedRoute, { Ejected }: Incident, afterMs: number): boolean {
-	const suspects = Instances.filter((instance) => Ejected.includes(shortInstanceName(instance)));
-	if (Ejected.length > 0) return suspects.every((instance) => mostlySucceeds(instance.Traffic));
+	const ejectedInstances = Instances.filter((instance) => Ejected.includes(shortInstanceName(instance)));
+	if (Ejected.length > 0) return ejectedInstances.every((instance) => mostlySucceeds(instance.Traffic));
 
 	if (ServedAt !== undefined) return Date.parse(ServedAt) > afterMs;
 

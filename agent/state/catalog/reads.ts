@@ -275,14 +275,14 @@ export class CatalogReads {
 		meta: StringMap = noMeta,
 	): Steps<QueryResult<readonly CheckRecord[]>> {
 		const { cacheKey, index, hasStatus, isFiltered } = this.#buildChecksQuery(status, watchSet, meta);
-		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		const fitsInOneStep = isFailing
+		const wantsFailing = status !== "any" && status.toLowerCase() !== "passing";
+		const fitsInOneStep = wantsFailing
 			? this.#tables.failingCount <= failingInOneStepMax
 			: this.#tables.checks.size <= checksPerStep;
 
 		if (fitsInOneStep || this.#cachedAt(cacheKey, index) !== undefined) {
 			return this.#cachedList(cacheKey, index, () => {
-				const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
+				const checks = wantsFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
 				return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));
 			});
 		}

@@ -410,10 +410,10 @@ export class KvTable {
 			() => `log index ${index} must not be lower than the index of the key-value table (${this.#index})`,
 		);
 
-		const before = this.#index;
-		if (before !== index) {
+		const previousIndex = this.#index;
+		if (previousIndex !== index) {
 			this.#journal.onRollback(() => {
-				this.#index = before;
+				this.#index = previousIndex;
 			});
 		}
 		this.#index = index;

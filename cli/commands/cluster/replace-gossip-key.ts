@@ -74,22 +74,24 @@ async function findReasonToUseGossip({ agent, catalog, membership }: Client): Pr
 	});
 	if (localAgents === undefined) return "this cluster was not created with disco cluster init";
 
-	const others = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
+	const otherDatacenters = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
 	// The key is replaced in all datacenters, but gossip shows only the servers of the other ones, so query their lists
 	// of agents. An error can be ignored here, because an unreachable datacenter makes the rotation itself fail.
-	const lists = await Promise.all(others.map((datacenter) => membership.agents({ datacenter }).catch(() => [])));
-	const remoteAgents = lists.flat();
+	const agentLists = await Promise.all(
+		otherDatacenters.map((datacenter) => membership.agents({ datacenter }).catch(() => [])),
+	);
+	const remoteAgents = agentLists.flat();
 
 	// Ignore removed agents. Otherwise, one could claim an old version in order to receive the key by gossip.
-	const removed = new Set([...localAgents, ...remoteAgents].filter(({ Removed }) => Removed).map(({ ID }) => ID));
-	const older = [
-		...olderMembers.filter(({ Tags }) => !removed.has(Tags["id"] ?? "")).map(({ Name }) => Name),
+	const removedIds = new Set([...localAgents, ...remoteAgents].filter(({ Removed }) => Removed).map(({ ID }) => ID));
+	const outdatedNames = [
+		...olderMembers.filter(({ Tags }) => !removedIds.has(Tags["id"] ?? "")).map(({ Name }) => Name),
 		...remoteAgents.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
 	];
-	if (older.length === 0) return undefined;
+	if (outdatedNames.length === 0) return undefined;
 
-	const more = older.length > namesMax ? ` and ${older.length - namesMax} more` : "";
-	return `these agents run Consul or disco 0.1.0: ${older.slice(0, namesMax).join(", ")}${more}`;
+	const more = outdatedNames.length > namesMax ? ` and ${outdatedNames.length - namesMax} more` : "";
+	return `these agents run Consul or disco 0.1.0: ${outdatedNames.slice(0, namesMax).join(", ")}${more}`;
 }
 
 /**

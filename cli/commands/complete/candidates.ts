@@ -71,24 +71,24 @@ export async function findCompletions(
 		return found.filter(isUsable).map((name) => `${prefix}${name}`);
 	};
 
-	const matching = (all: readonly string[], start = partialWord) =>
+	const filterByPrefix = (all: readonly string[], start = partialWord) =>
 		[...new Set(all)].filter((each) => each.startsWith(start));
 
 	// The word is the value of the preceding option, as in `-service we`.
-	if (pendingOption !== undefined) return matching(await lookUpNames(`-${pendingOption}`));
+	if (pendingOption !== undefined) return filterByPrefix(await lookUpNames(`-${pendingOption}`));
 
 	// The word is an option with its value, as in `-service=we`, or the start of an option's name.
 	if (partialWord.startsWith("-") && !isAfterOptions) {
 		const [prefix, name] = optionPrefixPattern.exec(partialWord) ?? [];
-		if (prefix !== undefined) return matching(await lookUpNames(`-${name}`, prefix));
-		return matching(
+		if (prefix !== undefined) return filterByPrefix(await lookUpNames(`-${name}`, prefix));
+		return filterByPrefix(
 			visibleNames(flags).map((each) => `-${each}`),
 			partialWord.replace(/^--/, "-"),
 		);
 	}
 
 	const subcommands = remainingWords.length === 0 ? visibleNames(command.commands ?? {}) : [];
-	return matching([...subcommands, ...(await lookUpNames(String(argumentCount)))]);
+	return filterByPrefix([...subcommands, ...(await lookUpNames(String(argumentCount)))]);
 }
 
 function visibleNames(entries: Readonly<Record<string, { readonly hidden?: boolean }>>): readonly string[] {

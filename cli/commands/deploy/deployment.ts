@@ -216,10 +216,10 @@ export class Deployment {
 	/** Warns about failed requests if a stop-first update made the balancers hold requests, which may have timed out. */
 	async #reportFailedRequests(): Promise<void> {
 		const hasHeldRequests = this.#sequence.startedRollouts.some((rollout) => rollout instanceof StopFirst);
-		const failed = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
-		if (failed > 0)
+		const failedCount = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
+		if (failedCount > 0)
 			this.#run.output.warn(
-				`${failed} ${failed === 1 ? "request" : "requests"} failed during this deployment; if requests timed out while waiting for a container to start, raise ROUTE_HOLD`,
+				`${failedCount} ${failedCount === 1 ? "request" : "requests"} failed during this deployment; if requests timed out while waiting for a container to start, raise ROUTE_HOLD`,
 			);
 	}
 

@@ -16,26 +16,29 @@ import type { Plan } from "./steps/sequence.ts";
 export async function executePlan(plan: Plan, session: Session): Promise<{ report: Report; isCommitted: boolean }> {
 	const { project, journal, userOptions, output } = session;
 	const { hosts, targets } = plan;
-	const changes = targets.filter(({ action }) => action !== "none");
+	const changedTargets = targets.filter(({ action }) => action !== "none");
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
 	await rejectUnsafePlan(targets, session);
 
 	// Fail early if a balancer does not report its traffic, because the new version could not be checked.
-	if (changes.some(({ hasRoute }) => hasRoute)) await readCompleteReport(hosts[0].agent, [project.name], session);
+	if (changedTargets.some(({ hasRoute }) => hasRoute))
+		await readCompleteReport(hosts[0].agent, [project.name], session);
 
-	const hasWork = changes.length + orphans.length > 0;
+	const hasWork = changedTargets.length + orphans.length > 0;
 	if (userOptions.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
 
 	// Containers that an interrupted run has started may be broken, so they must not be part of the baseline.
-	const unproven = targets.flatMap(({ containers, previous }) => containers.filter((each) => !isAmong(previous, each)));
+	const untestedContainers = targets.flatMap(({ containers, previous }) =>
+		containers.filter((each) => !isAmong(previous, each)),
+	);
 	// Reuse the traffic that a recent failed run has recorded, because the current counts include that run's errors.
 	const recordedTraffic = hasWork ? journal.usual : new Map();
-	const baseline = await readBaseline(hosts, unproven, recordedTraffic, session);
+	const baseline = await readBaseline(hosts, untestedContainers, recordedTraffic, session);
 	requireStandby(targets, baseline);
 	session.signal.throwIfAborted();
 
-	const replaced = changes.flatMap(({ obsolete }) => obsolete);
+	const replaced = changedTargets.flatMap(({ obsolete }) => obsolete);
 	const routes = new ProjectRoutes(hosts, baseline, replaced, orphans);
 
 	if (!hasWork) {

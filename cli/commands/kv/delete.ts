@@ -32,7 +32,7 @@ matches "app-old/". It is not an error if no key matches.`,
 			// Look up the keys first, so that the output can say what was removed. Consul skips this lookup, and so does this
 			// command with DISCO_COMPAT=1. With -cas, the result of the delete is enough.
 			const skipsLookup = isCompatible(io) || usesCas;
-			const found = skipsLookup ? [key] : await findExisting(client, key, recurse);
+			const existingKeys = skipsLookup ? [key] : await findExisting(client, key, recurse);
 
 			const deleted = await client.kv.delete(key, {
 				...(recurse ? { recurse: true } : {}),
@@ -45,13 +45,13 @@ matches "app-old/". It is not an error if no key matches.`,
 				return 1;
 			}
 
-			if (found.length === 0) {
+			if (existingKeys.length === 0) {
 				const problem = recurse ? `no key begins with ${key}` : `no key ${key} exists`;
 				io.stdout(`Nothing to remove: ${problem}\n`);
 				return 0;
 			}
 
-			io.stdout(recurse ? describeRemoval(key, found) : `Removed: ${key}\n`);
+			io.stdout(recurse ? describeRemoval(key, existingKeys) : `Removed: ${key}\n`);
 			return 0;
 		});
 	},

@@ -25,7 +25,7 @@ no other client changed it in the meantime.`,
 
 		return withClient(values, io, async (client) => {
 			const current = (await client.kv.get(key)).value;
-			const before = current === undefined ? Buffer.alloc(0) : kvBytes(current);
+			const originalValue = current === undefined ? Buffer.alloc(0) : kvBytes(current);
 
 			// Only this user can read the directory, because the value may be a secret.
 			const dir = await mkdtemp(join(tmpdir(), "disco-edit-"));
@@ -35,18 +35,18 @@ no other client changed it in the meantime.`,
 			// The temporary file may be deleted only if it contains no unsaved changes.
 			let canDeleteFile = false;
 			try {
-				await writeFile(file, before, { mode: 0o600 });
+				await writeFile(file, originalValue, { mode: 0o600 });
 				await runEditor(editor, file);
-				const after = await readBytes(file);
+				const editedValue = await readBytes(file);
 
-				const isUnchanged = current !== undefined && after.equals(before);
+				const isUnchanged = current !== undefined && editedValue.equals(originalValue);
 				if (isUnchanged) {
 					canDeleteFile = true;
 					io.stdout(`Unchanged: ${key}\n`);
 					return 0;
 				}
 
-				const isWritten = await client.kv.put(key, after, {
+				const isWritten = await client.kv.put(key, editedValue, {
 					cas: current?.ModifyIndex ?? 0,
 					...(current === undefined ? {} : { flags: current.Flags }),
 				});
@@ -59,8 +59,8 @@ no other client changed it in the meantime.`,
 				// Keep the file if it has changes that could not be written, because the user may have put a lot of work into
 				// them.
 				if (!canDeleteFile) {
-					const fileContent = await readBytes(file).catch(() => before);
-					canDeleteFile = fileContent.equals(before);
+					const fileContent = await readBytes(file).catch(() => originalValue);
+					canDeleteFile = fileContent.equals(originalValue);
 				}
 				if (!canDeleteFile) io.stderr(`Your changes are saved in ${file}\n`);
 				throw error;

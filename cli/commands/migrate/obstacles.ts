@@ -114,9 +114,10 @@ function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 
 	// Agents are compared by name, so servers with duplicate names would wrongly be reported here a second time.
-	const shared = duplicateNames.length > 0 ? [] : findSharedAgents(from, to);
-	if (shared.length > 0 || to.remoteServers.length > 0) {
-		const subject = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers in other datacenters";
+	const sharedAgents = duplicateNames.length > 0 ? [] : findSharedAgents(from, to);
+	if (sharedAgents.length > 0 || to.remoteServers.length > 0) {
+		const subject =
+			sharedAgents.length > 0 ? `these agents (${sharedAgents.join(", ")})` : "servers in other datacenters";
 		const text = `${subject} already know the new servers, and writes that the new servers accept before the migration would be lost`;
 		const advice =
 			"stop the new servers, and start them with different names, empty data directories, only each other's addresses in retry_join, and no retry_join_wan (docs/start/move.md)";
@@ -155,10 +156,12 @@ function* serverCountWarnings(from: Side, to: Side): Generator<Finding> {
  * stopped.
  */
 export function* unreachableServerWarnings(
-	others: readonly RaftServer[],
-	reached: readonly RaftServer[],
+	oldFollowers: readonly RaftServer[],
+	reachableServers: readonly RaftServer[],
 ): Generator<Finding> {
-	const names = others.filter((server) => !reached.includes(server)).map(({ Node, Address }) => `${Node} (${Address})`);
+	const names = oldFollowers
+		.filter((server) => !reachableServers.includes(server))
+		.map(({ Node, Address }) => `${Node} (${Address})`);
 	if (names.length === 0) return;
 
 	const text = `this machine cannot connect to ${names.join(", ")}, so writes will be paused 15 s longer to make sure that these servers have stopped`;

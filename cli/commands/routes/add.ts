@@ -137,16 +137,16 @@ async function applyChanges(
 
 /** Returns an unused service name that is also valid in DNS, such as `nas-example-com`. */
 async function pickServiceName(client: Client, address: RouteAddress): Promise<string> {
-	const stem = placeName(address)
+	const baseName = placeName(address)
 		.replace(/^:/, "tcp-")
 		.replace("*", "any")
 		.replaceAll(/[^a-z0-9]+/g, "-")
 		// A DNS label has at most 63 characters, and a suffix such as `-2` may still be added.
 		.slice(0, 58);
 
-	const taken = new Set(Object.keys((await client.catalog.services()).value).map((name) => name.toLowerCase()));
-	let name = stem;
-	for (let number = 2; taken.has(name); number++) name = `${stem}-${number}`;
+	const takenNames = new Set(Object.keys((await client.catalog.services()).value).map((name) => name.toLowerCase()));
+	let name = baseName;
+	for (let number = 2; takenNames.has(name); number++) name = `${baseName}-${number}`;
 	return name;
 }
 
@@ -177,16 +177,16 @@ async function planRemoval(client: Client, address: RouteAddress) {
  * such as `route_2_allow`. A route that loses its last address is dropped together with its options, and the remaining
  * routes are renumbered.
  */
-function removeAddress(meta: Meta, place: string): Meta | undefined {
-	const matchesPlace = (address: string) => normalizeAddress(address) === place;
+function removeAddress(meta: Meta, removedAddress: string): Meta | undefined {
+	const isRemoved = (address: string) => normalizeAddress(address) === removedAddress;
 
 	const routes = Object.entries(meta)
 		.filter(([key]) => routeKeyPattern.test(key))
 		.map(([key, text]) => ({ key, addresses: text.split(/[\s,]+/) }));
-	if (!routes.some(({ addresses }) => addresses.some(matchesPlace))) return undefined;
+	if (!routes.some(({ addresses }) => addresses.some(isRemoved))) return undefined;
 
 	const remainingRoutes = routes
-		.map(({ key, addresses }) => ({ key, addresses: addresses.filter((each) => !matchesPlace(each)) }))
+		.map(({ key, addresses }) => ({ key, addresses: addresses.filter((each) => !isRemoved(each)) }))
 		.filter(({ addresses }) => addresses.length > 0);
 	return renumberRoutes(meta, remainingRoutes);
 }

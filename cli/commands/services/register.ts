@@ -36,7 +36,7 @@ export const servicesRegister = simpleCommand({
 	literal: existingFiles,
 	async run({ values, rest }, io) {
 		const { address, id, kind, meta, name, port, socket, tag } = values;
-		const tagged = values["tagged-address"];
+		const taggedAddresses = values["tagged-address"];
 		// Any flag other than the connection flags describes a service.
 		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
 
@@ -55,7 +55,7 @@ export const servicesRegister = simpleCommand({
 			...(meta === undefined ? {} : { Meta: parseKeyValues(meta, "meta") }),
 			...(kind === undefined ? {} : { Kind: kind }),
 			...(socket === undefined ? {} : { SocketPath: socket }),
-			...(tagged === undefined ? {} : { TaggedAddresses: parseTaggedAddresses(tagged) }),
+			...(taggedAddresses === undefined ? {} : { TaggedAddresses: parseTaggedAddresses(taggedAddresses) }),
 		};
 		const definitions = readDefinitions(rest, io);
 

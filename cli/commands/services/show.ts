@@ -73,10 +73,10 @@ export function showServices(
 
 		if (row === undefined) {
 			// `missingReason` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
-			const missing = await describeMissingService(client, name, { read, fallbackAdvice });
+			const missingReason = await describeMissingService(client, name, { read, fallbackAdvice });
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
-				missing ?? `no instance of "${name}" is visible; the token needs node:read`,
+				missingReason ?? `no instance of "${name}" is visible; the token needs node:read`,
 			);
 		}
 

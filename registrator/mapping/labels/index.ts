@@ -5,7 +5,7 @@ import { nginxProxyRoutes } from "./nginx-proxy.ts";
 import { traefikRoutes } from "./traefik.ts";
 import type { Translation, TranslationContext } from "./translation.ts";
 
-export { findNearLabels, type NearLabel, withNearLabels } from "./near-labels.ts";
+export { findMisspeltLabels, type MisspeltLabel, withMisspeltLabels } from "./misspelt-labels.ts";
 export { Neighbourhood } from "./neighbours.ts";
 export { parseTraefikSettings, withForwardAuthNames } from "./traefik-settings.ts";
 export { metaByPort, type Neighbours, type TraefikSettings, type TranslatedCheck } from "./translation.ts";

@@ -48,7 +48,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 
 	const path = variable("VIRTUAL_PATH") ?? "/";
 	const isPlainPath = /^\/[^\s,]*$/.test(path);
-	const suffix = isPlainPath ? path.replace(/\/$/, "") : "";
+	const pathSuffix = isPlainPath ? path.replace(/\/$/, "") : "";
 
 	const virtualPort = variable("VIRTUAL_PORT");
 	const port = virtualPort === undefined ? defaultPort : parsePort(virtualPort);
@@ -75,7 +75,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		...(rewrite === undefined ? {} : { rewrite }),
 		...(sendsHsts ? headerOption("strict-transport-security", hsts) : {}),
 	};
-	const addresses = hosts.flatMap((host) => schemesForHost(host).map((scheme) => `${scheme}${host}${suffix}`));
+	const addresses = hosts.flatMap((host) => schemesForHost(host).map((scheme) => `${scheme}${host}${pathSuffix}`));
 
 	const warnings = [
 		...(httpsMethods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD must be one of ${httpsMethods.join(", ")}`]),
@@ -85,7 +85,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 
 	return {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
-		name: deriveServiceName(firstHost, suffix),
+		name: deriveServiceName(firstHost, pathSuffix),
 		// The balancer uses these values to find out which of nginx-proxy's files would have applied to the route.
 		meta: encodeNginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),

@@ -46,30 +46,31 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 
 	const generalLabels = [...labels].filter(([key]) => !sectionLabelPattern.test(key));
 	const generalWarnings = checkLabels(table.container, generalLabels).warnings.map((text) => `traefik.${text}`);
-	const defined = withDefaultRule(labels, container, context);
-	if (typeof defined === "string") return failWith(defined);
+	const labelRouters = withDefaultRule(labels, container, context);
+	if (typeof labelRouters === "string") return failWith(labelRouters);
 	const fileRouters = groupSections(imported, "routers");
 
 	// Skip Traefik's own routers. As routes, they would be reported as down once Traefik has been stopped.
-	const traefikOwnRouters = [...defined].filter(([, settings]) => belongsToTraefik(container, settings));
+	const traefikOwnRouters = [...labelRouters].filter(([, settings]) => belongsToTraefik(container, settings));
 	const notes = traefikOwnRouters.map(
 		([name]) => `Traefik router ${displayName(name)} is left out, because it belongs to Traefik itself`,
 	);
-	for (const [name] of traefikOwnRouters) defined.delete(name);
-	if (notes.length > 0 && defined.size + fileRouters.size === 0) return { routes: [], notes };
+	for (const [name] of traefikOwnRouters) labelRouters.delete(name);
+	if (notes.length > 0 && labelRouters.size + fileRouters.size === 0) return { routes: [], notes };
 
-	if (defined.size + fileRouters.size > routersMax) return failWith(`it has more than ${routersMax} Traefik routers`);
-	if (defined.size + fileRouters.size === 0) {
+	if (labelRouters.size + fileRouters.size > routersMax)
+		return failWith(`it has more than ${routersMax} Traefik routers`);
+	if (labelRouters.size + fileRouters.size === 0) {
 		const problem = generalWarnings[0] ?? findMissingRouterProblem(labels);
 		return problem === undefined ? { routes: [] } : failWith(problem);
 	}
 
 	const findService = translateServices(groupSections(labels, "services"), defaultPort, context);
 	const middlewares = groupSections(labels, "middlewares");
-	const findStrayProblem = createStrayLabelLookup(labels, defined);
+	const findStrayProblem = createStrayLabelLookup(labels, labelRouters);
 	const { neighbours, traefik } = context;
 	const routerContext = { neighbours, entryPointAliases: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
-	const translated = [...defined].map(([name, settings]) => {
+	const translated = [...labelRouters].map(([name, settings]) => {
 		// Use the untrimmed rule, because its length is Traefik's default priority.
 		const ruleBytes = Buffer.byteLength(
 			untrimmedLabels.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""),
@@ -108,7 +109,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		...translation,
 		notes: [...notes, ...(translation.notes ?? [])],
 		network: network.name,
-		meta: enable === undefined && defined.size > 0 ? { [notEnabledMetaKey]: "true" } : {},
+		meta: enable === undefined && labelRouters.size > 0 ? { [notEnabledMetaKey]: "true" } : {},
 	};
 }
 

@@ -239,18 +239,18 @@ async function readIncludedServices(
 	for (const each of toList(includes)) {
 		const entry: Fields = isMap(each) ? each : { path: each };
 		const paths = toList(entry["path"]).map((part) => resolve(context.dir, String(part)));
-		const [main] = paths;
-		if (main === undefined) throw invalid(`${path}: include: path is missing`);
-		if (includeChain.includes(main) || includeChain.length >= chainLengthMax)
-			throw invalid(`${path}: include: ${main} includes itself`);
+		const [mainFile] = paths;
+		if (mainFile === undefined) throw invalid(`${path}: include: path is missing`);
+		if (includeChain.includes(mainFile) || includeChain.length >= chainLengthMax)
+			throw invalid(`${path}: include: ${mainFile} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 
-		const { dir, envFiles } = resolveIncludePaths(entry, main, context.dir);
+		const { dir, envFiles } = resolveIncludePaths(entry, mainFile, context.dir);
 		const nestedContext: FileContext = {
 			...context,
 			dir,
 			lookup: await lookupWithEnvFiles(envFiles, lookup, files),
-			includeChain: [...includeChain, main],
+			includeChain: [...includeChain, mainFile],
 		};
 
 		const includedFiles = await loadFiles(paths, loadDocuments);

@@ -71,7 +71,7 @@ export class AcmeSource implements CertificateSource {
 			return { certificate };
 		}
 
-		const obstacle = this.#orderObstacle(subject);
+		const obstacle = this.#findOrderObstacle(subject);
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
 		this.#subjects.add(subject);
 
@@ -188,7 +188,7 @@ export class AcmeSource implements CertificateSource {
 	}
 
 	/** Returns the reason why no certificate can be ordered for a host, if there is one. */
-	#orderObstacle(host: string): string | undefined {
+	#findOrderObstacle(host: string): string | undefined {
 		const { settings } = this.#deps;
 		const useFileAdvice = "put a certificate in the -certificates directory";
 		if (isIP(host) !== 0 || host.includes("_"))

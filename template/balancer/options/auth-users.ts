@@ -54,8 +54,8 @@ export function parseUsers(text: string): UserList {
 		}
 	}
 
-	const [first] = lineProblems;
-	const leftOut = lineProblems.length > 1 ? `${first} (${lineProblems.length} lines are invalid)` : first;
+	const [firstProblem] = lineProblems;
+	const leftOut = lineProblems.length > 1 ? `${firstProblem} (${lineProblems.length} lines are invalid)` : firstProblem;
 	if (users.size === 0) return { problem: leftOut ?? "it has no users" };
 	return { users: [...users], ...(leftOut !== undefined && { leftOut }) };
 }

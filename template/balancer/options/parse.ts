@@ -40,8 +40,8 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 		const wildcardPart = name.slice(label.length - 1).replaceAll("_", "-");
 		const hasInvalidWildcardPart = label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(wildcardPart);
 		if (read === undefined || hasInvalidWildcardPart) {
-			const known = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
-			const suggestion = nearest(name, known);
+			const knownLabels = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
+			const suggestion = nearest(name, knownLabels);
 			const hint = suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`;
 			throw invalidOption(`${fullLabel(name)} is not an option${hint}`);
 		}

@@ -71,20 +71,20 @@ export class BackendGoals {
 
 			// A backend's name includes a checksum of its rules. If the running process has another name for this number, it
 			// still applies the previous rules, and may use only the instances that are compatible with them.
-			const served = backend?.name === name ? backend : route && previousBackend(name, route, context);
-			const areRulesLoaded = served === backend;
+			const runningBackend = backend?.name === name ? backend : route && previousBackend(name, route, context);
+			const areRulesLoaded = runningBackend === backend;
 
 			// Delay the reload if a replica has left and the previous rules can still serve all the others.
-			const servesAllReplicas = activeCount(served) === activeCount(backend);
-			const hasLostReplica = activeCount(served) < activeCount(previousGoal);
+			const servesAllReplicas = activeCount(runningBackend) === activeCount(backend);
+			const hasLostReplica = activeCount(runningBackend) < activeCount(previousGoal);
 			if (!areRulesLoaded && servesAllReplicas && hasLostReplica)
 				this.#noReloadUntilMs = this.#clock.monotonicMs() + departureDelayMs;
 
 			// Until the new rules are loaded, the settings for cookies and held requests stay as they were.
 			this.#goals.set(name, {
 				source: backend,
-				servers: served?.servers ?? [],
-				options: served?.serverLine ? parseServerOptions(served.serverLine) : noOptions,
+				servers: runningBackend?.servers ?? [],
+				options: runningBackend?.serverLine ? parseServerOptions(runningBackend.serverLine) : noOptions,
 				mayAdd: true,
 				hasCookies: areRulesLoaded ? Boolean(route?.options.sticky) : previousGoal?.hasCookies === true,
 				holdsRequests: areRulesLoaded

@@ -67,13 +67,13 @@ export class TemplateData {
 	}
 
 	#backendRecord(number: number, snapshot: Snapshot): RouteRecord {
-		const used = snapshot.backends.get(number);
-		if (used === undefined) {
+		const assigned = snapshot.backends.get(number);
+		if (assigned === undefined) {
 			this.#spares[number] ??= routeRecord({ name: plainBackendName(number), servers: [], serverLine: "" });
 			return this.#spares[number];
 		}
 
-		const { route, backend } = used;
+		const { route, backend } = assigned;
 		const redirectTo = route?.redirectTo && publicUrl(route.redirectTo, this.#config);
 		const record = this.#cache.get(backend) ?? routeRecord(backend, route, snapshot.context, redirectTo);
 		this.#cache.set(backend, record);
@@ -98,7 +98,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataDir);
 	const { link, inside } = snapshot ?? {};
 	const routes = [...(snapshot?.table.routes.values() ?? [])];
-	const deliveries = (backend: keyof Deliveries) =>
+	const linkServerLines = (backend: keyof Deliveries) =>
 		sectionText({ backend, slots: 0, options: "", servers: link?.deliveries[backend] ?? [] });
 
 	return {
@@ -141,8 +141,8 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		LinkTLS: link?.tls ?? "",
 		LinkBind: link?.bind ?? "",
 		LinkPeers: link?.known ?? [],
-		LinkHTTPServers: deliveries("link_http"),
-		LinkTCPServers: deliveries("link_tcp"),
+		LinkHTTPServers: linkServerLines("link_http"),
+		LinkTCPServers: linkServerLines("link_tcp"),
 		HasCallers: inside !== undefined,
 		Gateway: inside?.gateway ?? "",
 		InsidePorts: inside?.ports.map(String) ?? [],

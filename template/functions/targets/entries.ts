@@ -111,10 +111,10 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	/** Cached results by list and target. Only results that depend on no other data are cached. */
 	const resultsByList = new WeakMap<object, Map<string, GoValue>>();
 
-	function getOrCompute(target: string, list: object, make: () => GoValue): GoValue {
+	function getOrCompute(target: string, list: object, compute: () => GoValue): GoValue {
 		const byTarget = resultsByList.get(list) ?? new Map<string, GoValue>();
 		resultsByList.set(list, byTarget);
-		const result = byTarget.get(target) ?? make();
+		const result = byTarget.get(target) ?? compute();
 		byTarget.set(target, result);
 		return result;
 	}

@@ -215,7 +215,7 @@ function findOperation(
 	{ method, url }: ExplainedRequest,
 	routes: readonly Route[],
 ): { readonly operation: Operation; readonly path: string; readonly item: string; readonly search: string } {
-	const [rawPath = "", ...rest] = url.split("?");
+	const [rawPath = "", ...queryParts] = url.split("?");
 	const path = decodePercent(rawPath) ?? "";
 	const matches = (route: Route) => route.path === path || (route.path.endsWith("/") && path.startsWith(route.path));
 	const [route] = routes.filter(matches).sort((a, b) => b.path.length - a.path.length);
@@ -228,7 +228,7 @@ function findOperation(
 		);
 	}
 
-	return { operation, path, item: path.slice(route.path.length), search: rest.join("?") };
+	return { operation, path, item: path.slice(route.path.length), search: queryParts.join("?") };
 }
 
 async function rejectWrite(): Promise<never> {

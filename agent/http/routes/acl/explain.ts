@@ -69,10 +69,10 @@ async function explain(
 	requireLocalDatacenter(request, context);
 
 	const body = decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), explainBody);
-	const isRequest = (body.Path ?? "") !== "";
+	const explainsHttpRequest = (body.Path ?? "") !== "";
 	// `forwardToServer` is defined only on a client agent, which cannot dry-run requests that need the datacenter's
 	// state.
-	const forwardToServer = isRequest ? explainAtServer(context.endpoints) : undefined;
+	const forwardToServer = explainsHttpRequest ? explainAtServer(context.endpoints) : undefined;
 	if (forwardToServer !== undefined && needsServer(toExplainedRequest(body), routes)) {
 		const forwarded = { node: context.config.nodeName, token: request.token, body: bodyText(jsonBody(request)) };
 		return json(JSON.parse(await forwardToServer(forwarded, request.signal())));
@@ -95,15 +95,15 @@ async function explain(
 	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
 	const visibility = chooseVisibility(showsNames, expanded.token.accessorId);
 
-	const result = isRequest
+	const result = explainsHttpRequest
 		? await dryRunRequest(toExplainedRequest(body), routes, { request, context, caller, visibility })
 		: { missing: parseNeeds(body), checks: [], otherError: undefined };
 	const needs = [...result.missing, ...singleNameNeeds(result)].map(withPermissionName);
 
 	return json({
-		...(isRequest && visibility === "anonymous" ? { Partial: true } : {}),
+		...(explainsHttpRequest && visibility === "anonymous" ? { Partial: true } : {}),
 		...explainNeeds(policies, defaultPolicy, needs),
-		...(isRequest ? { Lists: result.checks.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
+		...(explainsHttpRequest ? { Lists: result.checks.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
 		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
 	});

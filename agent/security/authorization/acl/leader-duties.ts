@@ -45,12 +45,12 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 	async function run(loopTerm: number, needsBuiltins: boolean): Promise<void> {
 		if (loopTerm !== term || !isLeader()) return;
 
-		let failed = false;
+		let hasFailed = false;
 		try {
 			await runOnce(needsBuiltins);
 			failures = 0;
 		} catch (error) {
-			failed = true;
+			hasFailed = true;
 			failures++;
 			// The first attempts may run before gossip has discovered the other servers, so that error is not worth a warning
 			// yet.
@@ -59,8 +59,8 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 				logger.warn("failed to update built-in or expired tokens; retrying", { error: errorMessage(error) });
 		}
 
-		const delayMs = failed && failures * shortPauseMs < shortRetriesMsMax ? shortPauseMs : pauseMs;
-		clock.after(delayMs, () => void run(loopTerm, needsBuiltins && failed));
+		const delayMs = hasFailed && failures * shortPauseMs < shortRetriesMsMax ? shortPauseMs : pauseMs;
+		clock.after(delayMs, () => void run(loopTerm, needsBuiltins && hasFailed));
 	}
 
 	function restartLoop(): void {

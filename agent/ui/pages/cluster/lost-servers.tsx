@@ -21,7 +21,7 @@ export function LostServerCard({
 }) {
 	const denial = denialFor({ Resource: "operator", Access: "write" }).value;
 	// A server can be forgotten only after autopilot has removed it.
-	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
+	const removedServer = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 
 	return (
 		<div class="verdict critical">
@@ -38,8 +38,8 @@ export function LostServerCard({
 			</div>
 			<div class="actions">
 				<ReplaceButton name={name} />
-				{removed !== undefined && (
-					<Button isDanger denial={denial} label={`Forget ${name}`} onClick={() => askToForget(removed.ID, name)}>
+				{removedServer !== undefined && (
+					<Button isDanger denial={denial} label={`Forget ${name}`} onClick={() => askToForget(removedServer.ID, name)}>
 						Forget…
 					</Button>
 				)}

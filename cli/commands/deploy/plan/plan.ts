@@ -86,7 +86,7 @@ export interface Update {
 
 /** Returns an update for each selected service, in the project's order. Has no side effects. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
-	const application = findApplicationServices(project, host);
+	const applicationServices = findApplicationServices(project, host);
 
 	const containersOf = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
 
@@ -107,7 +107,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 
 		const update = planService(service, project, host, {
 			mustRestart: updates.some(forcesRestart),
-			isApplication: application.has(service.name),
+			isApplication: applicationServices.has(service.name),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
 		const writeConflict = versions === undefined ? undefined : findWriteConflict(versions, unclaimedOrphans);

@@ -92,8 +92,10 @@ export class Monitor {
 
 	/** Starts monitoring these containers, which were started at `startMs`. */
 	track(containers: readonly Container[], startMs: number): void {
-		const fresh = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
-		this.#candidates.push(...containers.map((container): Candidate => ({ container, phase: "starting", ...fresh })));
+		const initialState = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
+		this.#candidates.push(
+			...containers.map((container): Candidate => ({ container, phase: "starting", ...initialState })),
+		);
 	}
 
 	/** Stops monitoring all containers, and no longer requires their routes to exist. */
@@ -134,15 +136,15 @@ export class Monitor {
 
 		// Check the containers themselves first, and then the routes of those that have passed or were switched on.
 		const starting = this.#candidates.filter(({ phase }) => phase === "starting");
-		const blocked = new Map<Candidate, Obstacle | undefined>();
-		for (const candidate of starting) blocked.set(candidate, await this.#findStartObstacle(candidate));
+		const obstacles = new Map<Candidate, Obstacle | undefined>();
+		for (const candidate of starting) obstacles.set(candidate, await this.#findStartObstacle(candidate));
 
-		const unblocked = starting.filter((candidate) => blocked.get(candidate) === undefined);
+		const unblocked = starting.filter((candidate) => obstacles.get(candidate) === undefined);
 		const switchedOn = this.#candidates.filter(({ phase }) => phase === "ready" && this.isSwitchedOn);
 		const routeObstacles = await this.#findRouteObstacles([...unblocked, ...switchedOn]);
-		for (const [candidate, obstacle] of routeObstacles) blocked.set(candidate, obstacle);
+		for (const [candidate, obstacle] of routeObstacles) obstacles.set(candidate, obstacle);
 
-		for (const [candidate, obstacle] of blocked) await this.#advance(candidate, obstacle);
+		for (const [candidate, obstacle] of obstacles) await this.#advance(candidate, obstacle);
 	}
 
 	/**

@@ -127,12 +127,14 @@ export function findRotationObstacle({
 	const { node } = target.host;
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
 	// Until some balancer has connected to an instance, report the balancer on the instance's own node.
-	const notUsing = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(report, node, id) : node));
-	if (notUsing.length === 0) return undefined;
+	const balancersNotUsing = instances.flatMap(({ id }) =>
+		isReached(id) ? findBalancersNotUsing(report, node, id) : node,
+	);
+	if (balancersNotUsing.length === 0) return undefined;
 
 	// Use a fixed kind, so that the time limit does not restart when the list of balancers changes.
 	const obstacle = timedObstacle(
-		`is not used by the balancer on ${[...new Set(notUsing)].sort().join(", ")}`,
+		`is not used by the balancer on ${[...new Set(balancersNotUsing)].sort().join(", ")}`,
 		routingMsMax,
 	);
 	return { ...obstacle, kind: "is not used" };

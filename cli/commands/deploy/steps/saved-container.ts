@@ -98,16 +98,23 @@ function keepCustomMacAddress(macAddress: unknown): unknown {
  * one.
  */
 function mountsWithVolumeNames({ HostConfig, Mounts }: Container) {
-	const named = (HostConfig.Mounts ?? []).filter(({ Type, Source }) => Type !== "volume" || Source);
+	const explicitMounts = (HostConfig.Mounts ?? []).filter(({ Type, Source }) => Type !== "volume" || Source);
 	const targets = [
-		...named.map(({ Target }) => Target),
+		...explicitMounts.map(({ Target }) => Target),
 		...(HostConfig.Binds ?? []).map((bind) => bind.split(":")[1] ?? ""),
 	];
 	const explicitTargets = new Set(targets.map((path) => posix.resolve("/", path)));
 
-	const anonymous = Mounts.filter(({ Type, Destination }) => Type === "volume" && !explicitTargets.has(Destination));
+	const anonymousVolumes = Mounts.filter(
+		({ Type, Destination }) => Type === "volume" && !explicitTargets.has(Destination),
+	);
 	return [
-		...named,
-		...anonymous.map(({ Type, Name, Destination, RW }) => ({ Type, Source: Name, Target: Destination, ReadOnly: !RW })),
+		...explicitMounts,
+		...anonymousVolumes.map(({ Type, Name, Destination, RW }) => ({
+			Type,
+			Source: Name,
+			Target: Destination,
+			ReadOnly: !RW,
+		})),
 	];
 }

@@ -23,15 +23,15 @@ export class StartFirst extends Rollout {
 	 * confirmed that.
 	 */
 	static async prepare(rollouts: readonly StartFirst[], run: Run): Promise<void> {
-		const routed = rollouts.filter(({ target }) => target.hasRoute);
-		const [first] = routed;
+		const routedRollouts = rollouts.filter(({ target }) => target.hasRoute);
+		const [first] = routedRollouts;
 		if (first === undefined) return;
 
-		for (const rollout of routed) rollout.#keepServingCurrentVersion(run);
+		for (const rollout of routedRollouts) rollout.#keepServingCurrentVersion(run);
 		await run.journal.save();
 
 		const members = run.routes.baseline.members.all.filter(({ container }) =>
-			routed.some(({ target }) => isAmong(target.containers, container)),
+			routedRollouts.some(({ target }) => isAmong(target.containers, container)),
 		);
 		const services = [...new Set(members.map(({ instance }) => instance.service))];
 		if (services.length === 0) return;

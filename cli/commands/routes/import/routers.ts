@@ -87,7 +87,7 @@ export function translateFileRouters(
 	});
 
 	const routers = resolveRouterConflicts(translated);
-	const external = serviceNames.map((name, at) => {
+	const externalServices = serviceNames.map((name, at) => {
 		const serviceRouters = routers.filter(({ port }) => port === at);
 		const meta = buildServiceMeta(serviceRouters, routers);
 		leftOut.push(...serviceRouters.flatMap(listRouterMessages), ...listRouteProblems(meta));
@@ -95,7 +95,7 @@ export function translateFileRouters(
 		const urls = "route" in meta ? (services[at]?.urls ?? []) : [];
 		return { name: toCatalogName(name), urls, meta };
 	});
-	return { services: external, containerRouters };
+	return { services: externalServices, containerRouters };
 }
 
 /**
@@ -173,13 +173,16 @@ function needsRouter(middleware: string, settings: Settings): boolean {
  * Returns the service metadata that encodes the routes of one service. `allRouters` contains the routers of all
  * services.
  */
-function buildServiceMeta(serviceRouters: readonly TranslatedRouter[], all: readonly TranslatedRouter[]): Options {
+function buildServiceMeta(
+	serviceRouters: readonly TranslatedRouter[],
+	allRouters: readonly TranslatedRouter[],
+): Options {
 	// A router with a missing or invalid rule (`isLocal`) was ignored by Traefik, so it must not claim every host.
 	const routers = serviceRouters
 		.map((each) => ({ ...each, matches: each.matches.filter(({ host }) => !each.isLocal || host !== anyHost) }))
 		.filter(({ matches }) => matches.length > 0);
 
-	const routes = serviceRouters.flatMap((router) => buildRouterRoutes(router, all));
+	const routes = serviceRouters.flatMap((router) => buildRouterRoutes(router, allRouters));
 	// A router that produces no route must still prevent containers from exposing what it protects.
 	const protectingRouter = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
 	if (routes.length === 0 && protectingRouter !== undefined)

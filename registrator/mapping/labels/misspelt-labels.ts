@@ -8,7 +8,7 @@ import type { MetadataSpelling } from "../metadata.ts";
 import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, unquote } from "../route-keys.ts";
 import { displayName } from "./rows.ts";
 
-export interface NearLabel {
+export interface MisspeltLabel {
 	/** A message with the variable's name and its correct spelling. */
 	readonly problem: string;
 	/** The key under which it would end up in Meta if it were not detected. Undefined if its prefix is misspelt too. */
@@ -68,7 +68,7 @@ interface LabelName {
 }
 
 /** Returns the variables and labels of a container that look like misspelt route labels. */
-export function findNearLabels(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
+export function findMisspeltLabels(container: Container, spelling: MetadataSpelling): readonly MisspeltLabel[] {
 	const { prefix, labelPrefix } = spelling;
 	// The prefixes that a name may have been meant to have; by default `service`, `discoservice` and `disco`.
 	const labelNamespace = labelPrefix.replace(/[^.]+\.$/, "");
@@ -174,9 +174,9 @@ function toMetadataKey(name: string, prefixes: readonly string[]): string | unde
  * A misspelt label that holds addresses becomes an additional, disabled route. A misspelt option disables the route
  * with its number if there is one, or else all routes of its port, or else all routes of the container.
  */
-export function withNearLabels(
+export function withMisspeltLabels(
 	ports: ReadonlyMap<number, RouteMeta>,
-	misspeltLabels: readonly NearLabel[],
+	misspeltLabels: readonly MisspeltLabel[],
 ): ReadonlyMap<number, RouteMeta> {
 	return new Map(
 		[...ports].map(([port, meta], portIndex) => {
@@ -198,7 +198,7 @@ const firstAdditionalRouteNumber = 100;
 function disablePortRoutes(
 	port: number,
 	originalMeta: RouteMeta,
-	labels: readonly NearLabel[],
+	labels: readonly MisspeltLabel[],
 	isFirstPort: boolean,
 ): RouteMeta {
 	const meta = new Map(originalMeta);
@@ -223,9 +223,9 @@ function disablePortRoutes(
 
 /** Returns the keys of the routes, among `addressKeys`, that a misspelt option may have been meant for. */
 function findAffectedRoutes(
-	{ route }: NearLabel,
+	{ route }: MisspeltLabel,
 	addressKeys: readonly string[],
-	labels: readonly NearLabel[],
+	labels: readonly MisspeltLabel[],
 ): readonly string[] {
 	if (!route) return addressKeys;
 	if (addressKeys.includes(route)) return [route];
