@@ -5,10 +5,10 @@ import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
 export const deploy = simpleCommand({
 	usage: "[options] [SERVICE...]",
 	about: `Deploy a Compose project with zero downtime, in place of docker compose up -d. It starts and probes the new version,
-switches traffic to it, watches the requests, and rolls back on failure. The exit code is 0 only if everything is
+switches traffic to that version, watches the requests, and rolls back on failure. The exit code is 0 only if everything is
 deployed and every route of the project works.
 
-It needs only access to Docker, where it finds disco-edge or disco-all. With -http-addr, it uses a separate agent.`,
+The command needs only access to Docker, and uses the agent in the disco-edge or disco-all container. To use a separate agent, specify -http-addr.`,
 	examples: ["disco deploy", "disco deploy -dry-run", "disco deploy -f production.yaml -H ssh://m2 -H ssh://m3 web"],
 	flags: {
 		...projectFlags,

@@ -22,7 +22,7 @@ const awsFlags = {
 export const login = simpleCommand({
 	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
 	about: `Get a token. -docker copies the token of the local disco-edge container into your profile, where all four programs find it. -server stores a management
-token there; run it on any server of a secure cluster, with access to the data directory.
+token in your profile; use -server on any server of a secure cluster, with access to the data directory.
 
 With -method, exchange a credential from another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
 commands use it with -token-file. Run "disco logout" to delete the token.`,

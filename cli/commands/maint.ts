@@ -9,7 +9,7 @@ import { unknownServiceError } from "../output/unknown-service.ts";
 export const maint = simpleCommand({
 	usage: "[options]",
 	about:
-		"Put the node or a service into maintenance, or take it out again. During maintenance, it is excluded from DNS and health queries. Without options, print what is in maintenance.",
+		"Put the node or a service into maintenance, or take it out again. During maintenance, the node or service is excluded from DNS and health queries. Without options, print what is in maintenance.",
 	examples: [
 		"disco maint -enable -reason 'new disk'",
 		"disco maint -enable -service api-1",

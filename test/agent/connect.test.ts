@@ -193,7 +193,7 @@ test("limits the number of connections, and stops the sender if the receiver doe
 
 	expect(stuck).toBe(true);
 	expect(await fetchServerName(port)).toBe("");
-	await eventually("the reason", () => /the limit of 2 connections is reached/.test(program.output()));
+	await eventually("the reason", () => /the limit of 2 connections has been reached/.test(program.output()));
 	for (const { socket } of [one, two]) socket.destroy();
 });
 

@@ -22,7 +22,7 @@ export const bootstrap = simpleCommand({
 	about: `Create the first token, which has all permissions, and print it with its secret. This works only once per cluster. FILE contains the secret for the
 token, a UUID; - is standard input.
 
-If all management tokens are lost, run it with -reset on the leader's machine, as a user who can write to its data directory.`,
+If all management tokens are lost, run this command with -reset on the leader's machine, as a user who can write to the leader's data directory.`,
 	examples: ["disco acl bootstrap", "disco acl bootstrap -reset -data-dir /var/lib/disco"],
 	flags: {
 		reset: { kind: "bool", usage: "Create another management token even though the cluster is already bootstrapped" },

@@ -17,8 +17,8 @@ const pathOrUrlPattern = /^(?:https?:\/)?\//i;
 
 export const aclExplain = simpleCommand({
 	usage: "[options] METHOD PATH | PERMISSION [NAME] ...",
-	about: `Print whether a token may send a request, which rule decides that, which rules it overrules, and the smallest policy that would allow a denied
-request. The request is not carried out. Without -accessor-id, it is checked against the token that this command uses. With -rules or an identity, the
+	about: `Print whether a token may send a request, which rule decides that, which other rules are overridden, and the smallest policy that would allow a denied
+request. The request is not carried out. Without -accessor-id, the request is checked against the token that this command uses. With -rules or an identity, the
 command evaluates those policies without an agent.
 
 You can specify permissions instead of a request. A PERMISSION is a resource and an access level, such as key:write or service:read. NAME is the key, service, node,

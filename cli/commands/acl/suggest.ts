@@ -7,11 +7,11 @@ import { resolveAccessorId } from "./find.ts";
 
 export const aclSuggest = simpleCommand({
 	usage: "[options]",
-	about: `Print a policy for each token that makes requests which no rule allows yet. Servers and agents record such requests while acl.default_policy is
-allow, and in stage "counted" of disco cluster secure, where they also record the machine that sent them. Once the tokens have these policies, you can set the default policy to deny.
+	about: `Print a policy for each token whose requests are not yet allowed by any rule. Servers and agents record such requests while acl.default_policy is
+allow, and in stage "counted" of disco cluster secure. In that stage, they also record which machine sent each request. Once the tokens have these policies, you can set the default policy to deny.
 
 The policies allow what was observed since the agents started, and similar names: other keys under the same prefix, and all services if there were many. Review
-them before you create them.`,
+the policies before you create them.`,
 	examples: ["disco acl suggest", "disco acl suggest -accessor-id 7090591a > web.hcl"],
 	flags: {
 		"accessor-id": {

@@ -26,7 +26,7 @@ export const restoreFlags = {
 	restore: { kind: "string", usage: "Start with the data from this snapshot", placeholder: "file" },
 	"restore-identity": {
 		kind: "string",
-		usage: "With -restore: cluster/identity.json of a lost server, so that its cluster's clients rejoin automatically",
+		usage: "With -restore: a lost server's cluster/identity.json, which lets the existing clients rejoin automatically",
 		placeholder: "file",
 	},
 	force: { kind: "bool", usage: "With -restore-identity: continue even if a previous server can be reached" },

@@ -7,7 +7,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 
 const readyMsMax = 30_000;
 
-export const addServersAdvice = "Add two servers, so that one of the three may fail.";
+export const addServersAdvice = "Add two servers, so that the cluster can tolerate a server failure.";
 
 /**
  * How many machines each of a new cluster's join tokens admits. With several uses, the user can run the same join

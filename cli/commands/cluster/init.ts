@@ -51,7 +51,7 @@ export const init: Command = {
 		const savesProfile = values["no-profile"] !== true;
 
 		if (values.prepare === true) {
-			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
+			io.stdout(`The server is ready to start. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			if (managementToken === undefined) return 0;
 
 			const { addresses, port } = config.http;

@@ -31,8 +31,8 @@ const ownFlags = {
 	},
 } as const satisfies FlagSpecs;
 
-const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; you can also pass it in
-DISCO_JOIN_TOKEN. If the agent is already running and its cluster is being secured, it continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
+const about = `Add this machine to a cluster, and run its agent. The join token is printed by "disco cluster init" or "disco cluster token create" on a server. You can also pass the token in
+DISCO_JOIN_TOKEN. If the agent is already running and its cluster is being secured, the agent continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
 
 /** Limits the size of the token file. */
 const tokenBytesMax = 16 * 1024;
@@ -72,7 +72,7 @@ export const join: Command = {
 		await forgetNewAgent(config.dataDir);
 
 		if (values.prepare === true) {
-			io.stdout(`The agent is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
+			io.stdout(`The agent is ready to start. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			return 0;
 		}
 
@@ -96,7 +96,7 @@ async function readJoinToken(argument: string | undefined, file: string | undefi
 	if (input === undefined || input === "")
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			"the join token is missing; to get one, run disco cluster token create client on a server",
+			"the join token is missing; to get one, run this on a server: disco cluster token create client",
 		);
 
 	const text = (await readDataArgument(input, io, { maxBytes: tokenBytesMax })).toString("utf8");

@@ -32,7 +32,7 @@ export function portsNote({ advertiseAddress, ports, identity }: Machine, env: C
 export function secondServerNote({ kind, servers }: Pick<Identity, "kind" | "servers">): string {
 	// `servers` lists the servers that the cluster had before this agent joined.
 	if (kind !== "server" || servers.length !== 1) return "";
-	return `This is the cluster's second server. A cluster with two servers cannot tolerate a failure: while either server is down, it accepts no changes. Add a third server.
-If you have only two machines, join this one as a client instead, so that the cluster keeps working without it. To get a client token, run: disco cluster token create client
+	return `This is the cluster's second server. A cluster with two servers cannot tolerate a failure: while either server is down, the cluster accepts no changes. Add a third server.
+If you have only two machines, join this machine as a client instead, so that the cluster keeps working without it. To get a client token, run: disco cluster token create client
 `;
 }

@@ -148,6 +148,6 @@ export function requireUnusedNodeName(node: string, { records }: SnapshotContent
 	if (isTaken)
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			`a client in the snapshot has the name "${node}"; choose another one with -node`,
+			`a client in the snapshot has the name "${node}"; choose another name with -node`,
 		);
 }

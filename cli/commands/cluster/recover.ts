@@ -13,7 +13,7 @@ const ownFlags = {
 } as const satisfies FlagSpecs;
 
 const about = `Make this server the cluster's only server after all others were permanently lost, and run it. Stop its agent first. The command backs up the server's data
-before it changes anything. The lost servers cannot return with their old data; add new ones instead. If one of them can still start, start it
+before it changes anything. The lost servers cannot return with their old data; add new servers instead. If any of the other servers can still be started, start that server
 instead of using this command.`;
 
 export const recover: Command = {

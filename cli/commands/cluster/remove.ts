@@ -15,8 +15,8 @@ const retryMs = 500;
 
 export const remove = simpleCommand({
 	usage: "[options] NODE",
-	about: `Remove an agent from the cluster, even while it is running: servers close its connections and reject its certificate, its tokens are deleted, and the others
-replace the gossip key, which it knows. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
+	about: `Remove an agent from the cluster, even while it is running. The servers close the agent's connections and reject its certificate, and its tokens are deleted. The remaining agents
+replace the gossip key, because the removed agent knows it. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
 datacenter dc2 with all its agents.`,
 	flags: {
 		"keep-gossip-key": { kind: "bool", usage: "Do not replace the gossip key" },
@@ -108,7 +108,7 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 
 		const { value: self } = await acl.selfToken();
 		if (self.AccessorID === token.AccessorID)
-			warn("you are logged in with it; run disco login on another server first");
+			warn("you are logged in with that token; run disco login on another server first");
 		else await acl.deleteToken(token.AccessorID);
 	} catch (error) {
 		warn(errorMessage(error));
@@ -147,7 +147,7 @@ async function replaceGossipKeyOrWarn(client: Client, node: string, io: CommandI
 async function warnAboutCa({ membership }: Client, node: string, io: CommandIo): Promise<void> {
 	if (!(await membership.agents()).some((each) => each.Node === node && each.Kind === "server")) return;
 	io.stderr(
-		`"${node}" was a server, so it has the CA's private key. If its data may be compromised, run disco cluster rotate ca -now\n`,
+		`"${node}" was a server, so it has the CA's private key. If that server's data may be compromised, run disco cluster rotate ca -now\n`,
 	);
 }
 

@@ -15,7 +15,7 @@ const failuresMax = 30;
 
 export const rotateCa = simpleCommand({
 	usage: "[options]",
-	about: `Replace the CA that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new CA and get new
+	about: `Replace the CA that signs the agents' certificates, and the key that the servers use to protect the CA. The agents receive the new CA and get new
 certificates without an interruption. The old CA is removed when no agent needs it any more; offline agents renew their certificates
 when they return.
 

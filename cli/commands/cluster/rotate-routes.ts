@@ -17,9 +17,9 @@ const pollMs = 200;
 
 export const rotateRoutes = simpleCommand({
 	usage: "[options]",
-	about: `Replace the secrets that a lost machine's balancer had: the secret in routes.key, the key of the ACME account, the local CA, and the private keys of all ordered
-and imported certificates. Sites keep their certificates until new ones arrive within the CA's rate limits. Run this on a machine with a balancer, after
-"disco cluster remove". If it is interrupted, run it again on the same machine.`,
+	about: `Replace the secrets that were known to the balancer on a lost machine: the secret in routes.key, the key of the ACME account, the local CA, and the private keys of all ordered
+and imported certificates. Sites keep their certificates until new ones are issued, as fast as the CA's rate limits allow. Run this on a machine with a balancer, after
+"disco cluster remove". If this command is interrupted, run it again on the same machine.`,
 	flags: {
 		"key-file": {
 			kind: "string",
@@ -49,7 +49,7 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 		);
 
 		const otherMachinesNote = isManagedByAgent
-			? "Offline machines fetch it when they return."
+			? "Offline machines fetch the new secret when they return."
 			: "Copy the file to all other balancers.";
 		io.stdout(`Replaced the secret in ${keyFile}. ${otherMachinesNote}\n${formatSummary(rotation)}`);
 		return 0;
@@ -81,7 +81,7 @@ async function sendToAgents(key: string, keyFile: string, { membership }: Client
 		if (nodeClock.monotonicMs() > deadlineMs) {
 			throw new DiscoError(
 				"ROUTES_SECRET",
-				"this machine's agent has not fetched the new secret; check its log for the cause, then run this command again",
+				"this machine's agent has not fetched the new secret; check the agent's log for the cause, then run this command again",
 			);
 		}
 		await pause(pollMs, nodeClock);
@@ -98,7 +98,7 @@ function formatSummary({ subjects, hasImports, hasLocalCa }: Rotation): string {
 		const certificates = `${subjects.length} ${subjects.length === 1 ? "certificate" : "certificates"}`;
 		lines.push(`${certificates} will be renewed with new keys. Run disco routes to see which renewals have to wait.`);
 	}
-	if (hasImports) lines.push("Hosts that used imported certificates will now order new ones.");
+	if (hasImports) lines.push("Hosts that used imported certificates will now order new certificates.");
 
 	lines.push("Old certificates are not revoked. Replace your own certificate files and DNS credentials yourself.");
 	return `${lines.join("\n")}\n`;

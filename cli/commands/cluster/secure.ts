@@ -20,10 +20,9 @@ const pemBytesMax = 1024 * 1024;
 
 const stageDescriptions: Readonly<Record<ClusterStage, string>> = {
 	offered: "The cluster has a CA, keys and tokens. Nothing is required yet. The other servers join now.",
-	joined:
-		"Agents understand TLS and encrypted gossip, and still send everything as before. The client agents join now.",
-	used: "Agents encrypt everything that they send, and still accept what is not encrypted.",
-	required: "Agents accept only what is encrypted.",
+	joined: "Agents accept TLS and encrypted gossip, but still send everything as before. The client agents join now.",
+	used: "Agents encrypt everything that they send, but still accept unencrypted traffic.",
+	required: "Agents accept only encrypted traffic.",
 	counted:
 		"Access control is on, but denies only requests about access control itself. It counts the other requests that it would deny; run disco acl suggest to get policies that allow them.",
 	enforced: "Access control denies by default. The cluster is secure.",
@@ -93,7 +92,7 @@ async function beginSecuring(
 	const readPem = async (path: string) =>
 		(await readDataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
-		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that CA");
+		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file also needs the CA's certificate");
 
 	const ca =
 		keyFile === undefined || caFile === undefined

@@ -11,7 +11,7 @@ const aliveStatus = 1;
 export const status = simpleCommand({
 	usage: "[options]",
 	about:
-		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Certificates are valid for 90 days, and agents renew them after 30.",
+		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Certificates are valid for 90 days, and agents renew them after 30 days.",
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

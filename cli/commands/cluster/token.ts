@@ -10,7 +10,7 @@ const kinds = ["server", "client", "datacenter"] as const;
 export const tokenCreate = simpleCommand({
 	usage: "[options] server|client|datacenter NAME",
 	about: `Create a join token, and print the command for the new machine. A server's token gives control of the cluster, because every server can sign
-certificates. A client's token admits an agent under an unused name. A datacenter's token makes the machine the first server of a new datacenter; it gives control
+certificates. A client's token admits an agent under an unused name. A datacenter's token makes the machine the first server of a new datacenter; such a token gives control
 of the cluster, too, because that datacenter gets copies of all tokens.
 
 Consul client agents cannot join with a token. With -consul, the command prints a shell script that writes their complete configuration.`,
@@ -31,7 +31,7 @@ Consul client agents cannot join with a token. With -consul, the command prints 
 		consul: { kind: "bool", usage: "Configure a Consul client agent, with a certificate that is valid for a year" },
 		"auto-encrypt": {
 			kind: "bool",
-			usage: "Let the Consul agent get its certificate from the servers, and renew it itself",
+			usage: "Let the Consul agent get and renew its certificate automatically from the servers",
 		},
 		"config-dir": {
 			kind: "string",

@@ -46,7 +46,7 @@ complete -c disco -f -a '(__disco_complete)'
 export const completion = simpleCommand({
 	usage: "SHELL",
 	about: `Print a bash, zsh or fish script that completes disco's commands and options, and the names of services and keys. The Debian package
-and install.sh already install it.
+and install.sh already install the script.
 
   disco completion bash > /etc/bash_completion.d/disco
   disco completion zsh > "\${fpath[1]}/_disco"

@@ -44,7 +44,7 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 			client.on("error", () => client.destroy());
 			if (open.size >= options.connectionsMax) {
 				client.resetAndDestroy();
-				options.onRefused(`the limit of ${options.connectionsMax} connections is reached (-max-connections)`);
+				options.onRefused(`the limit of ${options.connectionsMax} connections has been reached (-max-connections)`);
 				return;
 			}
 

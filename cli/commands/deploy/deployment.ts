@@ -81,7 +81,7 @@ export class Deployment {
 			return this.#finish("failed", text, toleratedFailure.message);
 		}
 		if (outages.length > 0) {
-			const advice = "Fix it, or specify a working path with ROUTE_PROBE.";
+			const advice = "Fix the cause, or specify a working path with ROUTE_PROBE.";
 			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
 		}
 		return this.#finish("deployed", `Deployed in ${formatSeconds(clock.monotonicMs() - startMs)}.`);

@@ -49,7 +49,7 @@ function describeFailureAction(target: Target): string {
 
 function describeChange(target: Target): string {
 	const { action, service, containers } = target;
-	if (target.isImageUnknown) return `${service.image}; whether it changes is known only after the build or pull`;
+	if (target.isImageUnknown) return `${service.image}; the image may change when it is built or pulled`;
 	if (action === "none") return "unchanged";
 	if (action === "job") return `${service.image}, runs to completion`;
 
@@ -74,7 +74,7 @@ export function summarizeTargets(targets: readonly Target[]): string {
 /** Reports which version is serving after a complete rollback, and that the user's files still describe the new one. */
 export function describeRollback(targets: readonly Target[]): string {
 	if (targets.every(({ containers }) => containers.length === 0))
-		return "Rolled back: the new containers are removed. Your files still describe them.";
+		return "Rolled back: the new containers are removed. Your files still describe those containers.";
 
 	// Name the images only if exactly one image name has changed, and the previous name is not one of disco's internal
 	// tags.
@@ -84,7 +84,7 @@ export function describeRollback(targets: readonly Target[]): string {
 	const newImages = [...new Set(retagged.map(({ service }) => service.image))];
 	const serving = listImages(retagged.flatMap(({ previous }) => previous));
 	if (newImages.length !== 1 || serving.includes(`${releaseRepository}/`))
-		return "Rolled back: the previous version is serving. Your files still describe the new one.";
+		return "Rolled back: the previous version is serving. Your files still describe the new version.";
 
 	return `Rolled back: ${serving} is serving. The Compose project still names ${newImages[0]}.`;
 }

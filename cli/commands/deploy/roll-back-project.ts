@@ -53,7 +53,8 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
 	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
 
-	const reminder = "Your Compose file still names the newer images, so the next deployment would start them again.";
+	const reminder =
+		"Your Compose file still names the newer images, so the next deployment would start those images again.";
 	return report.Outcome === "deployed" ? { ...report, Text: `${report.Text} ${reminder}` } : report;
 }
 

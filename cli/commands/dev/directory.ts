@@ -29,7 +29,7 @@ export function claimDirectory(dir: string): ClaimedDirectory {
 		if (ownerPid > 0 && ownerPid !== process.pid && isRunning(ownerPid)) {
 			throw new DiscoError(
 				"FOLDER_IN_USE",
-				`directory ${dir} is in use by another disco dev (process ID ${ownerPid}); stop it, or use a different -folder`,
+				`directory ${dir} is in use by another disco dev (process ID ${ownerPid}); stop that process, or use a different -folder`,
 			);
 		}
 		writeFileSync(pidFile, `${process.pid}\n`);

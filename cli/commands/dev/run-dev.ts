@@ -136,7 +136,7 @@ async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void
 	} catch (error) {
 		const problem =
 			errorCode(error) === "EADDRINUSE"
-				? "is in use by another process; stop it, or choose"
+				? "is in use by another process; stop that process, or choose"
 				: `cannot be used (${errorMessage(error)}); choose`;
 		throw new DiscoError(
 			"ADDRESS_IN_USE",

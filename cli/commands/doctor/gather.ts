@@ -210,7 +210,7 @@ function listChecksForOtherMachines(
 	return [
 		...(canInspectAgent
 			? []
-			: ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
+			: ["the agent's data directory and open files; run disco doctor on the agent's machine, as the agent's user"]),
 		...(uncheckedServers.length === 0 ? [] : [`the clocks of ${uncheckedServers.join(", ")}; run disco doctor there`]),
 		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
 	];

@@ -40,7 +40,7 @@ export function formatFindings(findings: readonly Finding[], width: number): str
 /** Formats the list of things that could not be checked from here. Returns an empty string if there are none. */
 export function formatUnchecked(unchecked: readonly string[], width: number): string {
 	if (unchecked.length === 0) return "";
-	return `Unknown, because it cannot be checked from here:\n${unchecked.map((text) => wrapText(text, { indent: "    ", width })).join("")}`;
+	return `The following cannot be checked from here:\n${unchecked.map((text) => wrapText(text, { indent: "    ", width })).join("")}`;
 }
 
 /** Returns the findings for `-format=json`. */

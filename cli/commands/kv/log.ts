@@ -41,7 +41,7 @@ export const kvLog = simpleCommand({
 
 /** Tells the user how much history is kept, and how to change that. */
 export const historyAdvice =
-	'agents keep 10 values of each key, unless their kv_history setting overrides that, as in kv_history { "app/" = "20" }';
+	'agents keep 10 values of each key by default; to change the number, use a setting such as kv_history { "app/" = "20" }';
 
 /**
  * Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, which is the case with

@@ -7,7 +7,7 @@ import { historyAdvice, readKvRevisions } from "./log.ts";
 export const kvRollback = simpleCommand({
 	usage: "[options] KEY",
 	about:
-		"Restore an earlier value of a key, with its flags, even after a delete. This is a new write, and the history keeps the value that it replaces, so a second rollback undoes the first. It fails if another client writes the key at the same time.",
+		"Restore an earlier value of a key, with its flags, even after a delete. A rollback is a new write, and the replaced value stays in the history, so a second rollback undoes the first. The command fails if another client writes the key at the same time.",
 	examples: ["disco kv rollback app/config", "disco kv rollback -index=123 app/config"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },

@@ -9,7 +9,7 @@ const exitCodeNothingFound = 1;
 
 export const kvSearch = simpleCommand({
 	usage: "[options] WORD...",
-	about: `Print the keys whose names contain all words. With -values, the words may also be in the value, and the line that contains one of them is
+	about: `Print the keys whose names contain all words. With -values, the words may also be in the value, and the matching line is
 printed. The search is case-insensitive. The exit code is 1 if no key was found.`,
 	examples: ["disco kv search smtp", "disco kv search -values -prefix=app/ smtp.example.com"],
 	flags: {

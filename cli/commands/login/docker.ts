@@ -51,13 +51,15 @@ async function requireEdgeContainer(container: string, io: CommandIo): Promise<v
 			// "no such" also occurs in the error for a missing Docker socket, which mentions connecting.
 			const isContainerMissing = /no such/i.test(errorMessage(error)) && !/connect/i.test(errorMessage(error));
 			if (!isContainerMissing) throw error;
-			throw loginError(`no container "${container}" exists; start disco-edge, or specify its name with -container`);
+			throw loginError(
+				`no container "${container}" exists; start disco-edge, or specify the container's name with -container`,
+			);
 		},
 	);
 	const { State, Config, HostConfig } = JSON.parse(text) as InspectedContainer;
 
 	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configDir}`))
-		throw loginError(`container "${container}" is not disco-edge; specify the right one with -container`);
+		throw loginError(`container "${container}" is not disco-edge; specify the correct container with -container`);
 	if (!State.Running) throw loginError(`container "${container}" is not running; run: docker start ${container}`);
 	if (HostConfig.NetworkMode !== "host")
 		throw loginError(

@@ -40,7 +40,7 @@ export function requireReplaceableProfile({ env }: CommandIo, canReplace: (exist
 
 	throw new DiscoError(
 		"PROFILE_UNWRITABLE",
-		`${path} contains a different token and will not be overwritten; move it elsewhere, or set XDG_CONFIG_HOME to another directory`,
+		`${path} contains a different token and will not be overwritten; move the file elsewhere, or set XDG_CONFIG_HOME to another directory`,
 	);
 }
 
@@ -48,6 +48,6 @@ export function requireReplaceableProfile({ env }: CommandIo, canReplace: (exist
 export function reportLogin(io: CommandIo): void {
 	io.stdout(`Logged in. The token is in ${profilePath(io.env)}\n`);
 	for (const variable of ["CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE"]) {
-		if (io.env[variable]) io.stderr(`Warning: ${variable} takes precedence over this token; unset it\n`);
+		if (io.env[variable]) io.stderr(`Warning: ${variable} takes precedence over this token; unset the variable\n`);
 	}
 }

@@ -49,7 +49,7 @@ function askToDelete(query: PreparedQuery): void {
 	const { ID: id = "", Name: name = "" } = query;
 	confirmAction({
 		title: `Delete ${name || "this query"}`,
-		effect: "Its clients will no longer get any addresses.",
+		effect: "Clients of the query will get no addresses.",
 		verb: "Delete",
 		run: async () => {
 			const definition = await deleteQuery(id);

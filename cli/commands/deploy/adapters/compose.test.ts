@@ -24,7 +24,9 @@ it.each([
 });
 
 it("advises a new key for a changed network", async () => {
-	await expect(findOutdated(" Network shop_default Removing \n")).rejects.toThrow(/shop_default .* rename its key/);
+	await expect(findOutdated(" Network shop_default Removing \n")).rejects.toThrow(
+		/shop_default .* rename the network's key/,
+	);
 });
 
 it("names the version of Compose that depends_on needs", async () => {

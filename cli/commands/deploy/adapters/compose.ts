@@ -118,7 +118,7 @@ export class Compose {
 		const [changedNetwork] = findNames("Network", /^Remov/);
 		if (changedNetwork !== undefined)
 			throw deployError(
-				`the network ${changedNetwork} has changed, and Compose would stop all its containers; rename its key under networks (and its name, if it has one) and list that key in its services, or run docker compose up -d`,
+				`the network ${changedNetwork} has changed, and Compose would stop all its containers. To avoid that, rename the network's key under networks (and its name, if set), and use the new key in the services. To accept the downtime, run: docker compose up -d`,
 			);
 
 		// A dry run mentions every running container. If it mentions none, we have failed to parse its output, and must not

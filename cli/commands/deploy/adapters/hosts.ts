@@ -84,7 +84,7 @@ async function connect(
 	const agent = separateAgent ?? tunnel;
 	if (agent === undefined)
 		throw deployError(
-			`${name} runs neither disco-edge nor disco-all; start one, or specify the host's agent with -http-addr`,
+			`${name} runs neither disco-edge nor disco-all; start one of these containers, or specify the host's agent with -http-addr`,
 		);
 	opened.push(agent);
 

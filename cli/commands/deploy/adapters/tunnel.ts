@@ -58,7 +58,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 	// Closes the tunnel, and fails all pending and future calls with the first reason.
 	function end(reason: string): void {
 		failure ??= /unknown command/.test(reason)
-			? "this version does not support disco deploy; upgrade its container"
+			? "this version does not support disco deploy; upgrade the disco container"
 			: reason;
 		clearInterval(heartbeat);
 		clearTimeout(silenceTimer);

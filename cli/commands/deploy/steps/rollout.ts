@@ -92,7 +92,7 @@ export abstract class Rollout {
 
 		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.onHost}: ${finding.text}`;
 		if (!run.routes.willBeReplaced(finding)) throw await this.monitor.errorWithLog(text);
-		run.output.warn(`${text}; it will be checked again after its own container has been replaced`);
+		run.output.warn(`${text}; the route will be checked again after the container that serves it has been replaced`);
 		this.hasPostponedCheck = true;
 	}
 

@@ -140,8 +140,7 @@ export class RouteTraffic {
 		// Requests from just before the watch also count if they finish during it.
 		const requests = Math.max(now.Requests, finishedRequests(now));
 		const comparison = usual.Requests === 0 ? "" : ` (before: ${describeQuality(usual)} in ${usual.Requests})`;
-		const lowTrafficNote =
-			requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
+		const lowTrafficNote = requests < 5 ? "; too little traffic to judge, so only probes and checks were used" : "";
 
 		const isSlow = now.Responses >= 8 && usual.Responses >= 8 && meanResponseMs(now) > 4 * meanResponseMs(usual) + 250;
 		const warnings = [

@@ -22,7 +22,7 @@ export async function rejectUnsafePlan(targets: readonly Target[], { userOptions
 
 		if (target.writeConflict !== undefined)
 			throw deployError(
-				`${service.name}${onHost} would write to ${target.writeConflict}; if you have renamed that container's service, deploy with -remove-orphans; if the two can share the data, set order: start-first`,
+				`${service.name}${onHost} would write to ${target.writeConflict}. If you have renamed that container's service, deploy with -remove-orphans. If both containers can share the data, set order: start-first`,
 			);
 
 		await requirePreviousImage(target);
@@ -41,7 +41,7 @@ async function requirePreviousImage(target: Target): Promise<void> {
 	for (const { Name, Image } of previous.filter(isRunning)) {
 		if ((await host.engine.image(Image)) !== undefined) continue;
 		throw deployError(
-			`the image of ${Name}${onHost} no longer exists, so a failure could not be rolled back; replace the container once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
+			`the image of ${Name}${onHost} no longer exists, so a failure could not be rolled back. Replace the container once with docker compose up -d ${service.name}. From then on, use disco deploy to build and pull images`,
 		);
 	}
 }

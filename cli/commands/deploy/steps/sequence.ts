@@ -120,7 +120,7 @@ export class Sequence {
 				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
 				if (unready === undefined) break;
 				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
-					throw await monitor.containerError(unready, `is not healthy, but ${service.name} requires it to be`);
+					throw await monitor.containerError(unready, `is not healthy, but ${service.name} requires it to be healthy`);
 			}
 		}
 	}

@@ -55,7 +55,7 @@ export class Start extends Rollout {
 
 		// This deployment has not changed the service, so rolling back the others would not fix it.
 		if (this.target.hasRoute) this.ignoredFailure ??= failure;
-		this.run.output.warn(`${failure.message}, but this deployment has not changed it`);
+		this.run.output.warn(`${failure.message}, but this deployment has not changed ${this.target.service.name}`);
 		return true;
 	}
 

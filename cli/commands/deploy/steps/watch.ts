@@ -70,7 +70,7 @@ function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output,
 		for (const { Name } of monitor.containers.filter(hasCompleted))
 			output.line(`  ${Name}${target.onHost} has completed`);
 
-	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
+	const { text = "no route, so only checks were used", warnings = [] } = routes.traffic?.describe() ?? {};
 
 	if (findActiveRollouts(rollouts).length > 0) output.line(`  watched for ${formatSeconds(watchedMs)}: ${text}`);
 	for (const warning of warnings) output.warn(warning);
