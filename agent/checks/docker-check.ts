@@ -91,7 +91,7 @@ async function readContainerHealth(container: Docker.Container, timeoutSignal: A
 
 	const health = state.Health;
 	if (health === undefined || health.Status === "none") {
-		return critical("the container has no HEALTHCHECK; set Args to run a command in it");
+		return critical("the container has no HEALTHCHECK; set Args to run a command in the container");
 	}
 
 	const lastOutput = health.Log?.at(-1)?.Output.trim() ?? "";

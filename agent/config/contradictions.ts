@@ -10,7 +10,7 @@ import type { RuntimeConfig } from "./runtime-config.ts";
 export function checkContradictions(fragment: Fragment): void {
 	const server = fragment.server ?? false;
 	if (fragment.auto_encrypt?.allow_tls === true && !server) {
-		throw invalid("auto_encrypt.allow_tls works only on servers; set server = true (-server), or remove it");
+		throw invalid("auto_encrypt.allow_tls works only on servers; set server = true (-server), or remove allow_tls");
 	}
 	if (fragment.auto_encrypt?.tls === true && server) {
 		throw invalid("auto_encrypt.tls works only on clients; remove it from this server");
@@ -37,7 +37,9 @@ export function checkContradictions(fragment: Fragment): void {
 	const services = [...(fragment.service ?? []), ...(fragment.services ?? [])];
 	for (const { name = "", socket_path: path = "", port = 0, address = "" } of services) {
 		if (path !== "" && (port !== 0 || address !== "")) {
-			throw invalid(`service ${name}: socket_path cannot be combined with an address or port; remove one of them`);
+			throw invalid(
+				`service ${name}: socket_path cannot be combined with an address or port; remove either socket_path or the address and port`,
+			);
 		}
 	}
 }

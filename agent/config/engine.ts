@@ -58,7 +58,9 @@ export function engineConfig(
 	// This is only a warning, because agents often share a file, and `disco cluster init` may turn this agent into a
 	// server later.
 	if (fragment.server !== true) {
-		context.warn("engine has no effect, because this agent is not a server; set server = true (-server), or remove it");
+		context.warn(
+			"engine has no effect, because this agent is not a server; set server = true (-server), or remove engine",
+		);
 		return undefined;
 	}
 
@@ -98,7 +100,8 @@ function checkServerSettings(
 	fragment: Fragment,
 	{ dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1],
 ): void {
-	if (dev) throw invalid("engine does not work with -dev, which keeps the state in memory; remove one of them");
+	if (dev)
+		throw invalid("engine does not work with -dev, which keeps the state in memory; remove either engine or -dev");
 	if (fragment.read_replica === true || fragment.non_voting_server === true)
 		throw invalid(
 			"engine and read_replica are both set; remove read_replica, because it has no meaning with the etcd engine",

@@ -38,7 +38,7 @@ export const agentFlags = {
 	advertise: {
 		kind: "string",
 		usage:
-			"Address at which other agents reach this one (default: the address of -bind, or the machine's first private address)",
+			"Address at which other agents reach this agent (default: the address of -bind, or the machine's first private address)",
 		placeholder: "address",
 	},
 	"advertise-wan": {
@@ -130,13 +130,13 @@ export const agentFlags = {
 	"disable-host-node-id": { kind: "bool", usage: "Accepted for compatibility; the node ID is always random" },
 	join: {
 		kind: "list",
-		usage: "Agent to join, retried until it succeeds (with -compat, tried once); can be repeated",
+		usage: "Agent to join; can be repeated. A failed join is retried, except with -compat",
 		placeholder: "address",
 	},
 	"join-wan": { kind: "list", usage: "Like -join, for servers of other datacenters", placeholder: "address" },
 	"retry-join": {
 		kind: "list",
-		usage: "Agent to join, retried until it succeeds; can be repeated",
+		usage: "Agent to join; can be repeated. A failed join is retried",
 		placeholder: "address",
 	},
 	"retry-join-wan": {

@@ -119,7 +119,9 @@ function chooseDataDir(
 	}
 
 	if (configured !== undefined && resolve(configured) !== resolve(dir))
-		warn(`data_dir: ${dir} is used instead of ${configured}, as in Consul's image; choose another one with -data-dir`);
+		warn(
+			`data_dir: ${dir} is used instead of ${configured}, as in Consul's image; to use another directory, set -data-dir`,
+		);
 	return dir;
 }
 

@@ -23,7 +23,7 @@ export function securityWarnings({
 	const isSecureFromStart = identity !== undefined && identity.stage === undefined;
 	if (isSecureFromStart && server && !tls.internalRpc.verifyIncoming)
 		warnings.push(
-			"tls.internal_rpc: these settings replace the cluster's, so the server port accepts unauthenticated connections; set verify_incoming = true, or move them to tls.https",
+			"tls.internal_rpc: these settings replace the cluster's TLS settings, so the server port accepts unauthenticated connections; set verify_incoming = true, or move your settings to tls.https",
 		);
 
 	const hasNoCertificate = tls.https.certFile === "" && tls.https.texts === undefined && autoEncrypt === undefined;

@@ -73,7 +73,7 @@ function describeUnknownKey(entry: ConfigEntry, schema: Fields, path: string): s
 	if (entry.value.kind === "object" && /^(?:service|check)s?$/.test(path)) {
 		const { file, line, column } = entry.at;
 		const name = JSON.stringify(entry.key);
-		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if this is meant as the name, set name = ${name} inside the block instead`;
+		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if this is meant as the block's name, set name = ${name} inside the block instead`;
 	}
 
 	// Decoding the unknown key on its own always fails, and the decoder's error is the general message for such a key.

@@ -91,7 +91,7 @@ function checkDefinitions(fragment: Fragment, warn: (text: string) => void): voi
 		if (first === undefined) continue;
 		const more = repeated.size === 1 ? "" : ` (and ${repeated.size - 1} more)`;
 		warn(
-			`${kind} ${first}${more} is defined more than once; only the last definition is used, so give each a unique id`,
+			`${kind} ${first}${more} is defined more than once; only the last definition is used, so give each definition a unique id`,
 		);
 	}
 }

@@ -166,7 +166,7 @@ async function actInCatalog(
 	if (kind === "maintenance" && agent !== undefined)
 		throw new DiscoError(
 			"AGENT_GONE",
-			`cannot change maintenance mode: the agent on node "${node}" has failed or left, so its services are already out of use`,
+			`cannot change maintenance mode: the agent on node "${node}" has failed or left, so its services are already unavailable`,
 		);
 
 	if (kind === "maintenance" && enable) {
@@ -188,6 +188,6 @@ function timeoutError(node: string, action: AgentAction, isFetched: boolean): Di
 		"AGENT_SILENT",
 		isFetched
 			? `the agent on node "${node}" did not finish the request within ${seconds} s; the request may still complete`
-			: `the agent on node "${node}" did not respond within ${seconds} s; check its log, or run on that node: ${formatActionCommand("disco", action)}`,
+			: `the agent on node "${node}" did not respond within ${seconds} s; check that agent's log, or run on that node: ${formatActionCommand("disco", action)}`,
 	);
 }

@@ -40,7 +40,7 @@ export async function changeKeys(
 		if (result.value) return { index, ...changed };
 	}
 
-	throw new DiscoError("KV_BUSY", "other clients changed the same keys; nothing was written, try again", {
+	throw new DiscoError("KV_BUSY", "other clients changed the same keys; nothing was written. Try again", {
 		retryable: true,
 	});
 }
@@ -51,7 +51,7 @@ function rejectOverwrites(names: readonly string[]): void {
 	const subject = names.length === 1 ? "1 key exists" : `${names.length} keys exist`;
 	throw new DiscoError(
 		"KV_CONFLICT",
-		`${subject} with a different value (${examples}); nothing was written, use overwrite to replace existing values`,
+		`${subject} with a different value (${examples}); nothing was written. Use overwrite to replace existing values`,
 	);
 }
 
@@ -59,7 +59,7 @@ function rethrowTooLarge(error: unknown): never {
 	if (errorCode(error) !== "ENTRY_TOO_LARGE") throw error;
 	throw new DiscoError(
 		"KV_CHANGE_TOO_LARGE",
-		"the keys and values exceed 2 MiB in total; nothing was written, change one prefix at a time",
+		"the keys and values exceed 2 MiB in total; nothing was written. Change one prefix at a time",
 		{ cause: error },
 	);
 }

@@ -154,7 +154,7 @@ function listenError(requested: Address, error: unknown): DiscoError {
 
 	const advice =
 		code === "EACCES"
-			? "; ports below 1024 require root or the cap_net_bind_service capability; grant it or choose another port (ports.dns, -dns-port)"
+			? "; ports below 1024 require root or the cap_net_bind_service capability. Grant the capability, or choose another port (ports.dns, -dns-port)"
 			: "";
 	const message = `DNS: cannot listen on ${address}: ${errorMessage(error)}${advice}`;
 	return new DiscoError("DNS_LISTEN_FAILED", message, { cause: error });

@@ -41,7 +41,7 @@ export function requireDataFormat(pool: ServerPool | undefined, format: number, 
 	const supportedFormat = pool?.dataFormat?.() ?? format;
 	if (supportedFormat >= format) return;
 
-	const text = `${feature} needs a newer disco on all servers, and every server must be in the gossip pool; run disco members to see their versions`;
+	const text = `${feature} needs a newer disco on all servers, and every server must be in the gossip pool. To see the servers' versions, run: disco members`;
 	throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 }
 

@@ -53,7 +53,7 @@ export class SpaceMonitor {
 	#reportPermissionDenied(): void {
 		if (!this.#isPermissionDenied)
 			this.#options.logger.warn(
-				"etcd does not allow this user to read its status, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or monitor etcd's own metrics",
+				"disco cannot warn before etcd's database is full: its size is unknown, because this user may not read etcd's status. Upgrade etcd, or monitor etcd's own metrics",
 			);
 		this.#isPermissionDenied = true;
 		this.status = unknownStatus;
@@ -66,7 +66,7 @@ export class SpaceMonitor {
 
 		if (status.hasNoSpace && !hadNoSpace)
 			logger.error(
-				'etcd is out of space (alarm NOSPACE) and rejects writes; compact and defragment it, then run "etcdctl alarm disarm"',
+				'etcd is out of space (alarm NOSPACE) and rejects writes; compact and defragment the database, then run "etcdctl alarm disarm"',
 				{ bytes: status.databaseBytes },
 			);
 		if (!status.hasNoSpace && hadNoSpace) logger.info("etcd is accepting writes again");

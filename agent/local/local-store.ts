@@ -42,8 +42,8 @@ const recordParsers = { service: parseStoredService, check: parseStoredCheck, st
 
 /** Parts of the log message about a lost file: "..., so the DESCRIPTION is lost; ADVICE". */
 const recordDescriptions = {
-	service: "service in it",
-	check: "check in it",
+	service: "service stored in that file",
+	check: "check stored in that file",
 	state: "last report of a TTL check",
 } as const;
 const advice = {
@@ -210,7 +210,7 @@ function parseFile(
 	if (typeof parsed.version === "number" && parsed.version > formatVersion) {
 		throw new DiscoError(
 			"LOCAL_STATE_CORRUPT",
-			`${path} has format version ${parsed.version}, but this disco supports only version ${formatVersion}; run the version that wrote it`,
+			`${path} has format version ${parsed.version}, but this disco supports only version ${formatVersion}; run the disco version that wrote the file`,
 		);
 	}
 

@@ -41,7 +41,7 @@ export function withoutOldAddresses<Wrapped extends Endpoints>(endpoints: Wrappe
 		if (!sync.isBehind()) return health.service(name, { ...read, minIndex: 0 });
 		throw new DiscoError(
 			"NO_LEADER",
-			`No cluster leader: the catalog still has addresses for "${name}" from before this agent restarted, and cannot be updated`,
+			`No cluster leader: the catalog still has addresses for "${name}" from before this agent restarted, and cannot be updated without a leader`,
 			{ retryable: true },
 		);
 	};

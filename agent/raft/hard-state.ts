@@ -59,8 +59,8 @@ export function replaceLostHardState(
 
 	throw new DiscoError(
 		"LOG_CORRUPT",
-		`${dir}/${fileName} is missing or damaged, and without it this server could vote twice. If the other servers have a leader, remove ` +
-			"this server from the cluster (disco operator raft remove-peer -id=ID), move its data directory aside and restart it; it will then copy the state from the others",
+		`${dir}/${fileName} is missing or damaged, so this server could vote twice. If the other servers have a leader: ` +
+			"1. On another server, remove this server from the cluster with: disco operator raft remove-peer -id=ID. 2. Move this server's data directory aside. 3. Restart this server, which then copies the state from the others",
 	);
 }
 

@@ -129,8 +129,8 @@ export async function readLogLayout(disk: Disk, dir: string): Promise<string | u
 
 	throw new DiscoError(
 		"LOG_FORMAT_UNKNOWN",
-		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data directory; to import Consul's data, use ` +
-			"`disco migrate` while its servers are running, or `disco snapshot restore` with a Consul snapshot",
+		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data directory. To import Consul's data, use ` +
+			"`disco migrate` while the Consul servers are running, or `disco snapshot restore` with a Consul snapshot",
 	);
 }
 

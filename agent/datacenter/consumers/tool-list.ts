@@ -160,7 +160,7 @@ function toSilentTool(
 	role: NonNullable<Entry["role"]>,
 ): Tool {
 	const text = `the ${role} has stopped reporting`;
-	const advice = `check its log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs / 60_000} minutes`;
+	const advice = `check the ${role}'s log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentRetentionMs / 60_000} minutes`;
 
 	const state = {
 		Ready: false,

@@ -428,7 +428,7 @@ export class Serf {
 		void this.#internalQueries.winsNameConflict().then((isOurs) => {
 			if (isOurs) return;
 			this.#logger.error(
-				`another agent has the name ${swim.name} and is recognized by most members, so this agent is stopping; restart it with a different name (-node)`,
+				`another agent has the name ${swim.name} and is recognized by most members, so this agent is stopping. Restart this agent with a different name (-node)`,
 			);
 			onNameConflict?.();
 		});

@@ -45,7 +45,7 @@ export const consumerRoutes: readonly Route[] = [
 		path: "/v1/disco/traces",
 		about: {
 			GET: {
-				summary: "List recent changes to a service, with the timing of each step until programs applied them",
+				summary: "List recent changes to a service, and how long each change took to reach programs, step by step",
 				query: ["dc", "service", "limit"],
 			},
 		},

@@ -275,7 +275,7 @@ function listenError(error: unknown, address: HttpListenAddress): DiscoError {
 function describeListenProblem(error: unknown): string {
 	const code = errorCode(error);
 	if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") {
-		return "is not an address of this machine; set one with -client (addresses.http)";
+		return "is not an address of this machine; set a local address with -client (addresses.http)";
 	}
 	if (code === "EACCES") return "requires root because its port is below 1024";
 	return `cannot be used: ${errorMessage(error)}`;

@@ -74,7 +74,7 @@ export async function dryRunRequest(
 	const isTransaction = path === "/v1/txn";
 	if (isTransaction && visibility === "anonymous")
 		throw badRequest(
-			"explaining a transaction requires a token; without one, explain a permission such as key:write NAME",
+			"explaining a transaction requires a token; if you have no token, ask about a single permission instead, such as key:write NAME",
 		);
 
 	const query = parseQueryString(search);

@@ -13,7 +13,7 @@ export const aclUsesRoutes: readonly Route[] = [
 		path: "/v1/acl/uses",
 		about: {
 			GET: {
-				summary: "List the permissions that tokens use only because the default policy is allow",
+				summary: "List the permissions that tokens have used and that only the default allow policy grants",
 				query: ["modes"],
 			},
 		},
