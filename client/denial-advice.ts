@@ -6,16 +6,17 @@ const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
  * cli/output/error-advice.ts matches parts of these texts.
  */
 export function aclDenialAdvice(denial: string): string {
-	if (denial.includes("ACL not found")) return "; the token was deleted, has expired or never existed: use another one";
+	if (denial.includes("ACL not found"))
+		return "; the token was deleted, has expired or never existed: use another token";
 
 	const [, accessor, permission, name] =
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(denial) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
 	if (accessor === anonymousAccessorId)
-		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker";
+		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or (if you use disco-edge) run: disco login -docker";
 
 	const explainArguments = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
-	return `; disco acl explain -accessor-id ${accessor} ${explainArguments} shows what the token needs`;
+	return `; to see what the token needs, run: disco acl explain -accessor-id ${accessor} ${explainArguments}`;
 }
 
 function quoteForShell(text: string): string {

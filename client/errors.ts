@@ -116,7 +116,7 @@ export function transportError(thrown: unknown, address: string): DiscoError {
 		if (code === "CERT_HAS_EXPIRED")
 			return new DiscoError(
 				"TLS_FAILED",
-				`the certificate of the agent at ${address} has expired; replace it on the agent and run disco reload. If it should still be valid, check this machine's clock`,
+				`the certificate of the agent at ${address} has expired; replace it on the agent and run disco reload. If the certificate should still be valid, check this machine's clock`,
 				{ cause: thrown },
 			);
 		return new DiscoError(

@@ -262,6 +262,6 @@ function formatPermission({ resource, names: [name = ""] }: ReadPermission): str
 function formatDenial(missing: readonly ReadPermission[], hasToken: boolean): string {
 	const permissions = missing.map(formatPermission).join(" and ");
 	return hasToken
-		? `the token lacks permission ${permissions}; add it to the token's policies, or use another token`
-		: `requests without a token lack permission ${permissions}; set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker`;
+		? `the token lacks permission ${permissions}; add the permission to the token's policies, or use another token`
+		: `requests without a token lack permission ${permissions}; set CONSUL_HTTP_TOKEN_FILE, or (if you use disco-edge) run: disco login -docker`;
 }

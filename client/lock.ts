@@ -320,7 +320,7 @@ function parseState(value: string | null, limit: number): SemaphoreState {
 	} catch (error) {
 		throw new DiscoError(
 			"LOCK_CONFLICT",
-			`the semaphore's key does not contain JSON (${errorMessage(error)}); remove it`,
+			`the semaphore's key does not contain JSON (${errorMessage(error)}); remove the key`,
 		);
 	}
 }

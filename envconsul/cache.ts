@@ -44,7 +44,7 @@ export function readCache(path: string, sources: readonly string[]): Variables |
 		}
 	} catch (error) {
 		if (errorCode(error) === "ENOENT") return undefined;
-		throw new DiscoError("CACHE_INVALID", `cannot read cache ${path}: ${errorMessage(error)}; delete it`, {
+		throw new DiscoError("CACHE_INVALID", `cannot read cache ${path}: ${errorMessage(error)}; delete the file`, {
 			cause: error,
 		});
 	}
@@ -64,5 +64,8 @@ function decodeValue(value: unknown, path: string): Value {
 	if (typeof value === "string") return value;
 	const base64 = (value as { readonly base64?: unknown } | null)?.base64;
 	if (typeof base64 === "string") return Buffer.from(base64, "base64");
-	throw new DiscoError("CACHE_INVALID", `cache ${path} is corrupt: a value is neither text nor base64; delete it`);
+	throw new DiscoError(
+		"CACHE_INVALID",
+		`cache ${path} is corrupt: a value is neither text nor base64; delete the file`,
+	);
 }

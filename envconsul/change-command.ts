@@ -109,7 +109,7 @@ export class ChangeCommand {
 		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: marker?.record });
 		if (attempts.isExhausted) {
 			this.#hasFailed = true;
-			logger.error(`the -on-change command was not run because ${explainExhaustedAttempts(marker?.path ?? "")}`);
+			logger.error(`skipped the -on-change command because ${explainExhaustedAttempts(marker?.path ?? "")}`);
 			return "failed";
 		}
 
@@ -132,7 +132,7 @@ export class ChangeCommand {
 
 			if (pauseMs === undefined || config.once) {
 				const result = outcome === "failed" ? "was not applied" : "may not have been applied";
-				logger.error(`${reason}; the change ${result}${config.once ? "" : ", waiting for the next one"}`);
+				logger.error(`${reason}; the change ${result}${config.once ? "" : "; waiting for the next change"}`);
 				return "failed";
 			}
 

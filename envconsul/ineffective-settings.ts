@@ -44,6 +44,6 @@ function* findIneffectiveChangeSettings(layer: Layer, config: Config): Iterable<
 		yield "-exec-splay has no effect because no command is restarted on changes; use -restart-lock to apply changes on one machine at a time";
 	}
 	if (onChange.kind === "signal" && file === undefined) {
-		yield "-on-change signal cannot change the variables of a running command; add -file, and let the command read it";
+		yield "-on-change signal cannot change the variables of a running command; add -file, and let the command read that file";
 	}
 }

@@ -86,10 +86,11 @@ export function createRestartCoordinator(clock: Clock, logger: Logger): RestartC
 			if (turn === undefined) return;
 			try {
 				const failedCount = await turn.recordFailure(version);
-				const consequence = failedCount >= rolling.abortAfter ? "; no other program will restart with them" : "";
+				const consequence =
+					failedCount >= rolling.abortAfter ? "; no other program will restart with these variables" : "";
 				logger.error(`${problem} (failed restarts with these variables: ${failedCount})${consequence}`);
 			} catch (error) {
-				logger.error(`${problem}; failed to record this for the other programs: ${errorMessage(error)}`);
+				logger.error(`${problem}; could not record the failure for the other programs: ${errorMessage(error)}`);
 			}
 		};
 

@@ -119,7 +119,7 @@ function isOptional(source: AgentSource): source is PrefixSource & { readonly op
 
 function emptyPrefixWarning({ prefix, datacenter }: PrefixSource): string {
 	const location = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
-	return `the prefix ${JSON.stringify(prefix)} has no keys${location}, so it sets no variables; check its spelling, or use -optional-prefix if it may be empty`;
+	return `the prefix ${JSON.stringify(prefix)} has no keys${location}, so it sets no variables; check its spelling, or use -optional-prefix to allow an empty prefix`;
 }
 
 /**

@@ -191,7 +191,7 @@ export class EdgeContainer {
 			if (attempt === 3) {
 				await this.#checkOptions();
 				this.#log(
-					"the volume is in use by disco-edge 0.3.0, which cannot hand over; waiting until you stop that container, which interrupts the sites for a few seconds",
+					"the volume is in use by disco-edge 0.3.0, which cannot hand over; waiting until you stop that container. Stopping it interrupts the sites for a few seconds",
 				);
 			}
 			await pause(lockPollMs, nodeClock, stop);

@@ -107,7 +107,7 @@ function parseMetricsAddress(env: Environment): ReturnType<typeof tryParseListen
 
 	const reservedPorts = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
 	if (reservedPorts.includes(address.port))
-		throw optionError(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another one, such as 9480`);
+		throw optionError(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another port, such as 9480`);
 	return address;
 }
 

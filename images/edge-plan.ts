@@ -103,7 +103,7 @@ function chooseClusterAddress(interfaces: Interfaces, last: string | undefined):
 	if (privateAddress !== undefined) return privateAddress;
 
 	const advice =
-		"add -bind=ADDRESS with the address at which the other machines reach it, or -advertise=ADDRESS if it is behind NAT";
+		"add -bind=ADDRESS with an address that the other machines can reach (or -advertise=ADDRESS if this machine is behind NAT)";
 	// The machine had a private address before, and that network may just be starting later than Docker. Fail instead of
 	// switching to a public address.
 	if (last !== undefined && !isPublicAddress(last))

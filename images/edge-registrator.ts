@@ -157,7 +157,7 @@ async function withdraw(owner: string, log: Settings["log"]): Promise<void> {
 	try {
 		await withdrawContainers(client, owner);
 	} catch (error) {
-		log(`failed to notify the other machines that this one is stopping: ${errorMessage(error)}`);
+		log(`failed to notify the other machines that this machine is stopping: ${errorMessage(error)}`);
 	} finally {
 		client.close();
 	}

@@ -47,7 +47,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 		stop: {
 			kind: "string",
 			usage:
-				"Command that stops an old server, whose name and address are in $NODE and $ADDRESS (default: you are asked to stop it). It must not prompt for a password",
+				"Command that stops an old server, whose name and address are in $NODE and $ADDRESS (default: you are asked to stop each server). The command must not prompt for a password",
 			placeholder: "command",
 		},
 		file: {

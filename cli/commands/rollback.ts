@@ -3,7 +3,7 @@ import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
 
 export const rollback = simpleCommand({
 	usage: "[options] [SERVICE...]",
-	about: `Deploy the images of a Compose project's previous release, in the same way as disco deploy. It runs no jobs, restores
+	about: `Deploy the images of a Compose project's previous release, in the same way as disco deploy. A rollback runs no jobs, restores
 no volumes, and uses the current settings of the Compose file. A database is rolled back only if you name it.`,
 	examples: ["disco rollback", "disco rollback -list", "disco rollback -H ssh://m2 -H ssh://m3 web"],
 	flags: {

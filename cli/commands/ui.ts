@@ -17,7 +17,7 @@ const browserTimeoutMs = 30_000;
 export const ui = simpleCommand({
 	usage: "[options]",
 	about: `Open the agent's web UI in a browser, and log in with the token from the options or the environment. Set BROWSER to use a different
-browser. On a machine without a desktop, such as a server, print an ssh tunnel command and the address with the token instead.`,
+browser. On a machine without a desktop, such as a server, the command prints an ssh tunnel command and a login URL instead.`,
 	examples: ["disco ui", "CONSUL_HTTP_TOKEN=... disco ui -http-addr http://10.0.0.5:8500"],
 	flags: {
 		print: { kind: "bool", usage: "Print the addresses with the token instead of opening a browser" },

@@ -8,14 +8,14 @@ const adviceByPattern: readonly (readonly [pattern: RegExp, text: string])[] = [
 		/ 400 to \w+ \/v1\/kv\/\S*%(?:[01][\da-f]|7f)/i,
 		"agents reject keys with tabs, line breaks or other control characters",
 	],
-	[/No path to datacenter/, "run disco catalog datacenters to list the known ones"],
+	[/No path to datacenter/, "run disco catalog datacenters to list the known datacenters"],
 	[/bootstrap no longer allowed/, "see disco acl bootstrap -h for what to do if all management tokens are lost"],
 	[/wasn't created via login/, "use disco acl token delete to delete such a token"],
-	[/shows what the token needs/, "on a server of a secure cluster, run disco login -server to get a management token"],
+	[/to see what the token needs/, "on a server of a secure cluster, run disco login -server to get a management token"],
 	// Do not match if the client has already added its own advice, which it does when the agent reports which permission
 	// is missing.
 	[
-		/Permission denied(?!.*; (?:disco acl explain|the request had))/s,
+		/Permission denied(?!.*; (?:to see what the token needs|the request had))/s,
 		"pass a token that has this permission with -token, or see disco login -h",
 	],
 ];

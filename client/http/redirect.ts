@@ -54,6 +54,6 @@ export function headersForRedirect(
 export function tokenWithheldError(from: AgentAddress, to: AgentAddress): DiscoError {
 	return new DiscoError(
 		"TOKEN_WITHHELD",
-		`the agent at ${from.text} redirects to ${to.text}, but the token is not sent to another host; use that address directly`,
+		`the agent at ${from.text} redirects to ${to.text}, but the token is not sent to another host; connect to ${to.text} directly`,
 	);
 }

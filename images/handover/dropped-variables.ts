@@ -33,7 +33,9 @@ export function checkDroppedVariables(previous: readonly string[], env: Environm
 
 	const problems = dropped
 		.filter((name) => consequences.has(name))
-		.map((name) => `${name} is missing, so ${consequences.get(name)} (to drop it on purpose, add -e ${name}=)`);
+		.map(
+			(name) => `${name} is missing, so ${consequences.get(name)} (to drop the variable on purpose, add -e ${name}=)`,
+		);
 	if (problems.length > 0) throw new DiscoError("OPTION_INVALID", problems.join("; "));
 	return dropped;
 }

@@ -149,7 +149,7 @@ export class Turns {
 		if (!isOver()) {
 			await haproxies.stopListening();
 			holder.send("stopped");
-			log(`container ${holderId} is now serving; this one is idle and can be removed`);
+			log(`container ${holderId} is now serving; this container is idle and can be removed`);
 			this.isIdle = true;
 			await this.#waitUntil(isOver);
 			this.isIdle = false;
@@ -177,7 +177,8 @@ export class Turns {
 		const lock = await tryFlock(dir);
 		if (lock === "taken") return;
 		try {
-			if (history.isReplaced && !history.isOnTrial) log("no newer container is running, so this one is serving again");
+			if (history.isReplaced && !history.isOnTrial)
+				log("no newer container is running, so this container is serving again");
 			await history.recordHolder();
 			await this.#serveTurn();
 		} catch (error) {

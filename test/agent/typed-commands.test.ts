@@ -54,7 +54,7 @@ describe("disco with mistyped words", () => {
 		["services deregister -id=web -node=n9", 1, /node "n9" has no service with ID "web"/],
 		["force-leave n9", 1, /disco members lists all/],
 		["members -status=failed", 2, /No member matches/],
-		["catalog nodes -datacenter=dc9", 1, /500.*; run disco catalog datacenters to list the known ones/],
+		["catalog nodes -datacenter=dc9", 1, /500.*; run disco catalog datacenters to list the known datacenters/],
 		["keyring -list", 1, /gossip is not encrypted/],
 		["kv put app/PASSWORD=hush", 1, /^(?!.*hush).*disco kv put app\/PASSWORD VALUE/],
 		["acl policy update -name=web -rules=@blank.hcl", 1, /blank\.hcl is empty/],

@@ -54,7 +54,7 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	if (!from.usesTls && to.usesTls) {
 		const text = "the new servers use TLS, the old ones do not";
 		const advice =
-			"give all agents certificates first, unless the new servers accept connections without one (verify_incoming)";
+			"give all agents certificates first, unless the new servers accept connections without a certificate (verify_incoming)";
 		yield warning("TLS_NEW", text, advice);
 	}
 
@@ -120,7 +120,7 @@ function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 			sharedAgents.length > 0 ? `these agents (${sharedAgents.join(", ")})` : "servers in other datacenters";
 		const text = `${subject} already know the new servers, and writes that the new servers accept before the migration would be lost`;
 		const advice =
-			"stop the new servers, and start them with different names, empty data directories, only each other's addresses in retry_join, and no retry_join_wan (docs/start/move.md)";
+			"stop the new servers, and start them with different names and empty data directories. List only the new servers in their retry_join, and leave retry_join_wan unset (docs/start/move.md)";
 		yield critical("AGENTS_USE_BOTH", text, advice);
 	}
 
@@ -168,7 +168,7 @@ export function* unreachableServerWarnings(
 	yield warning(
 		"OLD_SERVERS_UNREACHED",
 		text,
-		"run this command on a machine that can reach them, such as a new server",
+		"run this command on a machine that can reach these servers, such as a new server",
 	);
 }
 

@@ -7,7 +7,7 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 
 export const notifyTest = simpleCommand({
 	usage: "[options]",
-	about: `Send a sample message to each URL in DISCO_NOTIFY. If that variable is not set, the agent sends the message to the URLs that it was started with, which requires agent:write.
+	about: `Send a sample message to each URL in DISCO_NOTIFY. If that variable is not set, the agent sends the message to its own DISCO_NOTIFY URLs instead; this requires agent:write.
 The exit code is 1 if a receiver did not accept the message.`,
 	examples: ["disco notify test", "DISCO_NOTIFY=https://ntfy.example.com/TOPIC disco notify test"],
 	flags: clientFlags,

@@ -9,7 +9,7 @@ import { forceFlags, guardQuorum } from "./quorum-guard.ts";
 export const forceLeave = simpleCommand({
 	usage: "[options] NODE",
 	about: `Remove a failed agent from the pool as if it had left, together with its node and services. An agent that is still alive will rejoin. A
-failed server is also removed from the Raft configuration, so do this only if it is permanently lost. "disco status" then stops reporting it.`,
+failed server is also removed from the Raft configuration, so remove a server only if it is permanently lost. "disco status" then stops reporting that server.`,
 	examples: ["disco force-leave node-7", "disco force-leave -prune node-7"],
 	flags: {
 		prune: { kind: "bool", usage: "Remove the agent from the member list immediately" },

@@ -59,14 +59,14 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 });
 
 const silentExplanation = `
-They are marked as alive, but the message or their reply was lost. Either they
+These members are marked as alive, but the message or reply was lost. Either they
 failed in the last few seconds ("disco members" will show it soon), or packets
 are being dropped. Look for a firewall that allows TCP but not UDP, an
 advertised address that some members cannot reach, or overloaded members.
 `;
 
 const deadButRespondingExplanation = `
-They receive gossip and reply to it, but failed their probes. Either they have
+These members reply to gossip, but failed their probes. Either they have
 just come back, or packets are being dropped in one direction. Compare the
 address above with the one they listen on, and check for UDP packet loss.
 `;

@@ -15,7 +15,7 @@ const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
 export const routesBan = simpleCommand({
 	usage: "[options] NETWORK...",
-	about: `Block an address or a network on all balancers, without a reload. Its requests are rejected with 403. "-" reads networks from standard input, one
+	about: `Block an address or a network on all balancers, without a reload. Requests from banned addresses are rejected with 403. "-" reads networks from standard input, one
 per line. Trusted proxies and networks wider than /8 cannot be banned.`,
 	examples: [
 		"disco routes ban 198.51.100.7 -for 1h",
@@ -144,7 +144,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 		if (network !== undefined)
 			throw new DiscoError(
 				"BAN_REFUSED",
-				`cannot ban ${network}, because it overlaps the trusted proxy ${proxy}; ban the client that "disco routes log" shows`,
+				`cannot ban ${network}, because it overlaps the trusted proxy ${proxy}; ban the client's address instead, which you can find with: disco routes log`,
 			);
 	}
 

@@ -83,7 +83,7 @@ const setCommand = simpleCommand({
 
 			await kv.put(key, formatOptionSet(options));
 			if (importedSets.length > 0)
-				io.stdout(`Kept use=${importedSets.join(",")} from the import; to drop it, delete the set first\n`);
+				io.stdout(`Kept use=${importedSets.join(",")} from the import; to drop that option, delete the set first\n`);
 
 			const dropped = (previous.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
 			if (dropped.length > 0) io.stderr(`Warning: the set no longer contains ${dropped.join(", ")}\n`);

@@ -17,7 +17,7 @@ export const routesRenew = simpleCommand({
 		if (isLocalName(host)) {
 			throw new DiscoError(
 				"NO_CERTIFICATE",
-				`${host} gets a new certificate from the local CA whenever a balancer starts; run disco cluster rotate routes to replace that CA`,
+				`${host} gets a new certificate from the local CA whenever a balancer starts; to replace the local CA, run: disco cluster rotate routes`,
 			);
 		}
 

@@ -59,7 +59,7 @@ async function removeOldChecks(
 			io.stdout(`Removed check: ${id}\n`);
 		} else {
 			io.stderr(
-				`Warning: ${serviceId} keeps its check "${id}", which is not in the files; to remove it, deregister the service first\n`,
+				`Warning: ${serviceId} keeps its check "${id}", which is not in the files; to remove the check, deregister the service first\n`,
 			);
 		}
 	}

@@ -47,9 +47,9 @@ it("names the auth methods, tokens and roles that will not work", () => {
 	);
 
 	expect(findUnusableRecords(state).map(({ code, text }) => `${code} ${text}`)).toEqual([
-		expect.stringMatching(/^AUTH_METHOD_UNSUPPORTED .*"kubernetes": "k1", "k2"$/),
+		expect.stringMatching(/^AUTH_METHOD_UNSUPPORTED .*"kubernetes", so logins .*: "k1", "k2"$/),
 		expect.stringMatching(/^AUTH_METHOD_AUDIENCES .*: "open"$/),
-		expect.stringMatching(/^TEMPLATE_UNKNOWN these tokens .*"builtin\/api-gateway".*: "t1"$/),
-		expect.stringMatching(/^TEMPLATE_UNKNOWN these roles .*: "edge"$/),
+		expect.stringMatching(/^TEMPLATE_UNKNOWN .*"builtin\/api-gateway", so these tokens .*: "t1"$/),
+		expect.stringMatching(/^TEMPLATE_UNKNOWN .*, so these roles .*: "edge"$/),
 	]);
 });

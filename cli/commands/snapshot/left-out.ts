@@ -63,8 +63,8 @@ function* findCauses(type: string, value: Value): Generator<UnusableRecord> {
 		if (policyTemplates.some(({ name }) => name === template)) continue;
 		yield {
 			code: "TEMPLATE_UNKNOWN",
-			text: `these ${type === "ACLToken" ? "tokens" : "roles"} get no permissions from the template ${JSON.stringify(template)}, which disco does not support`,
-			advice: "give them a policy with the rules that they need",
+			text: `disco does not support the template ${JSON.stringify(template)}, so these ${type === "ACLToken" ? "tokens" : "roles"} get no permissions from it`,
+			advice: "attach a policy with the required rules instead",
 		};
 	}
 }
@@ -74,8 +74,8 @@ function* authMethodCauses(method: Value): Generator<UnusableRecord> {
 	if (type !== "jwt") {
 		yield {
 			code: "AUTH_METHOD_UNSUPPORTED",
-			text: `logins with these auth methods will fail, because disco does not support the type ${JSON.stringify(type)}`,
-			advice: 'move their programs to an auth method of type "jwt", or give them tokens',
+			text: `disco does not support the type ${JSON.stringify(type)}, so logins with these auth methods will fail`,
+			advice: 'configure the affected programs to use an ACL token or an auth method of type "jwt"',
 		};
 		return;
 	}
@@ -91,8 +91,8 @@ function* authMethodCauses(method: Value): Generator<UnusableRecord> {
 
 	yield {
 		code: "AUTH_METHOD_AUDIENCES",
-		text: "these auth methods will reject logins whose token has an audience (aud), because they use discovery without BoundAudiences",
-		advice: "add BoundAudiences to each of them, or start the servers with -compat",
+		text: "logins with a JWT that has an audience (aud) will be rejected, because these auth methods use OIDC discovery without BoundAudiences",
+		advice: "add BoundAudiences to each auth method, or start the servers with -compat",
 	};
 }
 

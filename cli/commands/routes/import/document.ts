@@ -104,6 +104,6 @@ function renderTemplate(source: string, name: string, { values, isComplete }: Va
 	const text = parse({ name, text: source, functions }).execute({ functions, data: false });
 	if (missing.size === 0) return text;
 	throw invalidImport(
-		`${name} is a template that reads ${[...missing].join(", ")}; set each variable to the value that it had for Traefik, even if it was empty, or add the output of "docker inspect" for Traefik's container`,
+		`${name} is a template that reads ${[...missing].join(", ")}; set each variable to the value that Traefik used, even if that value is empty. Alternatively, add the output of "docker inspect" for Traefik's container`,
 	);
 }

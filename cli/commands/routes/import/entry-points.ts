@@ -120,7 +120,7 @@ function findEntryPointProblem({ name, role, settings }: EntryPoint): string | u
 	);
 	return (
 		unknownMiddlewareKey &&
-		`${displayName(unknownMiddlewareKey)} on the entry point ${displayName(name)} is not known, and may have been intended to protect it`
+		`${displayName(unknownMiddlewareKey)} on the entry point ${displayName(name)} is not known, and may have been intended to protect the entry point's routes`
 	);
 }
 

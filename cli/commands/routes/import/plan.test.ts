@@ -127,7 +127,7 @@ test("reads the options, labels and users of Traefik's container, and repeats no
 	]);
 	expect(result.users.get("Staff")?.text).toBe(`${user}\n`);
 	expect(result.leftOut).toContainEqual(says("users of Staff: line 2"));
-	expect(result.leftOut).toContainEqual(says("allow lists and rate limits use the address in X-Forwarded-For"));
+	expect(result.leftOut).toContainEqual(says("applies allow lists and rate limits to the address in X-Forwarded-For"));
 	expect(result.leftOut.join()).not.toMatch(/hidden|plain/);
 });
 

@@ -146,7 +146,7 @@ function rejectReservedNames(
 	if (clashingName !== undefined)
 		throw new DiscoError(
 			"IMPORT_INVALID",
-			`the import reserves the name ${clashingName} for an option set; rename that middleware`,
+			`cannot import the middleware ${clashingName}, because the import reserves the name ${clashingName} for an option set; rename the middleware`,
 		);
 }
 

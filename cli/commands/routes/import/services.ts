@@ -38,7 +38,9 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	if (name.endsWith("@internal")) return unusableService("it is internal to Traefik");
 	if (name.endsWith("@docker")) {
 		const advice =
-			setup.containers.length === 0 ? 'add the output of "docker inspect"' : "move the router into its labels";
+			setup.containers.length === 0
+				? 'add the output of "docker inspect"'
+				: "move the router into the container's labels";
 		return {
 			...unusableService(`it is a container; ${advice}`),
 			target: resolveDockerService(name.replace(/@docker$/, ""), setup),
@@ -70,7 +72,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 			? ["its health check is not translated"]
 			: [];
 		return {
-			...unusableService(`it is the container ${container.name}; move the router into its labels`),
+			...unusableService(`it is the container ${container.name}; move the router into the container's labels`),
 			warnings: [...warnings, ...healthCheckWarnings].map(withPrefix),
 			target: verifiesCertificate ? undefined : resolveUrlTarget(urls, isSticky, setup),
 		};
@@ -83,7 +85,9 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		options: isSticky ? { sticky: "true" } : {},
 		middlewares,
 		problem: verifiesCertificate
-			? withPrefix("Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to accept that")
+			? withPrefix(
+					"Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to connect without verification",
+				)
 			: undefined,
 		warnings: [...warnings, ...differences].filter((text) => text !== "").map(withPrefix),
 	};

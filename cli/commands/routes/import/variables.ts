@@ -32,7 +32,7 @@ export function balancerVariables(staticSettings: Settings, setup: TraefikSetup,
 	const proxies = joinUnique(entryPointSettings.flatMap((each) => splitList(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
 		leftOut.push(
-			"forwardedHeaders.trustedIPs: behind these proxies, allow lists and rate limits use the address in X-Forwarded-For, while Traefik used the proxy's; omit DISCO_TRUSTED_PROXIES to keep Traefik's behavior",
+			"forwardedHeaders.trustedIPs: for requests from these proxies, the balancer applies allow lists and rate limits to the address in X-Forwarded-For. Traefik applied them to the proxy's address. To keep Traefik's behavior, omit DISCO_TRUSTED_PROXIES",
 		);
 
 	return {
