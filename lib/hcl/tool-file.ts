@@ -58,7 +58,7 @@ export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, pa
 		// A repeated key replaces the earlier one, unless it is a block that may occur several times.
 		const last = lastByKey.get(key) ?? entry;
 		if (last !== entry && (!hasBlocks(value) || singleBlockPattern.test(key))) {
-			warn(`has no effect: line ${last.at.line} replaces it; merge the two`);
+			warn(`has no effect: line ${last.at.line} replaces it; merge the two definitions`);
 		}
 
 		if (value.kind === "number" && value.value > 0 && durationPathPattern.test(path)) {

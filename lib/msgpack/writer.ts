@@ -136,7 +136,7 @@ export class Writer {
 	}
 
 	#writeBigInteger(value: bigint): void {
-		assert(value >= -(2n ** 63n) && value < 2n ** 64n, () => `${value} does not fit into 64 bits`);
+		assert(value >= -(2n ** 63n) && value < 2n ** 64n, () => `${value} does not fit in 64 bits`);
 		if (value >= BigInt(Number.MIN_SAFE_INTEGER) && value <= BigInt(Number.MAX_SAFE_INTEGER))
 			this.integer(Number(value));
 		else this.#writeTagged64(value < 0n ? 0xd3 : 0xcf, value);

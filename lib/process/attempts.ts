@@ -86,5 +86,5 @@ export class CommandAttempts {
  * file that stores the `AttemptRecord`.
  */
 export function explainExhaustedAttempts(recordPath: string): string {
-	return `its attempts for this change are used up, and it may not have succeeded; run it yourself and delete ${recordPath}, or wait for the next change`;
+	return `no attempts are left for this change, and the earlier attempts may have failed. Run the command yourself and delete ${recordPath}, or wait for the next change`;
 }

@@ -27,7 +27,7 @@ function interpreterAdvice(file: string): string {
 	if (interpreter === undefined) return "";
 
 	if (firstLine.endsWith("\r")) return `; ${file} has Windows line endings (CRLF), so save it with LF`;
-	return existsSync(interpreter) ? "" : `; the interpreter ${interpreter} in the first line of ${file} does not exist`;
+	return existsSync(interpreter) ? "" : `; the interpreter ${interpreter} on the first line of ${file} does not exist`;
 }
 
 /**

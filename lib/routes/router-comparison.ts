@@ -47,7 +47,7 @@ export function lacksProtection(router: Router, other: Router): boolean {
 
 /** Returns the problem message for a route that is disabled because of another router. */
 export function disabledByRouterText(router: Router, disabledBy: Router): string {
-	return `Traefik router ${router.name}: router ${disabledBy.name} may reject or redirect its requests, and does not have a lower priority`;
+	return `Traefik router ${router.name}: router ${disabledBy.name} may reject or redirect the same requests, and its priority may be equal or higher`;
 }
 
 /**

@@ -123,7 +123,7 @@ export class Crashes {
 		return newest.map(({ name, exitCode, isOutOfMemory, instances }) => ({
 			Code: "container-crashed",
 			Text: `container ${name} ${isOutOfMemory ? "ran out of memory" : "has crashed"} (exit code ${exitCode})`,
-			Advice: `docker logs ${name}; then start or remove the container`,
+			Advice: `run docker logs ${name}, then start or remove the container`,
 			Container: name,
 			Instances: instances,
 		}));

@@ -41,7 +41,7 @@ export function flagUnconnectedServices(
 		if (network === undefined || connected.has(network)) return service;
 
 		warnings.push(
-			`the load balancer cannot reach service ${service.id}, because it is not connected to the network ${network}; run: docker network connect ${network} ${balancer.name}`,
+			`the load balancer cannot reach service ${service.id}, because the balancer is not connected to the network ${network}; run: docker network connect ${network} ${balancer.name}`,
 		);
 
 		const meta = { ...service.meta, [unconnectedKeys.network]: network, [unconnectedKeys.balancer]: balancer.name };

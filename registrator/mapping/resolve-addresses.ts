@@ -110,6 +110,6 @@ function findAddressProblem(
 
 function explainMissingNetwork({ networkMode }: Container): string {
 	return networkMode.startsWith("container:")
-		? "the container whose network it shares is not running or has no address; if that container was restarted, restart this one too"
+		? "the container whose network it shares is not running or has no address; if the network's owner was restarted, restart this container too"
 		: "the container has no network";
 }

@@ -185,7 +185,7 @@ describe("functions that only disco-env has", () => {
 		}
 
 		const third = start(words);
-		await eventually("the refusal", () => third.output().includes("attempts for this change are used up"));
+		await eventually("the refusal", () => third.output().includes("no attempts are left for this change"));
 		expect(third.output()).not.toContain("working");
 
 		await agent.client.kv.put("app/A", "newer");

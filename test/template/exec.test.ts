@@ -99,7 +99,7 @@ test.each(["template", "exec"])("a %s command that stops disco-template runs twi
 	for (const _ of ["first", "second"]) expect(await run("-template", ...args)).toMatchObject({ exitCode: 12 });
 
 	const third = daemon("-template", ...args);
-	await eventually("the refusal", () => third.output().includes("attempts for this change are used up"));
+	await eventually("the refusal", () => third.output().includes("no attempts are left for this change"));
 	expect(content("runs")).toBe("run\nrun\n");
 });
 

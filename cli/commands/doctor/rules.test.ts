@@ -271,9 +271,12 @@ it.each<[string, Partial<Facts>]>([
 	];
 	const found = findings({ ...healthy, members, servers }, nowMs);
 	const { advice } = found.find(({ code }) => code === (isAlive ? "SERVER_UNHEALTHY" : "SERVER_FAILED")) ?? {};
-	expect(advice).toContain("install disco 0.3.0 on it and start it with its data directory");
+	expect(advice).toContain("install disco 0.3.0 on the server and start it with its data directory");
 	const [own] = findings({ ...healthy, members, servers, leader: "", nodeId: "n3", isLogStopped: true }, nowMs);
-	expect(own).toMatchObject({ code: "NO_LEADER", advice: expect.stringContaining("install disco 0.3.0 on it") });
+	expect(own).toMatchObject({
+		code: "NO_LEADER",
+		advice: expect.stringContaining("install disco 0.3.0 on the server"),
+	});
 });
 
 const textOf = (change: Partial<Facts>) => {

@@ -42,7 +42,8 @@ export function translateLabels(
 	const preferred = withAddresses[0] ?? withRoutes[0];
 	const chosen = preferred ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
 
-	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
+	const problem =
+		"the container has both nginx-proxy and Traefik labels; remove one set of labels, or set SERVICE_ROUTE";
 	if (withAddresses.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
 
 	const otherProblems = withRoutes.flatMap((each) =>

@@ -25,7 +25,7 @@ const unlessFalse = { unless: ["false"] };
 const container: Section = {
 	title: "Traefik: containers",
 	introduction:
-		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware disables the router that it refers to, or else all routers of the container.",
+		"These labels begin with `traefik.`. If an unknown label looks like a mistyped router or middleware label, the router named in the label is disabled. If the label names no router, all of the container's routers are disabled.",
 	unknown: "warns",
 	rows: [
 		translated("enable", "`false` excludes the container. A container without this label is included"),
@@ -57,11 +57,11 @@ const router: Section = {
 		translated("priority", "see [priorities](#priorities)"),
 		translated(
 			"entrypoints",
-			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has determined whether Traefik served it. Other names disable the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
+			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. If a router has both, HTTP is redirected with a warning until the import has determined whether Traefik served plain HTTP. Any other entry point may be private, so it disables the route unless it is listed in `DISCO_TRAEFIK_ENTRY_POINTS`",
 		),
 		translated(
 			"tls tls.certresolver tls.domains*",
-			"turn on HTTPS, with a certificate for each host. They disable a route whose only entry point is the HTTP one",
+			"turn on HTTPS, with a certificate for each host. If the router has only an HTTP entry point, these labels disable the route",
 		),
 		translated("middlewares", "see [middlewares](#traefik-middlewares)"),
 		translated(
@@ -103,7 +103,7 @@ const service: Section = {
 			"loadbalancer.healthcheck.{status,followredirects}",
 			"are translated if they expect a status from 200 to 299 after all redirects. Any status in that range then passes",
 		),
-		translated("middlewares", "are added to those of each router"),
+		translated("middlewares", "are added to each router's middlewares"),
 		disables("loadbalancer.server.url", "a route can forward requests only to its own container"),
 		disables("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
 		warns("loadbalancer.healthcheck.headers.*", "a check sends no additional headers, because they may be secrets"),
@@ -124,7 +124,7 @@ const service: Section = {
 const middleware: Section = {
 	title: "Traefik: middlewares",
 	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. Middlewares that are defined in files or on other running containers have the same outcomes.
-A middleware that fails closed, that is unknown, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until [the import](traefik-import.md) or you have
+A middleware that fails closed, that is unknown, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until you or [the import](traefik-import.md) have
 written an option set or a [partial](balancer.md#extending-the-template) of that name.`,
 	unknown: "closes",
 	rows: [
@@ -138,7 +138,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		}),
 		translated(
 			"redirectregex.{regex,replacement,permanent}",
-			"become `ROUTE_REDIRECT` if they redirect a whole host to another host or to a fixed URL, such as `www.example.com` to `example.com`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. That redirect is skipped with a warning if it is defined in a file or uses `replacepathregex`",
+			"become `ROUTE_REDIRECT` if they redirect a whole host to another host or to a fixed URL, such as `www.example.com` to `example.com`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. Nextcloud's redirect is skipped with a warning if it is defined in a file or uses `replacepathregex`",
 			{ options: translateRedirectRegex },
 		),
 		translated("ipallowlist.sourcerange ipwhitelist.sourcerange", "become `ROUTE_ALLOW`", {
@@ -157,7 +157,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		}),
 		translated(
 			"forwardauth.{address,authresponseheaders,authrequestheaders}",
-			"become `ROUTE_FORWARD_AUTH`, `ROUTE_FORWARD_AUTH_HEADERS` and `ROUTE_FORWARD_AUTH_SENDS`. The address must begin with `http://` and the name of a service, or of a container that has a route at that port. Forward auth after `stripprefix` sees the stripped path, and after `addprefix` it disables the route",
+			"become `ROUTE_FORWARD_AUTH`, `ROUTE_FORWARD_AUTH_HEADERS` and `ROUTE_FORWARD_AUTH_SENDS`. The address must begin with `http://` and the name of a service, or of a container that has a route at that port. If forward auth follows `stripprefix`, it sees the stripped path. If it follows `addprefix`, the route is disabled",
 			{ options: translateForwardAuth },
 		),
 		translated(
@@ -185,7 +185,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		}),
 		translated(
 			"headers.customrequestheaders.*",
-			"become `ROUTE_REQUEST_HEADER_*`. Values other than those of `X-Forwarded-Proto`, `-Host`, `-Port` and the like need the import, because they may be secrets, and every client may read Meta",
+			"become `ROUTE_REQUEST_HEADER_*`. Header values may be secrets, and every client can read Meta, so most headers need the import. The exceptions are `X-Forwarded-Proto`, `-Host`, `-Port` and the like",
 			{ options: translateCustomHeader },
 		),
 		translated(
@@ -244,13 +244,13 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		disables("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` can only limit the request rate per client"),
 		disables("encodedcharacters*", "the balancer passes encoded characters through"),
 		disables("headers.accesscontrolalloworiginlistregex", "`ROUTE_CORS` needs a list of origins"),
-		disables("headers.allowedhosts", "without it, the route could accept requests that Traefik rejected"),
+		disables("headers.allowedhosts", "without this option, the route could accept requests that Traefik rejected"),
 		disables("headers.sslforcehost", "the redirect may be meant to keep clients away from a host", unlessFalse),
 		disables("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
 		disables("headers.isdevelopment", "it changes the meaning of the other labels", unlessFalse),
 		disables(
 			"replacepath.* replacepathregex.* stripprefixregex.*",
-			"without it, requests would reach different paths in the container",
+			"without this middleware, requests would reach different paths in the container",
 		),
 		disables("plugin.*", "the balancer does not support plugins"),
 		warns("ipallowlist.rejectstatuscode", "rejected clients receive a 403", { unless: ["403"] }),
@@ -298,7 +298,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 const traefikFiles: Section = {
 	title: "Traefik: its own configuration",
 	introduction:
-		"[The import](traefik-import.md) reads Traefik's files, options and variables. Without it, disco reports the places where they may have mattered.",
+		"[The import](traefik-import.md) reads Traefik's files, options and variables. Without the import, disco reports where these settings may have mattered.",
 	rows: [
 		disables(
 			"http.* tls.options.NAME",
@@ -314,7 +314,7 @@ const traefikFiles: Section = {
 		),
 		warns(
 			"providers.docker.defaultRule",
-			"a container or router without a rule is reported, unless the registrator has this template in `DISCO_TRAEFIK_DEFAULT_RULE`. It may use `normalize`, `lower`, `default`, `trimPrefix` and `trimSuffix`",
+			"a container or router without a rule is reported, unless the registrator has this template in `DISCO_TRAEFIK_DEFAULT_RULE`. The template may use `normalize`, `lower`, `default`, `trimPrefix` and `trimSuffix`",
 		),
 		ignored(
 			"providers.docker.{exposedByDefault,constraints,network}",
@@ -403,20 +403,20 @@ Only file names are read, up to 10,000 per directory. As long as the balancer fi
 			"certs/HOST.{crt,key,chain.pem}",
 			"are used for HTTPS routes if `-certificates` names their directory. A route with only HTTP gets a warning",
 		),
-		disables("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy requires client certificates if one of them exists"),
+		disables("certs/HOST.ca.crt certs/ca.crt", "if either file exists, nginx-proxy requires client certificates"),
 		disables(
 			"htpasswd/HOST htpasswd/HOST_HASH",
 			"the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`",
 		),
 		disables(
 			"vhost.d/HOST vhost.d/HOST_* vhost.d/default vhost.d/default_location",
-			"they may reject clients. The route is enabled once the file is removed or the route has `ROUTE_USE`",
+			"these files may contain rules that reject clients. The route is enabled once the file is removed or the route has `ROUTE_USE`",
 		),
 		ignored("certs/HOST.crl.pem certs/ca.crl.pem", "they apply only to client certificates"),
 		ignored("certs/HOST.dhparam.pem dhparam.pem DHPARAM_{BITS,SKIP}", "the balancer needs no such parameters"),
 		ignored(
 			"conf.d/* toplevel.conf.d/* proxy.conf network_internal.conf 50x.html nginx.tmpl",
-			"disco cannot see them. Put what they did into [partials](balancer.md#extending-the-template), and a narrower internal network into `SERVICE_ROUTE_ALLOW`",
+			"disco cannot see these files. Recreate their settings in [partials](balancer.md#extending-the-template). If you narrowed the internal network, set `SERVICE_ROUTE_ALLOW`",
 		),
 		ignored(
 			"HTTP_PORT HTTPS_PORT ENABLE_IPV6 TRUST_DOWNSTREAM_PROXY DISABLE_ACCESS_LOGS LOG_{FORMAT,FORMAT_ESCAPE,JSON} DOCKER_*",

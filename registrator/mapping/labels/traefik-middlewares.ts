@@ -95,7 +95,7 @@ export function translateMiddlewares(
 			// depend on that. A stripped prefix can be reproduced with `without`, but an added prefix cannot.
 			const prefixes = strippedPrefixes(pathChange);
 			if (pathChange.has("addprefix.prefix")) {
-				const problem = `the forward auth middleware ${name} must see the path after addPrefix; put it first, and adapt its rules`;
+				const problem = `the forward auth middleware ${name} must see the path after addPrefix; move it before addPrefix, and adapt the auth service's rules`;
 				return { options, redirectsToHttps, problem, warnings };
 			}
 			if (prefixes.length > 0)

@@ -40,7 +40,7 @@ function findPublicApi(facts: Facts): readonly Finding[] {
 	return [
 		warning(
 			"api-open",
-			`the HTTP API listens on the public address ${exposed[0]}, and ACLs do not deny by default: unless a firewall protects it, anyone can change services and keys`,
+			`the HTTP API listens on the public address ${exposed[0]}, and ACLs do not deny by default: unless a firewall protects the API, anyone can change services and keys`,
 			'set client_addr = "127.0.0.1", or allow writes only from your networks: http_config { allow_write_http_from = ["10.0.0.0/8"] }',
 		),
 	];

@@ -90,6 +90,6 @@ function describeServerFailure(
 	return failure(
 		"server-stopped",
 		`server ${name} cannot write: it has stopped its replicated log`,
-		"its log file shows the cause, such as a read-only disk. Fix the cause, then restart the server with its data directory",
+		"check the server's log for the cause, such as a read-only disk. Fix the cause, then restart the server with its data directory",
 	);
 }

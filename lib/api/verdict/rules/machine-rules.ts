@@ -116,7 +116,7 @@ function findDiskProblems({ disk, members, node }: Facts): readonly Finding[] {
 
 	if (!isWritable) {
 		const advice =
-			"run disco doctor as the agent's user; if the agent cannot write either, make it the directory's owner (chown)";
+			"run disco doctor as the agent's user; if the agent cannot write either, make that user the directory's owner (chown)";
 		problems.push(failure("folder-unwritable", `this user cannot write to ${dir}`, advice));
 	}
 

@@ -94,7 +94,7 @@ function findDuplicateIds({ members }: Facts): readonly Finding[] {
 			failure(
 				"node-id-double",
 				`two agents have the same ID, because the data directory of one is a copy of the other's: ${agents.sort().join(" and ")}`,
-				"stop the copy, move its data directory aside, and start it with an empty one",
+				"stop the agent that uses the copy, move its data directory aside, and start the agent with an empty directory",
 			),
 		);
 }
@@ -155,7 +155,7 @@ function describeFailedAgent(name: string): Finding {
  * it, so the advice names other commands.
  */
 function describeForgottenServer(name: string): Finding {
-	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
+	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)} (in an open cluster: disco operator raft remove-peer)`;
 	return failure("server-failed", `server ${name} does not respond to the other agents`, advice, about("node", name));
 }
 

@@ -29,7 +29,7 @@ function findUnconnectedNetworks({ services }: Pick<Facts, "services">): readonl
 	return [...byCommand].map(([command, { network, names }]) =>
 		failure(
 			"network-not-connected",
-			`the load balancer cannot reach ${[...names].sort().join(", ")}, because it is not connected to the Docker network ${network}`,
+			`the load balancer cannot reach ${[...names].sort().join(", ")}, because the balancer is not connected to the Docker network ${network}`,
 			command,
 			about("service", [...names].sort()[0] ?? ""),
 		),

@@ -51,7 +51,7 @@ function findFrequentLeaderChanges({ leaderChanges = 0, isOnEtcd }: Facts): read
 	const text = `the leader changed ${leaderChanges} times in the last 10 minutes; writes wait during each change`;
 	const advice = isOnEtcd
 		? 'check for overloaded servers, slow etcd disks, and packet loss between the servers and etcd; engine_lease = "10s" makes the servers wait longer'
-		: "check for overloaded servers, slow disks, and packet loss between the servers; performance.raft_multiplier = 5 makes them wait longer";
+		: "check for overloaded servers, slow disks, and packet loss between the servers; performance.raft_multiplier = 5 makes the servers wait longer";
 	return [warning("leader-changes-often", text, advice)];
 }
 
@@ -73,7 +73,7 @@ function diagnoseMissingLeader(facts: Facts, nowMs: number): readonly Finding[] 
 				"no-leader",
 				`server ${facts.node} has stopped its replicated log, so it no longer takes part in the cluster`,
 				upgradeAdvice(facts.nodeId, facts.members) ??
-					"its log file shows the cause, such as a read-only disk. Fix the cause, then restart the server with its data directory",
+					"check the server's log for the cause, such as a read-only disk. Fix the cause, then restart the server with its data directory",
 			),
 		];
 	}
@@ -180,8 +180,8 @@ function describeRecoverStep(
 	const onEach = survivors.length > 1 ? " on each of them" : "";
 	const instructions =
 		survivors.length === 1
-			? `stop ${formatNames(survivors)}, and run disco cluster recover${forceFlag} on its machine with the same options. Or write this to ${peersPath}, and start it again`
-			: `stop the remaining servers, write this to ${peersPath}${onEach}, and start them again`;
+			? `stop ${formatNames(survivors)}, and run disco cluster recover${forceFlag} on its machine with the same options. Or write the following to ${peersPath}, and start the server again`
+			: `stop the remaining servers, write the following to ${peersPath}${onEach}, and start them again`;
 
 	const theyAre = lostVoters.length === 1 ? "it is" : "they are";
 	return `2. Only if ${theyAre} permanently lost: ${instructions}:`;

@@ -47,7 +47,7 @@ function findClosedPorts({ services, closedPorts, checks }: Facts): readonly Fin
 			failure(
 				"port-closed",
 				`clients are sent to service ${ID}, but nothing is listening at ${Address || "the node's address"}:${Port}`,
-				"start the program, deregister the service, or add a check to it",
+				"start the program, deregister the service, or add a check to the service",
 			),
 		);
 }
@@ -92,7 +92,7 @@ function findOrphanedServices({ nodes, node, services }: Facts): readonly Findin
 			warning(
 				"service-orphaned",
 				`the catalog has service ${id} on this node, but the agent does not`,
-				"the agent removes it within two minutes; if it remains, check the agent's log",
+				"the agent removes the catalog entry within two minutes; if the entry remains, check the agent's log",
 			),
 		);
 }
@@ -136,7 +136,7 @@ function findDuplicateInstances({ nodes }: Facts): readonly Finding[] {
 		warning(
 			"instance-double",
 			`${endpoint} is registered ${ids.length} times: ${ids.join(", ")}`,
-			"it receives more than its share of the requests; deregister all but one",
+			"this address receives more than its share of the requests; deregister all but one of these instances",
 		),
 	);
 }

@@ -22,7 +22,7 @@ export function upgradeAdvice(id: string, members: readonly MemberFact[]): strin
 		.sort((a, b) => readDataFormat(b.Tags) - readDataFormat(a.Tags));
 	if (newest === undefined || readDataFormat(newest.Tags) === readDataFormat(member.Tags)) return undefined;
 
-	return `install ${readBuildVersion(newest.Tags)} on it and start it with its data directory: its older version may be unable to read the data that newer versions have written (its log shows whether that is the cause)`;
+	return `install ${readBuildVersion(newest.Tags)} on the server and start it with its data directory. The older version may be unable to read data written by newer versions; check the server's log to confirm this`;
 }
 
 /**
