@@ -17,7 +17,7 @@ export function withContainerMark(mapServices: ServiceSource, owner: string): Se
 			const meta = { ...service.meta, [containerKey]: `${owner}:${container.name}` };
 			if (Object.keys(meta).length <= pairsMax) return { ...service, meta };
 			warnings.push(
-				`cannot add the Meta key ${containerKey} to service ${service.id}, so a restarted agent may use an outdated address for it; remove one of its ${pairsMax} Meta keys`,
+				`cannot add the Meta key ${containerKey} to service ${service.id}, so a restarted agent may use an outdated address for the service; remove one of the service's ${pairsMax} Meta keys`,
 			);
 			return service;
 		});

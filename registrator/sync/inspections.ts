@@ -70,7 +70,7 @@ export function createInspections(options: {
 			const presumed = await options.mapServices(withPlaceholders(container), undefined);
 			options.crashes?.ended(container, listInstances(presumed));
 		} catch (error) {
-			const text = `${describeFailure(containerId, error)}; cannot tell whether it crashed until the next listing`;
+			const text = `${describeFailure(containerId, error)}; until containers are listed again, it is unknown whether the container crashed`;
 			problemLog.report(containerId, [{ level: "warn", text }]);
 		} finally {
 			pendingExitedIds.delete(containerId);

@@ -52,7 +52,7 @@ export class JoinedNetworks {
 
 		throw new DiscoError(
 			"OPTION_INVALID",
-			`-join-networks: the registrator must run in a container with the label disco.balancer=true on the network ${homeNetwork}; run "docker network create ${homeNetwork}", and start the container with --network ${homeNetwork}`,
+			`-join-networks: the registrator must run in a container with the label disco.balancer=true, attached to the network ${homeNetwork}. Run "docker network create ${homeNetwork}", then start the container with --network ${homeNetwork}`,
 		);
 	}
 

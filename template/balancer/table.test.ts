@@ -101,7 +101,7 @@ describe("owners", () => {
 
 	test("a service that waits for an address is warned that it may take it", () => {
 		expect(buildTestTable([blue, green]).refused[0]?.problem).toContain(
-			'takes it over if blue stops for 15 s; to prevent that, run "disco routes reserve a.test blue"',
+			'takes over the address if blue stops for 15 s; to prevent that, run "disco routes reserve a.test blue"',
 		);
 	});
 

@@ -42,7 +42,7 @@ function parsePublicAddress(text: string): string {
 	if (address === undefined || address === "0.0.0.0" || address === "::")
 		throw invalidRoutesSetting(
 			"public_address",
-			`"${text}" is not the IP address of a machine; specify such an address, or "none"`,
+			`"${text}" is not the IP address of a machine; specify this machine's public address, or "none"`,
 		);
 	return address;
 }

@@ -166,7 +166,7 @@ function consulConfig(layer: ConsulLayer, mode: RunMode): ConsulConfig {
 	if (layer.namespace !== undefined && layer.namespace !== "") {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
-			`consul.namespace "${layer.namespace}" is not supported: Consul's community edition has no namespaces; remove it and CONSUL_NAMESPACE`,
+			`consul.namespace "${layer.namespace}" is not supported: Consul's community edition has no namespaces; remove this setting and unset CONSUL_NAMESPACE`,
 		);
 	}
 
@@ -245,7 +245,7 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: RunMode): Ex
 	if (mode === "command" && reloadSignal !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
-			'exec.reload_signal needs a supervised program, but exec.mode is "command"; remove one of them',
+			'exec.reload_signal needs a supervised program, but exec.mode is "command"; remove one of these two settings',
 		);
 	}
 

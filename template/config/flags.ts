@@ -43,7 +43,7 @@ export const optionSpecs = {
 	),
 	http: string("Serve health, readiness, metrics and status at this address (default host: 127.0.0.1)", "[HOST:]PORT"),
 	exec: string(
-		'Program to supervise once all templates are rendered. If it contains the word "reload" and exits, it runs after each change',
+		'Program to supervise once all templates are rendered. A command that contains the word "reload" and exits is instead run after each change',
 		"command",
 	),
 	"exec-mode": string(
@@ -91,9 +91,7 @@ export const optionSpecs = {
 	"consul-transport-tls-handshake-timeout": { ...duration(noEffectUsage), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
-	"max-stale": duration(
-		"Accept responses from followers that are up to this old; 0 always queries the leader (default: 2s)",
-	),
+	"max-stale": duration("Maximum staleness of a response from a follower; 0 always queries the leader (default: 2s)"),
 	dedup: bool("Share the data for identical templates with other disco-template processes"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
 	"default-right-delimiter": string("Right delimiter of Go templates (default: }})", "text"),

@@ -60,7 +60,10 @@ describe("haproxy blocks", () => {
 		[block('backend "api" { server_line = "check weight 5" }'), /server_line: "weight" is set from the catalog/],
 		[block('backend "api" { servers = "x" }'), /f\.hcl:1:.*unknown key "servers" in haproxy\.backend\.api/],
 		[block('reload = "x" backend "api" { }'), /haproxy\.reload: requires haproxy\.config/],
-		[block('config = "/x" reload = "x" backend "api" { }'), /no template outside a group has the destination "\/x"/],
+		[
+			block('config = "/x" reload = "x" backend "api" { }'),
+			/"\/x" must be the destination of a template that is not in a group/,
+		],
 		[
 			`template { contents = "x" destination = "/x" command = "y" } ${block('config = "/x" reload = "x" backend "api" { }')}`,
 			/the template for "\/x" already has a command/,

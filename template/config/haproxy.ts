@@ -107,9 +107,11 @@ export function withReloads(
 
 		const writer = current.find(({ destination }) => destination === file);
 		if (writer === undefined)
-			throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
+			throw invalid(`haproxy.config: "${file}" must be the destination of a template that is not in a group`);
 		if (writer.command !== undefined) {
-			throw invalid(`haproxy.reload: the template for "${file}" already has a command; remove one of the two`);
+			throw invalid(
+				`haproxy.reload: the template for "${file}" already has a command; remove either that command or haproxy.reload`,
+			);
 		}
 
 		const reloading = { ...writer, command: reload, commandTimeoutMs: reloadTimeoutMs };

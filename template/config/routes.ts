@@ -119,7 +119,8 @@ export function routesConfig(layer: RoutesLayer) {
 	const namesOnly = layer["names-only"] ?? false;
 	const byName = namesOnly || (layer["by-name"] ?? false);
 	if (layer.http3 && kind === "nginx") throw invalid("http3", "needs HAProxy, but the balancer is nginx");
-	if (byName && kind === "nginx") throw invalid("kind", "only HAProxy serves services by name");
+	if (byName && kind === "nginx")
+		throw invalid("kind", "-by-name and -names-only need HAProxy, but the balancer is nginx");
 
 	const dataDir = resolveDataDir(layer["data-dir"]);
 	const httpPort = validatePort(layer["http-port"] ?? 80, "http_port");

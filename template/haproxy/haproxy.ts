@@ -56,7 +56,7 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 		if (driver.config.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
-				`haproxyServers: the haproxy block of backend "${backend}" does not set "config"; set it to this template's destination`,
+				`haproxyServers: the haproxy block of backend "${backend}" does not set "config"; set "config" to this template's destination`,
 			);
 		}
 

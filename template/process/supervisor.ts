@@ -208,7 +208,10 @@ export function createSupervisor(
 
 	async function reload(program: SupervisedProgram, signal: NodeJS.Signals, commandText: string): Promise<void> {
 		if (await program.reload(signal)) log.info(`sent ${signal} to program: ${commandText}`);
-		else log.warn(`sent ${signal} to program: ${commandText}; it has no handler for this signal, so it may not reload`);
+		else
+			log.warn(
+				`sent ${signal} to program: ${commandText}; the program has no handler for this signal, so it may not reload`,
+			);
 	}
 
 	return {

@@ -182,7 +182,7 @@ async function compareWithExisting(settings: WriteSettings, { isStream }: Destin
 
 function throwUnwritable(destination: string, error: unknown): never {
 	if (error instanceof DiscoError) throw error;
-	const advice = errorCode(error) === "EACCES" ? "; allow this user to write to its directory" : "";
+	const advice = errorCode(error) === "EACCES" ? "; allow this user to write to the file's directory" : "";
 	throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: ${describeFileError(error)}${advice}`, {
 		cause: error,
 	});

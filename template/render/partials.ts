@@ -39,7 +39,7 @@ export function readPartials(
 		const name = basename(path);
 		const other = byName.get(name);
 		if (other !== undefined)
-			fail(`${other} and ${path} have the same name; rename one, because templates call them by name`);
+			fail(`${other} and ${path} have the same name; rename one of the files, because templates call partials by name`);
 		byName.set(name, path);
 
 		try {

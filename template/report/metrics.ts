@@ -28,7 +28,7 @@ export const templateMetrics = {
 	disco_propagation_seconds: {
 		type: "histogram",
 		unit: "seconds",
-		help: "Time from the agent reporting a change until every HAProxy has applied it through the Runtime API.",
+		help: "Time that a change takes to reach every HAProxy through the Runtime API, measured from when the agent reports the change.",
 	},
 	disco_route_certificate_expiry_seconds: {
 		type: "gauge",

@@ -49,7 +49,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 
 	if (missing.length > 0)
 		return failedResult(
-			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${formatKnownIds(data)}`,
+			`the template waits for ${missing.join(", ")}, which the data does not contain; available data: ${formatKnownIds(data)}`,
 		);
 
 	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed.message, expected.error);

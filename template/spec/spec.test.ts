@@ -74,7 +74,7 @@ describe("tests of templates", () => {
 		[
 			"missing data",
 			'- { name: n, template: { contents: "{{ key `b` }}" } }',
-			"waits for kv.block(b), which is not in the data; available data: health.service(web|passing), kv.block(a)",
+			"waits for kv.block(b), which the data does not contain; available data: health.service(web|passing), kv.block(a)",
 		],
 		["no error", "- { name: n, error: boom }", 'without the expected error "boom"'],
 		[

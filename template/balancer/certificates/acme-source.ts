@@ -193,7 +193,8 @@ export class AcmeSource implements CertificateSource {
 		const useFileAdvice = "put a certificate in the -certificates directory";
 		if (isIP(host) !== 0 || host.includes("_"))
 			return `certificates cannot be ordered for IP addresses or for names that contain _; ${useFileAdvice}`;
-		if (settings === undefined) return `cannot order a certificate without -acme-email; set it, or ${useFileAdvice}`;
+		if (settings === undefined)
+			return `cannot order a certificate without -acme-email; set that option, or ${useFileAdvice}`;
 		if (host.startsWith("*") && (settings.dnsProvider ?? settings.dnsCommand) === undefined)
 			return `a wildcard needs -acme-dns-command or -dns-provider; set one, or ${useFileAdvice}`;
 		return undefined;

@@ -30,7 +30,7 @@ export function parsePemFile(bytes: Buffer): PemFile {
 		const pem = `-----BEGIN ${label}-----\n${body.trim().split(/\s+/).join("\n")}\n-----END ${label}-----\n`;
 		try {
 			if (label.includes("ENCRYPTED") || body.includes("ENCRYPTED")) {
-				problem = "its private key has a password; remove it with openssl pkey";
+				problem = "its private key has a password; remove the password with openssl pkey";
 			} else if (label === "CERTIFICATE") certificates.push(new X509Certificate(pem));
 			else if (label.endsWith("PRIVATE KEY")) keys.push(createPrivateKey(pem));
 		} catch (error) {

@@ -34,7 +34,7 @@ export function computeAccess(scopedRoutes: readonly Route[], callers: readonly 
 			if (rivals.length < 2) return [...rivals, ...sameAddress].slice(0, 1);
 
 			const names = rivals.map(({ address, service }) => `${routeAddressText(address)} of ${service}`).join(" and ");
-			const text = `the container ${caller.name} may call ${names}, but these routes conflict, so it cannot reach any of them; change one of the addresses or ROUTE_CALLERS`;
+			const text = `the container ${caller.name} may call ${names}, but these routes conflict, so the container cannot reach any of them; change the address or the ROUTE_CALLERS of one route`;
 			for (const { key } of rivals) conflicts.set(key, text);
 			return [];
 		});

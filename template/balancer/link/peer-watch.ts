@@ -107,10 +107,10 @@ export class PeerWatch {
 				"the peer does not accept this balancer",
 				`check the log of ${node}, which may be cut off from the cluster`,
 			] as const,
-			starting: ["HAProxy has not started yet", "wait; if this persists, check the log"] as const,
+			starting: ["HAProxy has not started yet", "wait; if this persists, check the balancer's log"] as const,
 			unloaded: [
 				"HAProxy has not loaded the peer's certificate",
-				"check the log; if you use a template that was ejected from an older version, eject it again",
+				"check the balancer's log. If your template was ejected from an older version, eject it again",
 			] as const,
 		}[this.#failure];
 

@@ -30,7 +30,7 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 		kind === "nginx" && (lists.length > 1 || lists.flat().includes(peerNetworkName))
 			? `multiple allow lists, or a list with ${peerNetworkName}, need HAProxy, but the balancer is nginx`
 			: undefined,
-	describe: (lists) => `allow ${lists.map((list) => list.join(", ")).join(", and of these only ")}`,
+	describe: (lists) => `allow ${lists.map((list) => list.join(", ")).join(", restricted to ")}`,
 	fields(lists = []) {
 		const networks = (list: readonly string[]) => list.flatMap((name) => namedNetworks.get(name) ?? name);
 

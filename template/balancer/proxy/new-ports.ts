@@ -50,7 +50,7 @@ export async function newPortProblem(
 		const isUsedByHaproxy = isNewFrontend && (await hasFrontend(proxy, frontend));
 		if (isUsedByHaproxy) continue;
 		if (isUsedByHaproxy === undefined)
-			return `HAProxy keeps its old configuration, because the new port ${port} is in use and HAProxy has not confirmed that it owns it`;
+			return `HAProxy keeps its old configuration, because the new port ${port} is in use and HAProxy has not confirmed that it owns that port`;
 
 		return `HAProxy keeps its old configuration, because another program is using the new port ${port}`;
 	}

@@ -123,7 +123,7 @@ export class RecordKeeper {
 
 		while (!signal.aborted && this.#isRemovalPending()) {
 			if (clock.monotonicMs() >= untilMs)
-				return log.warn("this machine is still in DNS; the other balancers will remove it");
+				return log.warn("this machine is still in DNS; the other balancers will remove its records");
 			await pause(pollMs, clock, signal);
 		}
 	}

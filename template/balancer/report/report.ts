@@ -243,7 +243,7 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, fatal);
 
 	const extraClaims = claims.filter((claim) => claim !== primaryClaim && claim.options.weight !== 0);
-	const advice = 'remove it, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
+	const advice = 'remove that instance, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
 	return extraClaims.flatMap(({ instance }) =>
 		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, notFatal),
 	);
@@ -270,7 +270,8 @@ export function sharedPartialProblems(failures: readonly PartialFailure[]): read
 
 		let effect = "the balancer runs without it";
 		if (keepsPrevious) effect = "its previous version stays active until the balancer is restarted";
-		else if (disabledBackends === "all") effect = "all HTTP and HTTPS routes are disabled, because it may protect them";
+		else if (disabledBackends === "all")
+			effect = "all HTTP and HTTPS routes are disabled, because they may rely on the partial for protection";
 		return { Code: "partial-invalid", Text: `the partial ${name} is invalid: ${reason}; ${effect}` };
 	});
 }
@@ -298,7 +299,7 @@ function forwardAuthFinding(
  */
 function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, outage }: Observations) {
 	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
-	const text = "HAProxy has not loaded the rules of this route; if this persists, check its log";
+	const text = "HAProxy has not loaded the rules of this route; if this persists, check the balancer's log";
 	return finding("not-loaded", text, !driver.leadsToInstances(key));
 }
 

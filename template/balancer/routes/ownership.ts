@@ -148,7 +148,7 @@ export function describeAddressConflict(owner: string, route: Route | undefined,
 	const reason = `the service ${owner} had this address first`;
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 
-	const risk = `${reason}, but this service takes it over if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
+	const risk = `${reason}, but this service takes over the address if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
 	// Suggest a reservation only where it fits: it needs a host, and for an internal name it would also affect the other
 	// projects that use that name.
 	if (!route?.address.host || route.address.scope !== undefined) return risk;

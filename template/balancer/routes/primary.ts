@@ -56,5 +56,5 @@ export function primaryToRecord({ claims, primary }: Route, pinned: Primary | un
 }
 
 export function describePin({ Name, Node }: Primary): string {
-	return `the name stays with ${Name}@${Node} until that container or machine is removed; use "disco routes move" to change that`;
+	return `the name stays with ${Name}@${Node} until that container or machine is removed; to switch to another instance, use "disco routes move"`;
 }

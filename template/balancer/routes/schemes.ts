@@ -88,7 +88,7 @@ function schemeVariants(claim: Claim, address: RouteAddress) {
 	);
 
 	const secure = { ...address, scheme: "https" } as const;
-	const noHttpsRoute = "ROUTE_HTTPS_ONLY redirects it, but no route serves this address over HTTPS";
+	const noHttpsRoute = "ROUTE_HTTPS_ONLY redirects this address to HTTPS, but no route serves the address over HTTPS";
 	return {
 		plain,
 		secure: hasTls ? { ...plain, address: secure } : undefined,

@@ -16,7 +16,7 @@ export function withAllMiddlewares(claim: Claim, layers: readonly { readonly opt
 		return {
 			...claim,
 			address: undefined,
-			problem: "Traefik did not serve it, because it lacks traefik.enable; set that label to true or false",
+			problem: "Traefik did not serve this container, because it lacks traefik.enable; set that label to true or false",
 		};
 	}
 

@@ -251,7 +251,7 @@ export class RoutedServices {
 			this.#dropIfUnused(followed);
 			onChange();
 		});
-		if (isHeld) onError(subject, "the agent has lost its instances; keeping the previous ones for one minute");
+		if (isHeld) onError(subject, "the agent has lost its instances; keeping the last known instances for one minute");
 	}
 
 	/**

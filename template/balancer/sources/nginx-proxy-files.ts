@@ -80,11 +80,11 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 	const warnings: string[] = [];
 	if (certificate && !hasHttps)
 		warnings.push(
-			`it is served only over plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
+			`this host is served only over plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
 		);
 	if (!files.hasDirs)
 		warnings.push(
-			`nginx-proxy's files may have protected it; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${defaultDir}, or empty ones if there were none`,
+			`nginx-proxy's files may have protected this host; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${defaultDir}. If you did not use them, mount empty directories`,
 		);
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";

@@ -225,7 +225,7 @@ export class RouteSources {
 		const instances = found.instances.map((instance) => this.#applyTrust(instance, mayBeStale));
 
 		const claims = (instance: RouteInstance) => parseClaims(instance, this.#config.readsFabioTags);
-		const problem = "its route is new or has changed, so it waits until the cluster has a leader";
+		const problem = "its route is new or has changed, so the route waits until the cluster has a leader";
 		// A container that has to wait gets one claim without an address, so that its problem is reported.
 		const waiting = found.waiting.flatMap((each) => claims(each).slice(0, 1));
 

@@ -32,7 +32,7 @@ export function mayServe(
 	const protection = instanceProtection(instance);
 	if (protection.kind === "none") return true;
 
-	const remedy = "which this file cannot enforce; serve it with disco-template balancer or disco-edge";
+	const remedy = "which this file cannot enforce; serve the route with disco-template balancer or disco-edge";
 	if (protection.kind === "protected") {
 		onRejected(`its route requires protection (${protection.cause}), ${remedy}`);
 		return false;

@@ -229,7 +229,7 @@ export class HostWork {
 		try {
 			const issued = await term.ca.finish(this.#host, await start(), (token) => this.#publishToken(token));
 			await this.store(issued);
-			log.info(`got a certificate for ${this.#host}, which is valid until ${formatUtcTime(issued.notAfterMs)}`);
+			log.info(`got a certificate for ${this.#host}, valid until ${formatUtcTime(issued.notAfterMs)}`);
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
 			log.warn(`failed to get a certificate for ${this.#host}: ${error.message}`);
