@@ -34,7 +34,7 @@ export function noLeader(): DiscoError {
 export function leadershipLost(): DiscoError {
 	return new DiscoError(
 		"LEADERSHIP_LOST",
-		"this server lost leadership before the write was committed; read again to see whether it was applied",
+		"this server lost leadership before the write was committed; read again to see whether the write was applied",
 		{ retryable: true },
 	);
 }

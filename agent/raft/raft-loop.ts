@@ -451,7 +451,9 @@ export class RaftLoop<Result> {
 			return await this.#store.snapshot(index);
 		} catch (error) {
 			if (errorCode(error) !== "LOG_CORRUPT") throw error;
-			this.#options.onRepaired?.(`taking a new snapshot, because the stored one is damaged: ${errorMessage(error)}`);
+			this.#options.onRepaired?.(
+				`taking a new snapshot, because the stored snapshot is damaged: ${errorMessage(error)}`,
+			);
 			this.raft.replaceSnapshot();
 			return undefined;
 		}

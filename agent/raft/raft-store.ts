@@ -366,8 +366,8 @@ function requireNewestSegment(
 
 	throw new DiscoError(
 		"LOG_CORRUPT",
-		`${segmentPath(dir, newest)} is missing. It holds the newest writes and is not a disposable log file. Restore it if you can. Otherwise, in a cluster, ` +
-			"remove this server (run disco operator raft remove-peer -id=ID on another one), move its data directory aside and restart it; it will then copy the state from the others. " +
+		`${segmentPath(dir, newest)} is missing. It holds the newest writes and is not a disposable log file. Restore the file if you can. Otherwise, in a cluster: ` +
+			"(1) on another server, run disco operator raft remove-peer -id=ID with this server's ID; (2) move this server's data directory aside; (3) restart this server, which then copies the state from the other servers. " +
 			`To start a single server without these writes, remove ${dir}/vote`,
 	);
 }
@@ -390,7 +390,7 @@ async function readNewestSnapshot(
 				throw logCorrupt(
 					snapshotPath(options.dir, index),
 					12,
-					"the index in the file differs from the one in its name",
+					"the index in the file differs from the index in the file name",
 				);
 
 			// The process may have crashed after writing the new snapshot but before removing the old one.

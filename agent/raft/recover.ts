@@ -85,7 +85,7 @@ async function restoreNewestSnapshot<Result>(
 	const path = snapshotPath(dir, newest);
 	const snapshot = await readSnapshot(disk, path);
 	if (snapshot === undefined || snapshot.head.index !== newest)
-		throw logCorrupt(path, 12, "the index in the file differs from the one in its name");
+		throw logCorrupt(path, 12, "the index in the file differs from the index in the file name");
 
 	await machine.restore(snapshot.pieces);
 	// The process may have crashed after writing the new snapshot but before removing the old ones.

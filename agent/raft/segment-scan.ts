@@ -92,7 +92,7 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 				throw logCorrupt(
 					path,
 					offset,
-					`entry ${expectedIndex}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and all later entries; this lets a single server start without a backup)`,
+					`entry ${expectedIndex}, near the end of the log, is damaged. To start a single server that has no backup, discard this entry and all later entries with \`truncate -s ${offset} ${path}\``,
 				);
 			return { entries, validSizeBytes: offset, salt };
 		}
@@ -137,7 +137,7 @@ function decodeHeaderAt(bytes: Uint8Array, offset: number): SegmentHead | undefi
 export function logCorrupt(path: string, offset: number, reason: string): DiscoError {
 	return new DiscoError(
 		"LOG_CORRUPT",
-		`${path}, offset ${offset}: ${reason}. In a cluster, move the data directory aside, remove this server (run disco operator raft remove-peer -id=ID on another one) and restart it; on a single server, restore the directory from a backup`,
+		`${path}, offset ${offset}: ${reason}. If this is the only server and you have a backup, restore the data directory from the backup. In a cluster: (1) move this server's data directory aside; (2) on another server, run disco operator raft remove-peer -id=ID with this server's ID; (3) restart this server`,
 	);
 }
 

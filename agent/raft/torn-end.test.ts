@@ -55,7 +55,7 @@ it.each([1, 8])("a changed bit is found in a last entry that has only %i zeros i
 	expect(scanned(whole).entries).toHaveLength(1);
 	for (let at = segmentHeaderBytes; at < whole.length; at += 5) {
 		const damaged = whole.with(at, (whole[at] as number) ^ (1 << (at % 8)));
-		expect(() => scanned(damaged), `byte ${at}`).toThrow("one of the last ones, is damaged");
+		expect(() => scanned(damaged), `byte ${at}`).toThrow("near the end of the log, is damaged");
 	}
 });
 

@@ -86,7 +86,7 @@ function createResetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
 				const index = /^\s*(\d{1,15})\b/.exec(new TextDecoder().decode(content))?.[1];
 				if (index !== undefined) return Number(index);
 				logger.error(
-					"acl-bootstrap-reset does not contain a reset index; use the one from the rejected bootstrap request",
+					"acl-bootstrap-reset does not contain a reset index; use the index from the rejected bootstrap request",
 					{
 						path,
 					},

@@ -69,7 +69,7 @@ async function checkSubdirs(path: string, logger: Logger): Promise<void> {
 		if (requiredDirs.includes(name))
 			throw new DiscoError(
 				"DATA_FOLDER_UNUSABLE",
-				`${dir} is a file, but it must be a directory; restore it, or move the file away`,
+				`${dir} is a file, but it must be a directory; restore the directory, or move the file away`,
 			);
 
 		const movedTo = `${dir}.damaged`;
@@ -123,6 +123,6 @@ async function loadNodeId(
 function unusableDirError(path: string, error: unknown): DiscoError {
 	return new DiscoError(
 		"DATA_FOLDER_UNUSABLE",
-		`data directory ${path} cannot be used: ${errorMessage(error)}; use one that this user can write to (-data-dir)`,
+		`data directory ${path} cannot be used: ${errorMessage(error)}; set -data-dir to a directory that this user can write to`,
 	);
 }

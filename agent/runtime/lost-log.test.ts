@@ -26,7 +26,7 @@ it("refuses to start a server whose log is gone, unless it has a new identity", 
 	rmSync(join(dir, "raft/vote"));
 
 	await expect(start("a", "dc1")).rejects.toThrow(
-		/raft is missing or empty, .* to start a single server with an empty state, remove /,
+		/raft is missing or empty, .* To start a single server with an empty state, remove /,
 	);
 
 	rmSync(join(dir, "raft"), { recursive: true });
@@ -46,7 +46,7 @@ it("refuses to start a server with the log of another datacenter", async () => {
 	await (await start("a", "dc1")).recordLogCreated();
 	await expect(start("a", "dc2")).rejects.toMatchObject({
 		code: "DATACENTER_CHANGED",
-		message: expect.stringContaining("Start it with -datacenter=dc1"),
+		message: expect.stringContaining("Start the server with -datacenter=dc1"),
 	});
 
 	await start("a", "dc1");

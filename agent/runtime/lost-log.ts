@@ -38,23 +38,23 @@ export async function requireLog(
 	if (protection === "secure" && identity === undefined)
 		throw new DiscoError(
 			"IDENTITY_MISSING",
-			`${join(dataDir, "cluster", "identity.json")} is missing, but this server belongs to a secure cluster. Without the file, anyone could read and change its data. ` +
-				"Restore the file. If it is lost: in a cluster, run disco cluster remove NODE on another server, and join again with an empty data directory; " +
-				`to start a single server without protection, remove ${file}`,
+			`${join(dataDir, "cluster", "identity.json")} is missing, but this server belongs to a secure cluster. Without the file, anyone could read and change the server's data. ` +
+				"Restore the file. If the file is lost and the cluster has other servers, run disco cluster remove NODE on another server, then join this server again with an empty data directory. " +
+				`To start a single server without protection, remove ${file}`,
 		);
 
 	if (storedNodeId === nodeId && storedDatacenter !== "" && storedDatacenter !== datacenter)
 		throw new DiscoError(
 			"DATACENTER_CHANGED",
-			`${dir} contains the data of datacenter ${storedDatacenter}, but this server is configured for ${datacenter}. Start it with -datacenter=${storedDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
+			`${dir} contains the data of datacenter ${storedDatacenter}, but this server is configured for ${datacenter}. Start the server with -datacenter=${storedDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
 		);
 
 	if (storedNodeId === nodeId && (await nodeDisk.list(dir)).length === 0)
 		throw new DiscoError(
 			"LOG_MISSING",
-			`${dir} is missing or empty, but this server previously stored its Raft log there. If the directory was moved, move it back; if its disk is not mounted, mount it. If the data is lost: ` +
-				"in a cluster, run disco operator raft remove-peer on another server to remove this one, then start it with an empty data directory; " +
-				`to start a single server with an empty state, remove ${file}`,
+			`${dir} is missing or empty, but this server previously stored its Raft log there. If the directory was moved, move it back. If its disk is not mounted, mount the disk. ` +
+				"If the data is lost and the cluster has other servers, remove this server by running disco operator raft remove-peer on another server, then start this server with an empty data directory. " +
+				`To start a single server with an empty state, remove ${file}`,
 		);
 
 	return {

@@ -36,7 +36,7 @@ export async function recoverServer(
 	if (config.engine !== undefined)
 		throw new DiscoError(
 			"SERVER_DATA_MISSING",
-			"there is nothing to recover: the state is in etcd (engine), and any server can become the leader; start this one with disco agent",
+			"there is nothing to recover: the state is in etcd (engine), and any server can become the leader; start this server with disco agent",
 		);
 
 	const dir = join(config.dataDir, "raft");
@@ -76,7 +76,7 @@ async function requireUnreachable(servers: readonly Server[], network: Pick<Netw
 
 	throw new DiscoError(
 		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster resumes once a quorum of servers is running. If that server has lost its data, or if another program is listening on that address, use -force`,
+		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster resumes once a quorum of servers is running. If the server at ${first} has lost its data, or if another program is listening on that address, use -force`,
 	);
 }
 

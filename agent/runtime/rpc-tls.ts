@@ -138,7 +138,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	 */
 	function silentCloseError(server: string, untilMs: number): DiscoError {
 		const why =
-			"it closed the connection after the handshake: it is shutting down, or it rejected our certificate (see its log)";
+			"it closed the connection after the handshake: either that server is shutting down, or it rejected this agent's certificate (see that server's log)";
 		if (nodeClock.monotonicMs() < untilMs) warn("failed to connect to a server over TLS", { server }, why);
 		return new DiscoError("CONNECTION_LOST", `${server}: ${why}`, { retryable: true });
 	}
@@ -157,7 +157,9 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 
 			if (firstByte !== firstBytes.tls && !isNative && !isWithoutCertificate) {
 				if (tls.verifyIncoming && firstByte !== undefined)
-					throw refusalError("it does not use TLS, which verify_incoming requires; set verify_outgoing = true there");
+					throw refusalError(
+						"it does not use TLS, which verify_incoming requires; set verify_outgoing = true on the connecting agent",
+					);
 				plain.add(connection);
 				return { connection, onEnd: () => plain.delete(connection) };
 			}

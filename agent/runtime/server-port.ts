@@ -29,7 +29,7 @@ export async function openServerPort(
 		if (config.bootstrap || cluster.standsAlone()) return undefined;
 		throw new DiscoError(
 			"CONFIG_INVALID",
-			"ports.server is -1, but servers reach each other through this port; set it, or run a single server with -bootstrap",
+			"ports.server is -1, but servers reach each other through this port; set a port number, or run a single server with -bootstrap",
 		);
 	}
 

@@ -59,7 +59,7 @@ export async function openEngine(
 	if (config.identity?.founding?.isRestoring === true)
 		throw new DiscoError(
 			"RESTORE_INCOMPLETE",
-			`the data in ${config.dataDir} is incomplete, because disco cluster init -restore=FILE was interrupted; run it again`,
+			`the data in ${config.dataDir} is incomplete, because disco cluster init -restore=FILE was interrupted; run that command again`,
 		);
 
 	const dir = join(config.dataDir, "raft");
@@ -95,7 +95,7 @@ function checkUnusedRaftState({ dataDir, identity }: RuntimeConfig, logger: Logg
 		);
 
 	logger.warn(
-		`${dir} contains Raft state, which is not used because this server keeps its state in etcd; docs/operate/etcd-engine.md describes how to move it`,
+		`${dir} contains Raft state, which is not used because this server keeps its state in etcd; to move the Raft state to etcd, see docs/operate/etcd-engine.md`,
 	);
 }
 

@@ -62,7 +62,7 @@ function describeShortage(memory: Memory, fractionMax: number): string | undefin
 	// Young objects count too, because a single collection can promote all of them to the old generation.
 	if (allBytes > heapBytes * fractionMax) {
 		const suggestedMebibytes = Math.ceil((4 * heapBytes) / 1024 ** 2);
-		return `the state does not fit into the heap of ${formatMebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${suggestedMebibytes}`;
+		return `the state does not fit in the heap (${formatMebibytes(heapBytes)}); raise the heap limit, for example with NODE_OPTIONS=--max-old-space-size=${suggestedMebibytes}`;
 	}
 
 	const usedBytes = oldBytes + externalBytes;
@@ -70,7 +70,7 @@ function describeShortage(memory: Memory, fractionMax: number): string | undefin
 }
 
 function describeTotalShortage({ totalBytes }: Memory, suggestedBytes: number): string {
-	return `the state does not fit into ${formatMebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${formatMebibytes(suggestedBytes)}`;
+	return `the state does not fit in ${formatMebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${formatMebibytes(suggestedBytes)}`;
 }
 
 function collectGarbage(): void {

@@ -85,7 +85,7 @@ export function createAdmission(parts: {
 				logRejection(
 					id,
 					name,
-					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor explains how to find the right one",
+					"it has the data of another cluster. Either the joining server or this server was started with an empty data directory and -bootstrap. Keep both data directories. To find out which directory has the right data, run: disco doctor",
 				);
 		} catch (error) {
 			results.delete(id);

@@ -62,7 +62,7 @@ export function bootstrapUnlessClusterExists(parts: {
 		if (serverWithLog !== undefined) {
 			isDone = true;
 			logger.warn(
-				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove the option. If that cluster has no leader, disco doctor explains how to continue with its data",
+				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove -bootstrap. If the existing cluster has no leader, run disco doctor to see how to recover its data",
 				{ server: serverWithLog.name },
 			);
 			return;
@@ -81,7 +81,7 @@ export function bootstrapUnlessClusterExists(parts: {
 	function logWaiting(error: unknown): void {
 		const level = ++failedCount === attemptsBeforeWarning ? "warn" : "debug";
 		logger[level](
-			"not bootstrapping a cluster yet, because another server in the pool may already have one and is not responding; trying again",
+			"not bootstrapping a cluster yet, because another server in the pool is not responding and may already belong to a cluster; trying again",
 			{ error: errorMessage(error) },
 		);
 	}

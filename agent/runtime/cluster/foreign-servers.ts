@@ -18,7 +18,7 @@ export function reportForeignServers(
 			logger.error(
 				engine === "consul"
 					? "a Consul server is in the pool. Consul and disco servers cannot form a cluster and do not share their state; only client agents can be mixed. `disco migrate` replaces the Consul servers"
-					: `a server in the pool keeps its log in ${engine}, and this one in ${ownEngine}, so they do not share their state. Start all servers with the same -engine, unless \`disco migrate\` is replacing them`,
+					: `a server in the pool keeps its log in ${engine}, but this server uses ${ownEngine}, so they do not share their state. Unless \`disco migrate\` is in progress, start all servers with the same -engine`,
 				{ server: name },
 			);
 		}

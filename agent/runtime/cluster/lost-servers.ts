@@ -68,7 +68,7 @@ export function createLostServers(parts: {
 			};
 
 			await writeLostServers([...readLostServers().filter((each) => each.name !== name), lost].slice(-serversMax));
-			logger.warn("a server is lost; disco status reports it until it returns", {
+			logger.warn("a server is lost; it will be listed in disco status until it returns", {
 				server: name,
 				instances: instances.length,
 			});

@@ -44,7 +44,7 @@ export function reportCopiedServers(logger: Logger): (servers: readonly ServerMe
 
 			loggedPairs.add(pair);
 			logger.error(
-				"two servers have the same ID, because one's data directory is a copy of the other's. Only the server that joined first takes part in the cluster. Stop the copy, and start it with an empty data directory",
+				"two servers have the same ID, because a data directory was copied from one server to the other. Only the server that joined first takes part in the cluster. Stop the server that has the copy, and restart it with an empty data directory",
 				{ servers: `${other.name} at ${other.address}, ${server.name} at ${server.address}`, id: server.id },
 			);
 		}

@@ -40,7 +40,7 @@ export function reportUnknownLeader(parts: {
 
 		loggedLeaderId = leader.id;
 		logger.error(
-			"the leader in etcd is not in the gossip pool. If it belongs to another cluster, both use the same keys: stop one of them, and give it another prefix (-engine=etcd://HOST/PREFIX). Otherwise, join the servers with -retry-join",
+			"the leader in etcd is not in the gossip pool. If that leader belongs to another cluster, the two clusters are using the same etcd keys: stop one cluster and give it a different prefix (-engine=etcd://HOST/PREFIX). Otherwise, join the servers with -retry-join",
 			{ leader: leader.address },
 		);
 	}

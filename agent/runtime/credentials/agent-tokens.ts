@@ -62,7 +62,7 @@ function mergeTokens({ tokens }: AclConfig, persisted: PersistedTokens, logger: 
 
 			if (stored !== "" && configured !== "" && stored !== configured) {
 				logger.warn(
-					`acl.tokens.${name} is ignored, because another token was set later and is stored in the data directory; change it with \`disco acl set-agent-token ${name}\``,
+					`acl.tokens.${name} is ignored, because another token was set later and is stored in the data directory; to change the stored token, run \`disco acl set-agent-token ${name}\``,
 				);
 			}
 

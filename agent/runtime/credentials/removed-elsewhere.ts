@@ -109,7 +109,7 @@ export async function openRemovedElsewhere(parts: {
 				(error: unknown) => {
 					inFlight.delete(id);
 					const level = ++failures === failuresBeforeWarning ? "warn" : "debug";
-					logger[level]("failed to learn which agents another datacenter has removed; trying again", {
+					logger[level]("failed to fetch the list of removed agents from another datacenter; trying again", {
 						server: address,
 						error: errorMessage(error),
 					});

@@ -69,7 +69,7 @@ export function serveJoin(parts: {
 
 			// Errors other than our own may reveal more than an unauthenticated caller should know.
 			reply = {
-				error: error instanceof DiscoError ? why : "the server failed; see its log for the reason",
+				error: error instanceof DiscoError ? why : "the server failed; see the server's log for the reason",
 				mayChange: errorCode(error) !== "JOIN_REFUSED",
 			};
 		}

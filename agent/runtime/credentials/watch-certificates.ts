@@ -29,7 +29,7 @@ export const fileRenewalAdvice = {
 };
 /** The advice for certificates that the servers have signed. */
 export const serverRenewalAdvice = {
-	certificate: "the agent renews it automatically; see its log for why renewal is failing",
+	certificate: "the agent renews the certificate automatically; see the agent's log for why renewal is failing",
 	authority: "run disco cluster rotate ca",
 };
 

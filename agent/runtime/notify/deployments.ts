@@ -49,7 +49,7 @@ export class FailedDeployments {
 				Subject: { Kind: "cluster", Name: project },
 				Since: result.Time,
 				Text: `deployment of ${project}: ${result.Text}`,
-				Advice: "read the output of disco deploy, fix the cause, and run it again",
+				Advice: "read the output of disco deploy, fix the cause, and deploy again",
 			});
 		});
 	}

@@ -20,13 +20,13 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/part of wrong datacenter '([^']*)'/,
 		"DATACENTER_DIFFERS",
 		([, datacenter]) =>
-			`set datacenter (-datacenter) to ${datacenter}, or join the agents of this agent's own datacenter`,
+			`set datacenter (-datacenter) to ${datacenter}, or join agents that are in the same datacenter as this agent`,
 	],
 	[
 		/Member '([^']*)' has conflicting node ID/,
 		"NODE_ID_DOUBLE",
 		([, member]) =>
-			`this agent's data directory was copied from ${member}. Stop this agent, move its data directory away, and start it with an empty one. Do not recover a cluster from the copy`,
+			`this agent's data directory was copied from ${member}. Stop this agent, move its data directory away, and restart the agent with an empty directory. Do not recover a cluster from the copy`,
 	],
 	[
 		/none of our keys opens|Remote state is encrypted/,
@@ -38,7 +38,7 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/remote state is not encrypted/,
 		"GOSSIP_KEY_DIFFERS",
 		() =>
-			"the other agents do not encrypt gossip: stop this agent, remove encrypt from its configuration and serf/local.keyring from its data directory, and start it again",
+			"the other agents do not encrypt gossip, so turn off encryption here: (1) stop this agent; (2) remove encrypt from its configuration; (3) delete serf/local.keyring from its data directory; (4) start the agent again",
 	],
 	[
 		/refused|timed out|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND/i,

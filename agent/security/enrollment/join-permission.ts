@@ -109,7 +109,7 @@ function nameTakenError(node: string, token: JoinTokenRecord): DiscoError {
 }
 
 function newTokenAdvice(kind: string): string {
-	return `create another one on a server: disco cluster token create ${kind}`;
+	return `create a new token on a server: disco cluster token create ${kind}`;
 }
 
 /**

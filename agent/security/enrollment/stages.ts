@@ -154,7 +154,7 @@ function requireCountedLongEnough(countedMs: number): void {
 	if (countedMs >= countedMsMin) return;
 	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
 	throw stageRefusedError(
-		`access control has counted requests for only ${counted} s, but a client that uses blocking queries may send a request only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
+		`access control has counted requests for only ${counted} s, but a client that uses blocking queries may send a request only every 6 minutes. Try again in ${left} s, or begin the last stage now with -force`,
 	);
 }
 
@@ -202,7 +202,7 @@ export function assessReadiness(
  */
 function consulAgentProblem(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
 	const advice =
-		"it is a Consul agent; generate its configuration with disco cluster token create -consul, and restart it";
+		"it is a Consul agent; generate its configuration with disco cluster token create -consul, then restart the agent";
 	if (stage === "joined" && !hasKey) return `it does not have the gossip key: ${advice}`;
 	return stage === "used" && isPlain ? `it connects without TLS: ${advice}` : "";
 }

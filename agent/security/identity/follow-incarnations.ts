@@ -115,7 +115,7 @@ export function followIncarnations(
 		lastReport = { names, atMs };
 		if (names === "") return;
 		logger.error(
-			"servers of another incarnation of this cluster are in the pool, because a backup was restored; they have different data, and this agent does not use them; run disco status for advice",
+			"a backup was restored, so the pool contains servers from another incarnation of this cluster. Those servers have different data, and this agent does not use them. For advice, run: disco status",
 			{ servers: names, uses: describeIncarnation(current.incarnation) },
 		);
 	}

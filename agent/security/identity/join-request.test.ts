@@ -76,7 +76,7 @@ it("gets a certificate for its own key, also if the first server is gone", async
 it("sends nothing to a server of another cluster, or to a client that poses as a server", async () => {
 	const other = await startServer({ issuer: foreign });
 	await expect(requestJoin(tokenFor(other.address), applicant())).rejects.toThrow(
-		/it has a different CA.*nothing was sent/,
+		/the server has a different CA.*nothing was sent/,
 	);
 	const client = await startServer({ name: "client.dc1.consul" });
 	await expect(requestJoin(tokenFor(client.address), applicant())).rejects.toThrow(/server\.dc1\.consul/);
@@ -104,7 +104,7 @@ it("names this machine's clock if a certificate has expired by it", async () => 
 
 it("rejects a tampered response, and one meant for another agent", async () => {
 	const cut = await startServer({ alter: (text) => text.slice(0, -10) });
-	await expect(requestJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its response is incomplete");
+	await expect(requestJoin(tokenFor(cut.address), applicant())).rejects.toThrow("the server's response is incomplete");
 	const empty = await startServer({ alter: () => "" });
 	await expect(requestJoin(tokenFor(empty.address), applicant())).rejects.toThrow("without responding");
 	const other = await startServer({ signedKey: createKeyPair().publicKey });
@@ -114,7 +114,9 @@ it("rejects a tampered response, and one meant for another agent", async () => {
 it("says which clock is wrong", async () => {
 	const days = (count: number) => validity.nowMs + count * 86_400_000;
 	const ahead = await startServer({ signedMs: days(3) });
-	await expect(requestJoin(tokenFor(ahead.address), applicant())).rejects.toThrow(/its clock is at least 3 days ahead/);
+	await expect(requestJoin(tokenFor(ahead.address), applicant())).rejects.toThrow(
+		/the server's clock is at least 3 days ahead/,
+	);
 	const later = createCa({ commonName: "disco dc1" }, { days: 90, nowMs: days(5) });
 	const future = await startServer({ issuer: later, nowMs: days(5) });
 	const token = { ...tokenFor(future.address), authorityHash: caHash(later.certificate) };

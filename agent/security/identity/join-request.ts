@@ -82,15 +82,15 @@ export function askToRenew(
 		} catch (error) {
 			if (!untrustedCaCodes.has(errorCode(error) ?? "")) throw error;
 			throw new Error(
-				"the CA was replaced after a key theft while this agent was offline, or the server belongs to another cluster; join again with a new token and an empty data directory",
+				"this agent does not trust the server's CA. Either the server belongs to another cluster, or a compromised CA was replaced while this agent was offline. Join again with a new token and an empty data directory",
 			);
 		}
 	});
 }
 
 /**
- * Tries each server in turn until one admits the agent. The error messages in this file call the server "it", because
- * this function prefixes each with the server's address.
+ * Tries each server in turn until one admits the agent. The error messages in this file do not name the server,
+ * because this function prefixes each with the server's address.
  */
 async function tryServers(
 	servers: readonly string[],
@@ -126,13 +126,13 @@ async function findCa(address: string, token: JoinToken): Promise<string> {
 	const ca = presented.find((certificate) => expectedHash.equals(caHash(certificate.toString())));
 	if (ca === undefined)
 		throw new Error(
-			"it does not belong to the cluster that issued this token (it has a different CA); nothing was sent",
+			"the server has a different CA, so it does not belong to the cluster that issued this token; nothing was sent",
 		);
 
 	const behindMs = Date.parse(ca.validFrom) - Date.now();
 	if (behindMs > 0)
 		throw new Error(
-			`this machine's clock is at least ${describeDuration(behindMs)} behind the servers'; correct it and try again`,
+			`this machine's clock is at least ${describeDuration(behindMs)} behind the servers' clocks; correct the clock and try again`,
 		);
 	return ca.toString();
 }
@@ -181,11 +181,11 @@ async function requestAdmission(
 
 	const certificate = new X509Certificate(admission.certificate);
 	if (!certificate.checkPrivateKey(applicant.privateKey))
-		throw new Error("it signed a certificate for a different key");
+		throw new Error("the server signed a certificate for a different key");
 	const aheadMs = Date.parse(certificate.validFrom) - Date.now();
 	if (aheadMs > 0)
 		throw new Error(
-			`its clock is at least ${describeDuration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; correct the clocks and try again`,
+			`the server's clock is at least ${describeDuration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; correct the clocks and try again`,
 		);
 	return admission;
 }
@@ -195,7 +195,7 @@ function parseResponse(text: string): JoinResponse {
 		return JSON.parse(text) as JoinResponse;
 	} catch {
 		// Do not include the parser's message, because it would quote part of the response, which contains secrets.
-		throw new Error("its response is incomplete");
+		throw new Error("the server's response is incomplete");
 	}
 }
 
@@ -217,7 +217,7 @@ async function connectTls(address: string, options: ConnectionOptions): Promise<
 		socket.destroy();
 
 		if (timeout.aborted)
-			throw new Error(`it did not respond within ${timeoutMs / 1_000} s; ${unreachableAdvice(port)}`);
+			throw new Error(`the server did not respond within ${timeoutMs / 1_000} s; ${unreachableAdvice(port)}`);
 
 		const code = errorCode(error) ?? "";
 		if (unreachableCodes.has(code)) throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
@@ -231,19 +231,19 @@ async function connectTls(address: string, options: ConnectionOptions): Promise<
 	if (socket.alpnProtocol === joinProtocol) return socket;
 	socket.destroy();
 	throw new Error(
-		"it does not accept new agents; is this the server port of a cluster created with disco cluster init?",
+		"the server does not accept new agents; is this the server port of a cluster created with disco cluster init?",
 	);
 }
 
 function unreachableAdvice(port: string): string {
 	return (
-		`check that it is running and that TCP port ${port} is open. If other machines cannot reach this address, restart that server with -bind=ADDRESS, ` +
-		"or behind NAT with -advertise=ADDRESS; join tokens contain the address, so create a new one"
+		`check that the server is running and that TCP port ${port} is open. If other machines cannot reach this address, restart the server with -bind=ADDRESS ` +
+		"(or -advertise=ADDRESS if the server is behind NAT). After changing the address, create a new join token, because tokens contain the server's address"
 	);
 }
 
 async function readResponse(socket: TLSSocket): Promise<string> {
-	const timer = setTimeout(() => socket.destroy(new Error("it did not respond")), timeoutMs);
+	const timer = setTimeout(() => socket.destroy(new Error("the server did not respond")), timeoutMs);
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 
@@ -251,13 +251,13 @@ async function readResponse(socket: TLSSocket): Promise<string> {
 		for await (const chunk of socket) {
 			chunks.push(chunk as Buffer);
 			sizeBytes += (chunk as Buffer).length;
-			if (sizeBytes > responseBytesMax) throw new Error("its response is too long");
+			if (sizeBytes > responseBytesMax) throw new Error("the server's response is too long");
 		}
 	} finally {
 		clearTimeout(timer);
 	}
 
-	if (sizeBytes === 0) throw new Error("it closed the connection without responding");
+	if (sizeBytes === 0) throw new Error("the server closed the connection without responding");
 	return Buffer.concat(chunks).toString();
 }
 

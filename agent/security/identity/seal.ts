@@ -75,7 +75,7 @@ function deriveSharedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint
 function sealBrokenError(cause: unknown): DiscoError {
 	return new DiscoError(
 		"SEAL_BROKEN",
-		"this server cannot decrypt the key of the cluster's CA: its identity file belongs to another cluster; join this server to the cluster again",
+		"this server cannot decrypt the key of the cluster's CA: the server's identity file belongs to another cluster. Join this server to the cluster again",
 		{ cause },
 	);
 }

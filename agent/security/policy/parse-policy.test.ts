@@ -81,7 +81,7 @@ describe("parsePolicy", () => {
 			"a value that is set twice",
 			'acl = "write"\nacl = "read"',
 			["2 acl"],
-			"web:1:1: acl is set again in line 2, and only the last one counts",
+			"web:1:1: acl is set again on line 2, and only the last value is used",
 		],
 		[
 			"a missing name",

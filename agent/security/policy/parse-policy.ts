@@ -184,7 +184,7 @@ class RuleReader {
 	}
 
 	readonly #warnOverridden = (entry: ConfigEntry, last: ConfigEntry) => {
-		this.#warn(entry.at, `${entry.key} is set again in line ${last.at.line}, and only the last one counts`);
+		this.#warn(entry.at, `${entry.key} is set again on line ${last.at.line}, and only the last value is used`);
 	};
 
 	#error(at: Position, text: string): void {

@@ -21,7 +21,7 @@ export function DestroySession({ session }: { readonly session: Session }) {
 	const confirmDestroy = () =>
 		confirmAction({
 			title,
-			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} its locked keys. They cannot be locked again for ${delay / nanosecondsPerSecond} s.`,
+			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} its locked keys. The keys cannot be locked for ${delay / nanosecondsPerSecond} s.`,
 			verb: "Destroy",
 			run: async () => {
 				await sendWrite("PUT", `v1/session/destroy/${id}`);

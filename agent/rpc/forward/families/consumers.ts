@@ -162,7 +162,7 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 /** Turns the error for an unknown RPC method into a readable one, and rethrows any other error. */
 function explainUnknownMethod(error: unknown): never {
 	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-	const text = "the servers run Consul or an older disco, so they do not record which programs use them";
+	const text = "the servers run Consul or an older disco, so they do not record which programs use the cluster";
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }
 

@@ -35,7 +35,7 @@ export function handLeadershipToSigner(parts: {
 			.find(({ kind, isRemoved, nodeId }) => kind === "server" && !isRemoved && isAlive(nodeId));
 		if (successor === undefined)
 			logger.warn(
-				"this server is the leader, but the only server that can admit agents is unreachable; start that server, or join this one with a token that it issued",
+				"new agents cannot join: this server is the leader but does not have the CA key, and the server that has the key is unreachable. Start the unreachable server. Alternatively, if you have a join token from that server, use the token to join this server to the cluster",
 			);
 		else
 			transfer(successor.nodeId).catch((error: unknown) =>

@@ -35,7 +35,9 @@ export async function joinCluster(
 	const token = decodeJoinToken(encodedToken);
 	const kind = server ? "server" : "client";
 	if (token.kind !== kind)
-		throw joinError(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
+		throw joinError(
+			`it is a ${kind}, but the token is not for a ${kind}; to create a ${kind} token, run: disco cluster token create ${kind}`,
+		);
 
 	// The token must belong to this cluster; otherwise the agent would trust foreign servers.
 	const stageReport = await enrollment?.stage(readOptions);

@@ -115,8 +115,7 @@ interface DialogTexts {
 
 const installTexts: DialogTexts = {
 	title: "Create a gossip key",
-	effect:
-		"Sends a new random key to all members. They continue to encrypt with the current one until you choose “Use”.",
+	effect: "Sends a new random key to all members. They keep encrypting with the current key until you choose “Use”.",
 	verb: "Create",
 	done: "All members have the new key.",
 };

@@ -121,7 +121,7 @@ function ForceLeaveButton({ name }: { readonly name: string }) {
 function askToForceLeave(name: string): void {
 	confirmAction({
 		title: `Force ${name} to leave`,
-		effect: `Removes ${name} and its services and checks from the catalog, and ends its sessions, which releases their locks. If it comes back later, it rejoins.`,
+		effect: `Removes ${name} and its services and checks from the catalog, and ends its sessions, which releases their locks. If the node returns, it rejoins.`,
 		verb: "Force to leave",
 		run: async () => {
 			await forceLeave(name);
