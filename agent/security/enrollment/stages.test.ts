@@ -112,7 +112,7 @@ it("does not skip the counting, unless it is forced", async () => {
 	await change("next");
 	await clock.advanceAsync(20_000);
 	await follow();
-	await expect(change("next")).rejects.toThrow(/for only 20 s.*try again in 340 s/);
+	await expect(change("next")).rejects.toThrow(/for only 20 s.*Try again in 340 s/);
 	expect((await change("next", true)).stage).toBe("enforced");
 });
 
