@@ -97,7 +97,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	const changeListeners: (() => Promise<unknown>)[] = [];
 	let replaced: Promise<unknown> = Promise.resolve();
 	/** The open connections from other agents that do not use TLS. */
-	const plain = new Set<Connection>();
+	const plaintextConnections = new Set<Connection>();
 	/** The open TLS connections from other agents, with their certificates. */
 	const tlsConnections = new Map<Connection, X509Certificate>();
 
@@ -111,14 +111,14 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 
 	async function connect(datacenter: string, to: Address, options: Parameters<Network["connect"]>[1]) {
 		const { tls, context, domain } = current;
-		const plain = await nodeNetwork.connect(to, options);
-		if (!tls.verifyOutgoing) return plain;
+		const socket = await nodeNetwork.connect(to, options);
+		if (!tls.verifyOutgoing) return socket;
 
 		const server = `${to.host}:${to.port}`;
 		try {
-			await plain.write(Uint8Array.of(firstBytes.tls));
+			await socket.write(Uint8Array.of(firstBytes.tls));
 			const untilMs = nodeClock.monotonicMs() + refusalMsMax;
-			return await connectTls(plain, {
+			return await connectTls(socket, {
 				context,
 				serverName: tls.verifyServerHostname ? serverName(datacenter, domain) : undefined,
 				timeoutMs: options.timeoutMs,
@@ -126,7 +126,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				onSilentEnd: () => silentCloseError(server, untilMs),
 			});
 		} catch (error) {
-			void plain.close();
+			void socket.close();
 			if (error instanceof DiscoError) warn("failed to connect to a server over TLS", { server }, error.message);
 			throw error;
 		}
@@ -160,8 +160,8 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 					throw refusalError(
 						"it does not use TLS, which verify_incoming requires; set verify_outgoing = true on the connecting agent",
 					);
-				plain.add(connection);
-				return { connection, onEnd: () => plain.delete(connection) };
+				plaintextConnections.add(connection);
+				return { connection, onEnd: () => plaintextConnections.delete(connection) };
 			}
 
 			if (files.cert === undefined)
@@ -200,7 +200,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			};
 		},
 		replaced: () => replaced,
-		plainPeers: () => [...new Set([...plain].map(({ remote }) => remote.host))],
+		plainPeers: () => [...new Set([...plaintextConnections].map(({ remote }) => remote.host))],
 		certificate: () => current.files.cert,
 		verification: () => ({
 			authorities: current.files.ca ?? [],
@@ -225,7 +225,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				const mustReconnect = outgoingTlsToggled || (loaded.tls.verifyOutgoing && certificatesChanged);
 				if (mustReconnect) replaced = Promise.all(changeListeners.map((listener) => listener()));
 
-				if (loaded.tls.verifyIncoming) for (const connection of plain) void connection.close();
+				if (loaded.tls.verifyIncoming) for (const connection of plaintextConnections) void connection.close();
 			};
 		},
 	};
@@ -236,14 +236,14 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
  * with `TLS_REFUSED`.
  */
 function authorizeConnection(
-	{ tls, ...current }: TlsState,
+	{ tls, datacenter, domain }: TlsState,
 	accepted: AcceptedTls,
 	{ isNative, clientCas }: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
 ): AdmittedConnection {
 	const { connection, certificate, certificateProblem, protocol = "" } = accepted;
 	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(certificateProblem);
 
-	const name = serverName(current.datacenter, current.domain);
+	const name = serverName(datacenter, domain);
 	// The peer's certificate must contain the server name only if both `verify_incoming` and `verify_server_hostname` are
 	// set.
 	const mayBeServer =

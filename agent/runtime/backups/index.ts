@@ -10,28 +10,30 @@ import type { StateEngine } from "../state-engine.ts";
 import { scheduleBackups } from "./schedule.ts";
 
 /** The timeout for `backup.command`. */
-const commandMsMax = 600_000;
+const commandTimeoutMs = 600_000;
 
 /** Starts a server's scheduled backups and registers their metrics. */
 export function startBackups(
 	{ config, active, metrics, clock, logger, opened }: AgentContext,
-	parts: {
+	deps: {
 		readonly engine: StateEngine;
 		/** Returns the members of the pool, this agent first. */
 		readonly members: () => readonly AgentMemberRecord[];
 		readonly setTag: (name: string, value: string | undefined) => void;
 	},
 ): void {
-	const { store, log, leadership } = parts.engine;
+	const { store, log, leadership } = deps.engine;
 	const openBackupDir = ({ dir }: BackupConfig) => openBackupDirectory(dir, `${config.datacenter}-${config.nodeName}`);
 	const startMs = clock.nowMs();
 	let ownState: BackupState | undefined;
 
 	// Returns the time of the newest backup on each of the other live servers, as announced in their gossip tags.
-	const otherServersBackupTimes = () =>
-		withoutOtherIncarnations(parts.members())
-			.slice(1)
-			.flatMap(({ status, tags }) => (status === "alive" ? (backupStateOf(tags)?.newestMs ?? []) : []));
+	// Members from before a restore of the cluster do not count, because they back up other data.
+	function otherServersBackupTimes(): number[] {
+		const [, ...peers] = withoutOtherIncarnations(deps.members());
+		const livePeers = peers.filter(({ status }) => status === "alive");
+		return livePeers.flatMap(({ tags }) => backupStateOf(tags)?.newestMs ?? []);
+	}
 
 	opened.push(
 		scheduleBackups({
@@ -47,11 +49,11 @@ export function startBackups(
 			},
 			send({ path }, command) {
 				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: path };
-				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandMsMax, capture: true });
+				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandTimeoutMs, capture: true });
 			},
 			onState(state) {
 				ownState = state;
-				parts.setTag(backupTag, state && backupTagOf(state));
+				deps.setTag(backupTag, state && backupTagOf(state));
 			},
 			clock,
 			logger: logger.named("agent.backup"),

@@ -27,7 +27,7 @@ export class Invariants {
 	}
 
 	/** Records an election, and checks election safety: a term has at most one leader. */
-	leads(id: string, term: number): void {
+	recordElection(id: string, term: number): void {
 		this.electionCount++;
 		this.#trace(`${id} leads term ${term}`);
 		const other = this.#leaders.get(term);

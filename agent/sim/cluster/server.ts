@@ -241,7 +241,7 @@ export class SimulatedServer implements NetworkNode {
 			...(sabotage?.rules === undefined ? {} : { rules: sabotage.rules }),
 			appendEntriesMax: world.options.appendEntriesMax,
 			onFailed: (error) => this.#onFailure(error),
-			onElected: (term) => world.invariants.leads(this.id, term),
+			onElected: (term) => world.invariants.recordElection(this.id, term),
 			onLeading: (isLeading) => {
 				leads = isLeading;
 				for (const observer of observers) observer(isLeading);

@@ -120,7 +120,7 @@ export class EtcdServer implements TargetServer {
 			random: world.random,
 			logger: silentLogger,
 			onLeading: (leads) => {
-				if (leads) world.invariants.leads(this.id, log.state().term);
+				if (leads) world.invariants.recordElection(this.id, log.state().term);
 				for (const observer of observers) observer(leads);
 			},
 		});

@@ -31,11 +31,16 @@ interface ChangeRowsProps {
 /** A table of changes, newest first. A key's values and the undo button stay hidden until the user reveals them. */
 export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
-	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
+	const isRevealed = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
 
 	const visibleEntries = entries.filter((entry) => entry.ServiceName !== serversService);
 	const rows = groupChanges(visibleEntries).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
+
+	// The columns are wider if some row has an undo button, or shows a date as well as a time.
+	const actionsWidth = rows.some(([entry]) => hasValues(entry)) ? 152 : 88;
+	const timeWidth = rows.some(([{ Time: time }]) => formatTime(time).includes(" ")) ? 112 : 64;
+	const fitsValuesInline = (entry: TimelineEntry) => hasValues(entry) && hasShortValues(entry);
 
 	return (
 		<Table
@@ -45,7 +50,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 			rowKey={([{ ID: id }]) => id}
 			open={revealed}
 			details={([entry]) =>
-				!(hasValues(entry) && hasShortValues(entry)) && (
+				!fitsValuesInline(entry) && (
 					<div class="check">
 						<Details entry={entry} />
 					</div>
@@ -56,44 +61,51 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 				{
 					label: "Change",
 					class: "below quiet",
-					cell: (group) => <Change group={group} isShown={isShown(group[0]) && hasValues(group[0])} />,
+					cell: (group) => <Change group={group} isShown={isRevealed(group[0]) && hasValues(group[0])} />,
 				},
 				{
 					label: "Actions",
-					width: rows.some(([entry]) => hasValues(entry)) ? 152 : 88,
+					width: actionsWidth,
 					class: "after end",
-					cell: ([entry]) =>
-						hasValues(entry) ? (
-							<>
-								{isShown(entry) && entry.FirstTime === undefined && <UndoButton entry={entry} />}
-								<RevealButton
-									isShown={isShown(entry)}
-									what="values"
-									of={entry.Key ?? ""}
-									onClick={() => toggleKey(revealed, entry.ID)}
-								/>
-							</>
-						) : (
-							detailText(entry) !== "" && (
-								<button
-									type="button"
-									class="plain small"
-									aria-expanded={isShown(entry)}
-									onClick={() => toggleKey(revealed, entry.ID)}
-								>
-									Details
-								</button>
-							)
-						),
+					cell: ([entry]) => (
+						<RowActions entry={entry} isRevealed={isRevealed(entry)} onToggle={() => toggleKey(revealed, entry.ID)} />
+					),
 				},
 				{
 					label: "Time",
-					width: rows.some(([{ Time: time }]) => formatTime(time).includes(" ")) ? 112 : 64,
+					width: timeWidth,
 					class: "beside end",
 					cell: ([entry]) => <Time at={entry.Time} />,
 				},
 			]}
 		/>
+	);
+}
+
+interface RowActionsProps {
+	readonly entry: TimelineEntry;
+	readonly isRevealed: boolean;
+	readonly onToggle: () => void;
+}
+
+/** The buttons of a row: reveal and undo for a key's values, or a button for any other details. */
+function RowActions({ entry, isRevealed, onToggle }: RowActionsProps) {
+	if (hasValues(entry)) {
+		// An entry with a `FirstTime` summarizes several changes, which cannot be undone as one.
+		const canUndo = isRevealed && entry.FirstTime === undefined;
+		return (
+			<>
+				{canUndo && <UndoButton entry={entry} />}
+				<RevealButton isShown={isRevealed} what="values" of={entry.Key ?? ""} onClick={onToggle} />
+			</>
+		);
+	}
+
+	if (detailText(entry) === "") return null;
+	return (
+		<button type="button" class="plain small" aria-expanded={isRevealed} onClick={onToggle}>
+			Details
+		</button>
 	);
 }
 
