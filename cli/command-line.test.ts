@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { runCommandLine } from "./command-line.ts";
-import { columns, fittedColumns, formatPairs } from "./output/columns.ts";
+import { fittedColumns, formatColumns, formatPairs } from "./output/columns.ts";
 
 async function run(args: readonly string[], env: Record<string, string> = {}) {
 	let stdout = "";
@@ -167,7 +167,7 @@ describe("command line", () => {
 
 it("columns are as wide as their widest cell, pairs are sorted", () => {
 	expect(
-		columns([
+		formatColumns([
 			["Node", "ID"],
 			["n", "123456"],
 			["longer", ""],

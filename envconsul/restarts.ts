@@ -5,7 +5,7 @@ import type { Logger } from "../lib/log/index.ts";
 import type { Child } from "./child.ts";
 import type { Config } from "./config.ts";
 import { waitUntilReady } from "./ready.ts";
-import { takeTurn } from "./rolling.ts";
+import { acquireRestartLock } from "./rolling.ts";
 
 /**
  * This process's turn in a rolling restart: the period during which it holds the restart lock and may restart its
@@ -75,7 +75,7 @@ export function createRestartCoordinator(clock: Clock, logger: Logger): RestartC
 		}
 
 		// `turn` is undefined if the wait was aborted before the lock was acquired.
-		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
+		const turn = await acquireRestartLock({ client, config: rolling, clock, logger, signal: waiting.signal });
 		deadline.removeEventListener("abort", stopWaiting);
 		closing.signal.removeEventListener("abort", stopWaiting);
 		if (turn === undefined && deadline.aborted) {

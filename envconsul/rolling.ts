@@ -44,7 +44,7 @@ interface Rollout {
 }
 
 /** Waits for the restart lock, retrying after errors. Returns undefined if `signal` is aborted first. */
-export async function takeTurn(options: {
+export async function acquireRestartLock(options: {
 	readonly client: Client;
 	readonly config: RollingConfig;
 	readonly clock: Clock;

@@ -74,7 +74,7 @@ export function watchSources(options: {
 		});
 
 		for await (const { value } of responses) {
-			denials.answered(source.id);
+			denials.recordSuccess(source.id);
 
 			let response: SourceResponse;
 			if (value.kind === "entries") {

@@ -55,7 +55,7 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 			if (meta !== undefined || existsSync(uiMarkerFile)) {
 				tools.push({
 					name: "web UI route",
-					run: async (stop) => (await import("./edge-ui.ts")).keepUiRoute(meta, uiMarkerFile, stop),
+					run: async (stop) => (await import("./edge-ui.ts")).maintainUiRoute(meta, uiMarkerFile, stop),
 				});
 			}
 

@@ -120,7 +120,7 @@ function createHooks(
 		selfRestart,
 		hasLink,
 		isBridged,
-		adapt: (source) => callers.recording(hasLink ? withHiddenAddresses(source, address, isBridged) : source),
+		adapt: (source) => callers.wrapServiceSource(hasLink ? withHiddenAddresses(source, address, isBridged) : source),
 		onChange: ({ claimedServices, overview }) =>
 			containers.updateSoon(() => {
 				gateway ||= gatewayAddress();

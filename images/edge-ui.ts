@@ -18,7 +18,7 @@ type Meta = Readonly<Record<string, string>>;
  * `stop` is aborted. `markerFile` exists as long as the service may be registered, so that a later start knows to
  * deregister it.
  */
-export async function keepUiRoute(meta: Meta | undefined, markerFile: string, stop: AbortSignal): Promise<string> {
+export async function maintainUiRoute(meta: Meta | undefined, markerFile: string, stop: AbortSignal): Promise<string> {
 	if (meta !== undefined) writeFileSync(markerFile, "", { mode: 0o600 });
 
 	// The agent reports its address once it is ready.

@@ -29,7 +29,7 @@ export function withHostWarnings(embedding: Embedding, log: (line: string) => vo
 
 	return {
 		...embedding,
-		adapt: (source) => missing.recording(embedding.adapt?.(source) ?? source),
+		adapt: (source) => missing.wrapServiceSource(embedding.adapt?.(source) ?? source),
 		onChange(state) {
 			getOverview = state.overview;
 			embedding.onChange?.(state);

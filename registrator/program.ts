@@ -172,7 +172,7 @@ async function start(
 				...(isLongRunning ? { times, activity } : {}),
 				clock: nodeClock,
 				logger,
-				mapServices: site.recording(createSiteSource(site)),
+				mapServices: site.wrapServiceSource(createSiteSource(site)),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				// Consul's entries do not expire, so they need no refresh.

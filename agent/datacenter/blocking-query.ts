@@ -136,7 +136,7 @@ class WaitingQuery<Value> implements DeadlineWaiter {
 	 */
 	onDue(): void {
 		this.#isTimedOut = true;
-		if (!this.#isReading && this.#lastResult !== undefined) this.#succeed(this.#lastResult);
+		if (!this.#isReading && this.#lastResult !== undefined) this.#resolveWith(this.#lastResult);
 	}
 
 	readonly #onChange = (): void => {
@@ -191,12 +191,12 @@ class WaitingQuery<Value> implements DeadlineWaiter {
 		// The index only goes backwards when a snapshot is restored. The client then has to start again from the current
 		// state.
 		const indexDecreased = previous !== undefined && result.index < previous.index;
-		if (result.index > this.#deps.minIndex || indexDecreased || this.#isTimedOut) this.#succeed(result);
+		if (result.index > this.#deps.minIndex || indexDecreased || this.#isTimedOut) this.#resolveWith(result);
 		else if (watchSet !== undefined) this.#stopWatching = watchSet.wait(this.#onChange);
 		else if (this.#hasChanged) this.#readAgain();
 	}
 
-	#succeed(result: QueryResult<Value>): void {
+	#resolveWith(result: QueryResult<Value>): void {
 		if (!this.#finish()) return;
 		if (this.#watchSet !== undefined) this.#deps.notes?.copy(this.#watchSet);
 		this.#deps.resolve(result);

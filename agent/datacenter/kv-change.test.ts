@@ -13,7 +13,7 @@ async function start() {
 		store,
 		set: (key: string, value: string, flags = 0n) =>
 			kv.write({ operation: "set", key, value: bytes(value), flags }, write),
-		change: (change: KvChange, isDry = false) => kv.change(change, { ...write, isDry }),
+		change: (change: KvChange, isDryRun = false) => kv.change(change, { ...write, isDryRun }),
 		all: async () =>
 			Object.fromEntries(
 				(await kv.list("", read)).value.map(({ key, value, flags }) => [

@@ -31,7 +31,7 @@ export async function changeKeys(
 		// An undo reads the history, so wait until the history has recorded all deletions.
 		if (change.kind === "undo") await server.store.settled();
 		const { operations, changed } = planChange(server.store, change, options.permissions);
-		if (options.isDry) return { index: 0, ...changed };
+		if (options.isDryRun) return { index: 0, ...changed };
 		if ("overwrites" in change && !change.overwrites) rejectOverwrites(changed.changed);
 		if (operations.length === 0) return { index: 0, ...changed };
 

@@ -44,7 +44,7 @@ export function sessionEndpoints(
 ): SessionEndpoints {
 	const { store } = server;
 	const { clock, random, lockDelays, leadership, sessionTtlMinMs: ttlMinMs = ttlMinMsDefault, logger } = deps;
-	const isLeader = () => leadership?.leads() ?? true;
+	const isLeader = () => leadership?.isLeader() ?? true;
 
 	const timers = new Map<string, Timer>();
 	/** The times at which sessions end unless they are renewed, in milliseconds since the Unix epoch. */
@@ -98,7 +98,7 @@ export function sessionEndpoints(
 			cancelExpiry(session.id);
 			lockDelays.begin(keys, session.lockDelayMs);
 		},
-		restored: renewAll,
+		onRestored: renewAll,
 	});
 	leadership?.observe(renewAll);
 	renewAll();

@@ -7,7 +7,7 @@ test("a new leader of several servers writes its name into the timeline, once", 
 
 	const { endpoints, store, clock } = await startServer({
 		leadership: {
-			leads: () => true,
+			isLeader: () => true,
 			observe: (observer) => {
 				const before = changed;
 				changed = (leads) => {

@@ -107,11 +107,11 @@ function lookUpByKind(
 	const query = parseName(zone.labels, type, context.compat);
 	switch (query.kind) {
 		case "service":
-			return lookUpService(query, zone, answerContext(name, zone, type, query, context), context, depth);
+			return lookUpService(query, zone, createAnswerContext(name, zone, type, query, context), context, depth);
 		case "node":
-			return lookUpNode(query, answerContext(name, zone, type, query, context), context, depth);
+			return lookUpNode(query, createAnswerContext(name, zone, type, query, context), context, depth);
 		case "query":
-			return runQuery(query, answerContext(name, zone, type, query, context), context, depth);
+			return runQuery(query, createAnswerContext(name, zone, type, query, context), context, depth);
 		case "address": {
 			// Like Consul, lower-case the owner name, except for the domain.
 			const owner = `${zone.labels.join(".")}.${zone.domain}`;
@@ -294,7 +294,7 @@ export async function lookUpNameservers(zone: ZoneName, context: LookupContext):
 
 	const glue = await Promise.all(
 		servers.map(({ node, name }) => {
-			const glueContext = answerContext(name, zone, recordType.ANY, { datacenter: "" }, context);
+			const glueContext = createAnswerContext(name, zone, recordType.ANY, { datacenter: "" }, context);
 			// Drop the metadata, because the additional section of an NS answer contains only addresses.
 			return answerWithNode({ ...node, meta: null }, glueContext, context, aliasDepthMax);
 		}),
@@ -381,7 +381,7 @@ async function followName(name: string, context: LookupContext, depth: number): 
 	return (await lookUp(name, zone, recordType.ANY, context, depth - 1)).answers;
 }
 
-function answerContext(
+function createAnswerContext(
 	owner: string,
 	zone: ZoneName,
 	type: number,

@@ -38,12 +38,12 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 	const answerLimit = udpAnswersMax(options.udpAnswerLimit);
 	const isSrv = response.query.question.type === recordType.SRV;
 
-	const capped = keepAnswers(response, answersMaxFor(transport, isSrv), "all");
+	const capped = truncateAnswers(response, answersMaxFor(transport, isSrv), "all");
 	const exceedsAnswerLimit = limits.isPlain && originalCount > answerLimit;
 	// If the answer limit applies, the message must fit uncompressed, because a forwarder may decompress it for clients
 	// without EDNS.
 	const fitted = exceedsAnswerLimit
-		? fitBytes(keepAnswers(capped, answerLimit, "matching"), limits, false)
+		? fitBytes(truncateAnswers(capped, answerLimit, "matching"), limits, false)
 		: fitBytes(capped, limits, compress);
 
 	return { ...fitted, truncated: fitted.answers.length < originalCount };
@@ -100,7 +100,7 @@ function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boole
 		const count = isFarOverLimit
 			? searchFittingCount(withoutAuthority, limits.searchBytesMax, compress)
 			: fitted.answers.length - 1;
-		fitted = keepAnswers(withoutAuthority, count, "matching");
+		fitted = truncateAnswers(withoutAuthority, count, "matching");
 	}
 	return fitted;
 }
@@ -114,7 +114,7 @@ function searchFittingCount(response: ResponseMessage, bytesMax: number, compres
 	let high = Math.min(response.answers.length, fittingCountBound(response, bytesMax, compress));
 	while (low < high) {
 		const middle = Math.ceil((low + high) / 2);
-		if (encodedBytes(keepAnswers(response, middle, "matching"), compress) <= bytesMax) low = middle;
+		if (encodedBytes(truncateAnswers(response, middle, "matching"), compress) <= bytesMax) low = middle;
 		else high = middle - 1;
 	}
 	return low;
@@ -138,7 +138,7 @@ function fittingCountBound(response: ResponseMessage, bytesMax: number, compress
  * Keeps the first `count` answers. With `all`, every additional record is kept. With `matching`, only the additional
  * records that belong to the remaining answers are kept, and the EDNS record is dropped.
  */
-function keepAnswers(response: ResponseMessage, count: number, additional: "all" | "matching"): ResponseMessage {
+function truncateAnswers(response: ResponseMessage, count: number, additional: "all" | "matching"): ResponseMessage {
 	if (response.answers.length <= count && additional === "all") return response;
 	const answers = response.answers.slice(0, count);
 	if (additional === "all") return { ...response, answers };

@@ -88,7 +88,7 @@ export interface KvChanged {
 
 export interface KvChangeOptions extends WriteOptions {
 	/** Whether this is a dry run, which only reports what the change would do. */
-	readonly isDry: boolean;
+	readonly isDryRun: boolean;
 	/** Checks what the caller's token allows. Set by the guard. */
 	readonly permissions?: KvChangePermissions;
 }

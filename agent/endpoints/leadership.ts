@@ -6,14 +6,14 @@ import { DiscoError } from "../../lib/errors.ts";
  * `Leadership` is optional and absent, the server counts as the leader.
  */
 export interface Leadership {
-	leads(): boolean;
+	isLeader(): boolean;
 	/** Registers a listener that is called whenever this server gains or loses leadership. */
-	observe(changed: (leads: boolean) => void): void;
+	observe(changed: (isLeader: boolean) => void): void;
 }
 
 /** Fails with `NO_LEADER` if this server is not the leader. */
 export function requireLeadership(leadership: Leadership | undefined): void {
-	if (leadership?.leads() === false)
+	if (leadership?.isLeader() === false)
 		throw new DiscoError(
 			"NO_LEADER",
 			"this server is not the leader; send the request to the leader, or try again in a moment",

@@ -157,7 +157,7 @@ export function createProtection({ store, clock, threshold, onChange }: Protecti
 	}
 
 	store.onServiceChange(scheduleEvaluation);
-	store.observe({ restored: () => void scheduleAll() });
+	store.observe({ onRestored: () => void scheduleAll() });
 	void scheduleAll();
 
 	return {

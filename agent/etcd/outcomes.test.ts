@@ -127,11 +127,11 @@ describe("a leader whose batch gets no response", () => {
 describe("a leader", () => {
 	it("stops leading 250 ms before another server can lead", async () => {
 		const { clock, first, second } = await pair();
-		const leads = ({ log }: typeof first) => log.state().role === "leader";
+		const isLeader = ({ log }: typeof first) => log.state().role === "leader";
 		first.journey.requestMs = lost;
-		while (leads(first)) await clock.advanceAsync(10);
+		while (isLeader(first)) await clock.advanceAsync(10);
 		const endMs = clock.monotonicMs();
-		while (!leads(second)) await clock.advanceAsync(10);
+		while (!isLeader(second)) await clock.advanceAsync(10);
 		expect(clock.monotonicMs() - endMs).toBeGreaterThanOrEqual(250);
 	});
 

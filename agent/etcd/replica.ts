@@ -245,7 +245,7 @@ export class Replica<Result> {
 	): Promise<DiscoError | undefined> {
 		let hasReadFailed = false;
 
-		async function* pieces(): AsyncGenerator<Uint8Array, void, undefined> {
+		async function* readSnapshotChunks(): AsyncGenerator<Uint8Array, void, undefined> {
 			try {
 				yield* parts;
 			} catch (error) {
@@ -255,7 +255,7 @@ export class Replica<Result> {
 		}
 
 		try {
-			await this.#options.machine.restore(pieces(), options);
+			await this.#options.machine.restore(readSnapshotChunks(), options);
 			return undefined;
 		} catch (error) {
 			// With `DATA_NEWER`, servers with a newer version have accepted this snapshot, so this server must stop rather

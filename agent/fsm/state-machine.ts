@@ -111,7 +111,7 @@ function applyChange(store: StateStore, index: number, command: Exclude<Command,
 			return store.autopilotSet(index, command.content, command.index);
 		case "kv-history-rules":
 			if (command.kept === undefined) store.setKvHistoryRules(command.rules);
-			else store.keepNewest(command.kept);
+			else store.trimToNewest(command.kept);
 			return true;
 		case "authority":
 			return store.authorityCreate(index, command.content);

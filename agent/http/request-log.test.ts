@@ -86,7 +86,7 @@ describe("audit log", () => {
 	it("records every write with its author, source and outcome, and no secrets", async () => {
 		const events: unknown[] = [];
 		const permissions = {
-			permissionsOf: async (token: string) => {
+			getPermissions: async (token: string) => {
 				if (token === "unknown") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 				return { accessorId: `accessor of ${token}`, permissions: allowAll };
 			},

@@ -56,7 +56,7 @@ export interface CatalogWriter {
 	 */
 	write(unit: string, present: PresentUnit, checkIds?: ReadonlySet<string>): Promise<void>;
 	/** Returns true if `write` would change something in the catalog. */
-	differs(unit: string, present: PresentUnit): boolean;
+	needsWrite(unit: string, present: PresentUnit): boolean;
 	/**
 	 * Reports the node's record as it was just read from the catalog (undefined if there is none). If the record is
 	 * outdated, the node is written again with the next write.
@@ -216,7 +216,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 
 	return {
 		write: (unit, present, checkIds) => withWriteSlot(() => writeChanges(unit, present, checkIds)),
-		differs: (unit, present) =>
+		needsWrite: (unit, present) =>
 			(unit === nodeUnit && !nodeInSync) ||
 			!isInSync(diffUnit(buildDesiredUnit(table, own, unit), present, isOutputDelayed)),
 		observeNode(record) {

@@ -154,7 +154,7 @@ export function createUnitWrites(
 		const { present, running, settledVersion, version } = state;
 		const isEmpty = present.service === undefined && present.checks.size === 0;
 		const isIdle = !running && settledVersion >= version;
-		if (isEmpty && isIdle && !writer.differs(unit, present)) states.delete(unit);
+		if (isEmpty && isIdle && !writer.needsWrite(unit, present)) states.delete(unit);
 	}
 
 	return {
@@ -173,7 +173,7 @@ export function createUnitWrites(
 				}
 
 				const isComplete = [...found.keys()].every((unit) => getOrCreateState(unit).wasReadFromCatalog);
-				const differing = [...states].filter(([unit, { present }]) => writer.differs(unit, present));
+				const differing = [...states].filter(([unit, { present }]) => writer.needsWrite(unit, present));
 				for (const [unit, state] of states) forgetIfRemoved(unit, state);
 
 				await Promise.all(differing.map(([unit]) => push(unit)));

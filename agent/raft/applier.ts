@@ -129,7 +129,7 @@ export class Applier<Result> {
 	}
 
 	/** Called when a leader's snapshot has replaced the state. */
-	installed(head: SnapshotHead): void {
+	onSnapshotInstalled(head: SnapshotHead): void {
 		this.#appliedIndex = head.index;
 		this.#indexOffset = head.indexOffset;
 		this.#schedule.snapshotStarted();

@@ -278,7 +278,7 @@ export class RaftLoop<Result> {
 		// Measure from the later of the two times, so that the same stall is not reported again by the next tick.
 		const dueMs = Math.max(this.#timerDueAtMs, this.#lastTickAtMs);
 		this.#lastTickAtMs = nowMs;
-		if (nowMs - dueMs > stallMs) this.raft.stalled(nowMs);
+		if (nowMs - dueMs > stallMs) this.raft.onProcessStalled(nowMs);
 		this.raft.tick(nowMs);
 	}
 
@@ -496,8 +496,8 @@ export class RaftLoop<Result> {
 
 			await this.fullDisk.write(() => this.#store.installSnapshot(head, pieces));
 			if (!this.#running) return;
-			this.raft.installed(incoming, request);
-			this.applier.installed(head);
+			this.raft.onSnapshotInstalled(incoming, request);
+			this.applier.onSnapshotInstalled(head);
 		} finally {
 			this.#isReplacingLog = false;
 		}

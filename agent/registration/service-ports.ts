@@ -27,8 +27,8 @@ export function parseServicePorts(
 	const names = new Set<string>();
 	for (const each of ports) {
 		if (each.name.trim() === "") throw createError("Invalid Ports: Name cannot be empty");
-		if (each.port <= 0) throw createError(`Invalid Ports: port ${quoted(each.name)} must be greater than 0`);
-		if (names.has(each.name)) throw createError(`Invalid Ports: the name ${quoted(each.name)} must be unique`);
+		if (each.port <= 0) throw createError(`Invalid Ports: port ${quote(each.name)} must be greater than 0`);
+		if (names.has(each.name)) throw createError(`Invalid Ports: the name ${quote(each.name)} must be unique`);
 		names.add(each.name);
 	}
 
@@ -41,6 +41,6 @@ export function parseServicePorts(
 	return { port: defaultPort.port, ports };
 }
 
-function quoted(name: string): string {
+function quote(name: string): string {
 	return JSON.stringify(name);
 }

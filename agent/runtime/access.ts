@@ -125,6 +125,6 @@ function guardedAccess(
 			filters: responseFilters,
 			keyListPolicy: acl.keyListPolicy,
 		}),
-		requireEvent: async (token, name) => requireEvent(await permissions.permissionsOf(token), name),
+		requireEvent: async (token, name) => requireEvent(await permissions.getPermissions(token), name),
 	};
 }

@@ -20,7 +20,7 @@ function settings(isEnabled: boolean) {
 	if (config === undefined) throw new Error("help was asked for");
 	return aclSettings(
 		{ ...config, acl: { ...config.acl, enabled: isEnabled } },
-		{ logger: silentLogger, aclEndpointsOf: aclOf, replicationToken: () => "" },
+		{ logger: silentLogger, getAclEndpoints: aclOf, replicationToken: () => "" },
 	);
 }
 

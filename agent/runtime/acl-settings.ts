@@ -19,11 +19,11 @@ export function aclSettings(
 	{
 		logger,
 		replicationToken,
-		aclEndpointsOf,
+		getAclEndpoints,
 	}: {
 		readonly logger: Logger;
 		readonly replicationToken: () => string;
-		readonly aclEndpointsOf: (datacenter: string) => AclEndpoints;
+		readonly getAclEndpoints: (datacenter: string) => AclEndpoints;
 	},
 ): AclSettings | undefined {
 	const { enabled, defaultPolicy, downPolicy, tokens } = config.acl;
@@ -45,7 +45,7 @@ export function aclSettings(
 			: {
 					primary: {
 						name: primary,
-						endpoints: () => aclEndpointsOf(primary),
+						endpoints: () => getAclEndpoints(primary),
 						token: replicationToken,
 						replicatesTokens: config.acl.tokenReplication,
 					},

@@ -75,7 +75,7 @@ export function clientEndpoints(deps: {
 		logger: logger.named("agent.rpc"),
 		datacenter: config.datacenter,
 		ownEndpoints: undefined,
-		leads: () => false,
+		isLeader: () => false,
 		leaderAddress: () => "",
 		servers: () => aliveServers(serversInDatacenter(members(), config.datacenter), config.nodeName),
 		memberCount: () => members().length,
@@ -90,7 +90,7 @@ export function clientEndpoints(deps: {
 			}),
 			{
 				datacenter: config.datacenter,
-				permissions: { permissionsOf: (secret) => permissions?.permissionsOf(secret) ?? unrestricted },
+				permissions: { getPermissions: (secret) => permissions?.getPermissions(secret) ?? unrestricted },
 			},
 		),
 		holdTimeoutMs: config.cluster.rpcHoldMs,
@@ -121,9 +121,9 @@ function withUseRecording(source: PermissionsSource, acl: AclConfig, uses: UseLo
 	const { countsOnly = false } = acl;
 	const observe = createPermissionsObserver(uses, countsOnly);
 	return {
-		permissionsOf(secret) {
+		getPermissions(secret) {
 			// While denials are only counted, an unknown token must not fail the request, so it is treated as anonymous.
-			const found = countsOnly ? permissionsOrAnonymous(source, secret) : source.permissionsOf(secret);
+			const found = countsOnly ? permissionsOrAnonymous(source, secret) : source.getPermissions(secret);
 			return found instanceof Promise ? found.then(observe) : observe(found);
 		},
 	};

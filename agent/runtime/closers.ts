@@ -8,8 +8,8 @@ export type Closer = () => Promise<void> | void;
  * Calls the closers in reverse order and removes them from the list. Errors are only logged, so that the remaining
  * closers still run.
  */
-export async function closeAll(opened: Closer[], logger: Logger): Promise<void> {
-	for (let closer = opened.pop(); closer !== undefined; closer = opened.pop()) {
+export async function closeAll(closers: Closer[], logger: Logger): Promise<void> {
+	for (let closer = closers.pop(); closer !== undefined; closer = closers.pop()) {
 		try {
 			await closer();
 		} catch (error) {

@@ -29,7 +29,7 @@ const tcpProbeDefaults: ProbePlan = {
 interface Dependencies {
 	/** Returns this server's endpoints, which do not check tokens. */
 	readonly endpoints: () => Endpoints;
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
@@ -39,7 +39,7 @@ interface Dependencies {
  * Only the current leader runs them, so that the checks do not depend on any one machine. Returns a function that stops
  * them.
  */
-export function checkExternalServices({ endpoints, leads, clock, logger }: Dependencies): () => void {
+export function checkExternalServices({ endpoints, isLeader, clock, logger }: Dependencies): () => void {
 	const controller = new AbortController();
 	const { signal } = controller;
 	setMaxListeners(2 * concurrentProbesMax, signal);
@@ -48,7 +48,7 @@ export function checkExternalServices({ endpoints, leads, clock, logger }: Depen
 		await pause(intervalMs, clock, signal);
 
 		while (!signal.aborted) {
-			if (leads()) {
+			if (isLeader()) {
 				await checkAll(endpoints(), signal).catch((error: unknown) => {
 					if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
 				});

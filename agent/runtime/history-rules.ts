@@ -28,7 +28,7 @@ export function applyHistoryRules(
 		// `-compat`.
 		const fallbackRules = hasRules || config.compat ? undefined : defaultHistoryRules;
 		const rules = config.kvHistory ?? fallbackRules;
-		if (rules === undefined || leadership?.leads() === false) return;
+		if (rules === undefined || leadership?.isLeader() === false) return;
 
 		await kv
 			.keepHistory?.(rules, { datacenter: "", token: "" })
@@ -37,6 +37,6 @@ export function applyHistoryRules(
 
 	leadership?.observe(() => void apply());
 	// Defer the write, because observers are called during the restore and must not write until it has finished.
-	store.observe({ restored: () => void clock.after(0, () => void apply()) });
+	store.observe({ onRestored: () => void clock.after(0, () => void apply()) });
 	return apply;
 }

@@ -61,7 +61,7 @@ function buildAclSettings(
 	const settings = aclSettings(config, {
 		logger: deps.logger.named("agent.server"),
 		replicationToken: deps.tokens.forReplication,
-		aclEndpointsOf: (name) => datacenters.endpointsOf(name).acl,
+		getAclEndpoints: (name) => datacenters.getEndpoints(name).acl,
 	});
 	return settings && { ...settings, uses: deps.uses };
 }
@@ -111,7 +111,7 @@ function createEndpoints(
 			pool: deps.pool,
 			datacenters: () => datacenters.names(),
 			removedNodes: () => removedNodes(engine.store),
-			operatorOf: (name) => datacenters.endpointsOf(name).operator,
+			getOperatorEndpoints: (name) => datacenters.getEndpoints(name).operator,
 		}),
 		eventAudience: deps.eventAudience,
 		timeWrite: timeWrites(metrics),
@@ -132,6 +132,6 @@ function buildEnrollmentSettings(
 		pool: deps.pool,
 		wanMembers: () => deps.pool()?.wan?.members() ?? [],
 		replicationToken: deps.tokens.forReplication,
-		enrollmentOf: (name) => datacenters.endpointsOf(name).enrollment,
+		getEnrollmentEndpoints: (name) => datacenters.getEndpoints(name).enrollment,
 	});
 }

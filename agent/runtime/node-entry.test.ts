@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { apiVersion, version } from "../../lib/version.ts";
 import { loadAgentConfig, type RuntimeConfig } from "../config/index.ts";
-import { nodeIdentity, ownMember } from "./node-entry.ts";
+import { createSelfMember, nodeIdentity } from "./node-entry.ts";
 
 function load(...args: string[]): RuntimeConfig {
 	const config = loadAgentConfig(["-dev", "-node=n1", ...args], { hostName: "machine", env: {}, addresses: [] });
@@ -20,5 +20,5 @@ it("the catalog has the node's locality, and the version that Consul's clients l
 });
 
 it("a member shows both versions in a tag that Consul cuts at the first colon", () => {
-	expect(ownMember(load(), "id").tags["build"]).toBe(`${apiVersion}:${version}:disco`);
+	expect(createSelfMember(load(), "id").tags["build"]).toBe(`${apiVersion}:${version}:disco`);
 });

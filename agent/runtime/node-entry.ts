@@ -83,7 +83,7 @@ function buildConsulService({
 }
 
 /** Returns this agent as a member of the gossip pool, with the tags that Consul uses. */
-export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRecord {
+export function createSelfMember(config: RuntimeConfig, nodeId: string): AgentMemberRecord {
 	const commonTags = {
 		// Consul's agents read only the version before the first colon. Disco's servers recognize each other by the
 		// `:disco` suffix.

@@ -161,17 +161,17 @@ function openVerdict(
 
 	const recordIncidents = createIncidentRecorder({
 		readKeys,
-		endpoints: () => server.unguarded(),
+		endpoints: () => server.unguardedEndpoints(),
 		clock,
 		logger: logger.named("agent"),
 	});
 
-	const isFollower = () => server.engine.leadership?.leads() === false;
+	const isFollower = () => server.engine.leadership?.isLeader() === false;
 	const verdict = async () => {
 		// Leave the status to the leader. A follower computes it only while there is no leader.
 		if (isFollower() && server.cluster.leaderAddress() !== "") return undefined;
 
-		const reader = { endpoints: server.unguarded(), token: "", permissions: allowAll, mayReadAgent: true };
+		const reader = { endpoints: server.unguardedEndpoints(), token: "", permissions: allowAll, mayReadAgent: true };
 		const result = await computeVerdict({ ...reader, datacenter: "", withRoutes: true });
 		// Do not await the write, because it must not delay the metrics.
 		if (!isFollower() && consumers !== undefined) void recordIncidents(result);
@@ -194,7 +194,7 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 		store,
 		mayServeReads() {
 			const { knownLeader, isLeaseOver = false } = log.state();
-			return knownLeader && !isLeaseOver && leadership?.leads() !== false;
+			return knownLeader && !isLeaseOver && leadership?.isLeader() !== false;
 		},
 		onLeadership(changed) {
 			leadership?.observe(changed);
@@ -214,7 +214,7 @@ function hasNonExpiringPermissions(permissions: ServerPermissions, token: string
 	if (permissions.countsOnly === true) return false;
 
 	try {
-		const found = permissions.permissionsOf(token);
+		const found = permissions.getPermissions(token);
 		if (!(found instanceof Promise)) return found.expiresMs === Number.POSITIVE_INFINITY;
 		// Ignore a failure of this lookup, because the request resolves the token again and reports any error itself.
 		found.catch(() => undefined);

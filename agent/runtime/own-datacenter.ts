@@ -11,7 +11,7 @@ import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
 import { recordRegistrationUses, reportUses } from "./credentials/index.ts";
 import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
-import { ownMember, staleAddressesTag } from "./node-entry.ts";
+import { createSelfMember, staleAddressesTag } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { createTraceExporter } from "./send-telemetry.ts";
@@ -113,11 +113,11 @@ export async function openOwnDatacenter(
 
 	let { isBehind } = deps;
 	const buildTags = (current: RuntimeConfig) => ({
-		...ownMember(current, nodeId).tags,
+		...createSelfMember(current, nodeId).tags,
 		...server?.capacity.tags(),
 		...(isBehind ? { [staleAddressesTag]: "1" } : {}),
 	});
-	const self = { ...ownMember(config, nodeId), tags: buildTags(config) };
+	const self = { ...createSelfMember(config, nodeId), tags: buildTags(config) };
 
 	pool = await openPool({
 		config,

@@ -23,7 +23,7 @@ export function createOwnKeysReader(
 		const token = needsToken ? clientToken(context) : "";
 
 		const options = { datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0, signal } as const;
-		return (server?.unguarded() ?? endpoints).kv.list(prefix, options);
+		return (server?.unguardedEndpoints() ?? endpoints).kv.list(prefix, options);
 	};
 }
 

@@ -40,7 +40,7 @@ export function protectServices(
 					instances,
 				});
 
-			if (leadership?.leads() === false) return;
+			if (leadership?.isLeader() === false) return;
 			const payload = new TextEncoder().encode(JSON.stringify({ Service: service, Instances: instances }));
 			deps
 				.event()

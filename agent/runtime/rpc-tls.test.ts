@@ -17,7 +17,7 @@ import { loadAgentConfig } from "../config/index.ts";
 import { ConnectionStream } from "../rpc/wire/connection-stream.ts";
 import { firstBytes, listenOnServerPort } from "../rpc/wire/first-byte.ts";
 import { methods } from "../rpc/wire/methods.ts";
-import { served } from "../rpc/wire/rpc.ts";
+import { bindHandler } from "../rpc/wire/rpc.ts";
 import { RpcClient } from "../rpc/wire/rpc-client.ts";
 import { RpcStream } from "../rpc/wire/rpc-stream.ts";
 import { createDeadlines } from "../util/deadlines.ts";
@@ -81,7 +81,10 @@ async function startServer(
 	const { logger, lines } = createRecordingLogger();
 	const tls = createRpcTls(config, logger);
 	const raft: string[] = [];
-	const table = [served(methods.ping, async () => ({})), served(methods.leader, async () => "x".repeat(3_000_000))];
+	const table = [
+		bindHandler(methods.ping, async () => ({})),
+		bindHandler(methods.leader, async () => "x".repeat(3_000_000)),
+	];
 
 	const listener = await listenOnServerPort({
 		network: nodeNetwork,
@@ -121,7 +124,7 @@ function clientOf(config: ReturnType<typeof configOf>, { port }: TestServer, dat
 	return { rpc, tls, network, to, lines, ping: () => rpc.call(methods.ping, {}, { timeoutMs: 20_000 }) };
 }
 
-async function textOf(connection: Connection): Promise<string> {
+async function readAllText(connection: Connection): Promise<string> {
 	const chunks: Uint8Array[] = [];
 	for await (const chunk of connection.incoming) chunks.push(chunk);
 	return Buffer.concat(chunks).toString();
@@ -162,7 +165,7 @@ describe("TLS between agents", () => {
 		await snapshot.write(Buffer.from(archive));
 		await snapshot.endWrite?.();
 
-		expect(await textOf(snapshot)).toBe(archive);
+		expect(await readAllText(snapshot)).toBe(archive);
 		await snapshot.close();
 		expect([...server.lines, ...client.lines, ...other.lines]).toEqual([]);
 	});
@@ -272,7 +275,7 @@ describe("TLS between agents", () => {
 		const client = clientOf(configOf(clientPair, verifyAll), server);
 		const raft = await client.network.connect(client.to, { timeoutMs: 5_000 });
 		await raft.write(Buffer.from("\u0001hello"));
-		await expect(textOf(raft)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
+		await expect(readAllText(raft)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 		expect(server.raft).toEqual([]);
 		expect(server.lines.join("\n")).toMatch(/is not valid for server\.dc1\.consul/);
 		expect(await client.ping()).toEqual({});
@@ -302,7 +305,7 @@ describe("TLS between agents", () => {
 		expect(await client.ping()).toEqual({});
 		const raft = await client.network.connect(client.to, { timeoutMs: 5_000 });
 		await raft.write(Buffer.from("\u0001hello"));
-		await expect(textOf(raft)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
+		await expect(readAllText(raft)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 		expect(server.lines.join("\n")).toMatch(/comes from auto_encrypt/);
 		expect(await clientOf(configOf(clientPair, verifyAll), server).ping()).toEqual({});
 	});
@@ -320,7 +323,7 @@ describe("TLS between agents", () => {
 		const client = clientOf(configOf(clientPair, verifyAll), server);
 		expect(await client.ping()).toEqual({});
 
-		server.tls.prepare(configOf(others.issue(["server.dc1.consul"]), verifyAll, others.cert))();
+		server.tls.prepareReload(configOf(others.issue(["server.dc1.consul"]), verifyAll, others.cert))();
 		expect(await client.ping()).toEqual({});
 		await expect(clientOf(configOf(clientPair, verifyAll), server).ping()).rejects.toThrow(
 			/not issued by any CA in ca_file/,
@@ -328,7 +331,7 @@ describe("TLS between agents", () => {
 
 		const renewed = configOf(others.issue(["client.dc1.consul"]), verifyAll, others.cert);
 		expect(await clientOf(renewed, server).ping()).toEqual({});
-		client.tls.prepare(renewed)();
+		client.tls.prepareReload(renewed)();
 
 		const again = new RpcClient({ network: client.network, clock: nodeClock, to: client.to });
 		ends.push(() => again.close());
@@ -372,7 +375,7 @@ describe("TLS between agents", () => {
 		const trusting = (ca: readonly string[]) => {
 			const config = configOf(clientPair, verifyAll);
 			const internalRpc = { ...config.tls.internalRpc, caFile: "", texts: { ...both, ca } };
-			client.tls.prepare({ ...config, tls: { ...config.tls, internalRpc } })();
+			client.tls.prepareReload({ ...config, tls: { ...config.tls, internalRpc } })();
 			return replaced;
 		};
 
@@ -387,7 +390,7 @@ describe("TLS between agents", () => {
 	it("a file that cannot be used leaves what is in force", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		const broken = configOf({ ...serverPair, key: clientPair.key }, verifyAll);
-		expect(() => server.tls.prepare(broken)).toThrow(/is not the private key of/);
+		expect(() => server.tls.prepareReload(broken)).toThrow(/is not the private key of/);
 		expect(await clientOf(configOf(clientPair, verifyAll), server).ping()).toEqual({});
 	});
 });
@@ -398,7 +401,7 @@ describe("hostile peers", () => {
 		const client = clientOf(configOf(clientPair, verifyAll), server);
 		const connection = await client.network.connect(client.to, { timeoutMs: 5_000 });
 		await connection.write(Buffer.from("\u0003\u0016\u0003\u0001"));
-		await expect(textOf(connection)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
+		await expect(readAllText(connection)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 		expect(server.lines.join("\n")).toMatch(/within TLS/);
 	});
 

@@ -30,7 +30,7 @@ const handshakeTimeoutFraction = 0.98;
  * A server that rejects our certificate closes the connection within this time. A later close is assumed to be a
  * shutdown, and is not logged.
  */
-const refusalMsMax = 2_000;
+const certificateRejectionWindowMs = 2_000;
 /** The same warning about the same peer is logged at most once in this time. */
 const warnIntervalMs = 10_000;
 /** The maximum number of warnings that are remembered to suppress duplicates. */
@@ -53,13 +53,13 @@ export interface RpcTls {
 	 */
 	setCertificateCheck(checkCertificate: (certificate: X509Certificate) => string | undefined): () => void;
 	/** Resolves when all connections to servers that were opened with previous settings are closed. */
-	replaced(): Promise<unknown>;
+	whenOldConnectionsClosed(): Promise<unknown>;
 	/** Returns the addresses of agents that are connected to the server port without TLS. */
 	plainPeers(): readonly string[];
 	/** Returns this agent's certificate in PEM. */
 	certificate(): string | undefined;
 	/** Returns the settings that a client agent needs to verify this server. */
-	verification(): { readonly authorities: readonly string[]; readonly verifyServerHostname: boolean };
+	getVerificationSettings(): { readonly authorities: readonly string[]; readonly verifyServerHostname: boolean };
 	/** Also accepts agents whose certificates were signed by these CAs (PEM). Such agents cannot act as servers. */
 	acceptClientsOf(caCerts: readonly string[]): void;
 	/**
@@ -67,7 +67,7 @@ export interface RpcTls {
 	 * servers are replaced one by one if this agent has a new certificate, starts using TLS, or no longer trusts one of
 	 * the CAs. All other connections stay open. Fails with `TLS_FILE_INVALID`.
 	 */
-	prepare(config: RuntimeConfig): () => void;
+	prepareReload(config: RuntimeConfig): () => void;
 }
 
 /** The active settings and files. */
@@ -95,7 +95,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 
 	let checkCertificate: Parameters<RpcTls["setCertificateCheck"]>[0] = () => undefined;
 	const changeListeners: (() => Promise<unknown>)[] = [];
-	let replaced: Promise<unknown> = Promise.resolve();
+	let oldConnectionsClosed: Promise<unknown> = Promise.resolve();
 	/** The open connections from other agents that do not use TLS. */
 	const plaintextConnections = new Set<Connection>();
 	/** The open TLS connections from other agents, with their certificates. */
@@ -117,13 +117,13 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		const server = `${to.host}:${to.port}`;
 		try {
 			await socket.write(Uint8Array.of(firstBytes.tls));
-			const untilMs = nodeClock.monotonicMs() + refusalMsMax;
+			const rejectionDeadlineMs = nodeClock.monotonicMs() + certificateRejectionWindowMs;
 			return await connectTls(socket, {
 				context,
 				serverName: tls.verifyServerHostname ? serverName(datacenter, domain) : undefined,
 				timeoutMs: options.timeoutMs,
 				halfOpen: options.halfOpen ?? false,
-				onSilentEnd: () => silentCloseError(server, untilMs),
+				onSilentEnd: () => silentCloseError(server, rejectionDeadlineMs),
 			});
 		} catch (error) {
 			void socket.close();
@@ -136,10 +136,10 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	 * Returns the error for a connection that the server closed without replying. That is how a rejected certificate
 	 * appears, because with TLS 1.3 a server checks our certificate only after the handshake has succeeded on our side.
 	 */
-	function silentCloseError(server: string, untilMs: number): DiscoError {
+	function silentCloseError(server: string, rejectionDeadlineMs: number): DiscoError {
 		const why =
 			"it closed the connection after the handshake: either that server is shutting down, or it rejected this agent's certificate (see that server's log)";
-		if (nodeClock.monotonicMs() < untilMs) warn("failed to connect to a server over TLS", { server }, why);
+		if (nodeClock.monotonicMs() < rejectionDeadlineMs) warn("failed to connect to a server over TLS", { server }, why);
 		return new DiscoError("CONNECTION_LOST", `${server}: ${why}`, { retryable: true });
 	}
 
@@ -199,10 +199,10 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				}
 			};
 		},
-		replaced: () => replaced,
+		whenOldConnectionsClosed: () => oldConnectionsClosed,
 		plainPeers: () => [...new Set([...plaintextConnections].map(({ remote }) => remote.host))],
 		certificate: () => current.files.cert,
-		verification: () => ({
+		getVerificationSettings: () => ({
 			authorities: current.files.ca ?? [],
 			verifyServerHostname: current.tls.verifyServerHostname,
 		}),
@@ -210,7 +210,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			clientCas = caCerts.map((each) => new X509Certificate(each));
 			acceptor.replace(acceptorFiles(current.files));
 		},
-		prepare(next) {
+		prepareReload(next) {
 			const loaded = loadTlsState(next);
 			return () => {
 				const before = current;
@@ -223,7 +223,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 					leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
 				const outgoingTlsToggled = before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing;
 				const mustReconnect = outgoingTlsToggled || (loaded.tls.verifyOutgoing && certificatesChanged);
-				if (mustReconnect) replaced = Promise.all(changeListeners.map((listener) => listener()));
+				if (mustReconnect) oldConnectionsClosed = Promise.all(changeListeners.map((listener) => listener()));
 
 				if (loaded.tls.verifyIncoming) for (const connection of plaintextConnections) void connection.close();
 			};

@@ -139,7 +139,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 
 			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
 			if (consistency !== "stale") {
-				const isUnconfirmedLeader = !knownLeader || isLeaseOver || options.leadership?.leads() === false;
+				const isUnconfirmedLeader = !knownLeader || isLeaseOver || options.leadership?.isLeader() === false;
 				if (isUnconfirmedLeader) return undefined;
 			}
 
@@ -324,7 +324,7 @@ function requireConsistency(
  * that the write fails with the log's more specific error.
  */
 function requireKnownStateSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
-	if (leadership?.leads() !== false) return;
+	if (leadership?.isLeader() !== false) return;
 
 	const { role } = log.state();
 	if (role !== "stopped" && role !== "failed") requireLeadership(leadership);

@@ -50,7 +50,8 @@ export async function openServerPort(
 					removedAgents: () => removedIds(engine.store),
 					nowMs: () => clock.nowMs(),
 					explain,
-					autoEncrypt: () => (active.current().config.issuesCertificates ? rpcTls.verification() : undefined),
+					autoEncrypt: () =>
+						active.current().config.issuesCertificates ? rpcTls.getVerificationSettings() : undefined,
 					fireEvent: async (datacenter, event) => {
 						if (datacenter !== "" && datacenter !== config.datacenter) {
 							return datacenters.broadcastEvent(datacenter, event);

@@ -41,7 +41,7 @@ export interface RunningServer extends ServerCore {
 	/** Serves requests from this server's state where possible. */
 	readonly endpoints: GuardedEndpoints;
 	/** Returns endpoints that use this server's state and do not check tokens. */
-	unguarded(): Endpoints;
+	unguardedEndpoints(): Endpoints;
 	/** Resolves the permissions of tokens; undefined while ACLs are off. */
 	readonly permissions: ServerPermissions | undefined;
 	/**
@@ -57,7 +57,7 @@ export interface RunningServer extends ServerCore {
 	 * Writes the `kv_history` setting (which keys keep their previous values) to the state. With a replicated log, only
 	 * the leader does this.
 	 */
-	keepHistory(): Promise<void>;
+	writeHistoryRules(): Promise<void>;
 	/** Starts the components that need the gossip pool. */
 	poolOpened(pool: LanPool): void;
 	/**
@@ -88,10 +88,12 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	const local: LocalEndpoints = openLocalEndpoints(deps, core, commonClock);
 
 	const { consumers, kv } = local.current();
-	const leads = () => engine.log.state().role === "leader";
-	opened.push(checkExternalServices({ endpoints: local.current, leads, clock, logger: logger.named("agent.server") }));
+	const isLeader = () => engine.log.state().role === "leader";
+	opened.push(
+		checkExternalServices({ endpoints: local.current, isLeader, clock, logger: logger.named("agent.server") }),
+	);
 	if (consumers !== undefined) {
-		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: commonClock, logger }));
+		opened.push(traceChanges({ consumers, isLeader, metrics, send: deps.sendTraces, clock: commonClock, logger }));
 	}
 
 	const initializeCluster = (current: RuntimeConfig) =>
@@ -109,7 +111,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 
 	const endpoints = createRoutedEndpoints(deps, core, access.endpoints);
 	const grpc = createGrpcService(endpoints);
-	engine.store.observe({ restored: () => grpc.restored() });
+	engine.store.observe({ onRestored: () => grpc.onRestored() });
 	opened.push(() => grpc.close());
 
 	let explain: Explain = async () => {
@@ -123,11 +125,11 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	});
 	opened.push(() => listener?.close());
 
-	const keepHistory = applyHistoryRules(config, { engine, kv, clock, logger });
+	const writeHistoryRules = applyHistoryRules(config, { engine, kv, clock, logger });
 
 	return {
 		endpoints,
-		unguarded: local.current,
+		unguardedEndpoints: local.current,
 		get permissions() {
 			return access.permissions;
 		},
@@ -142,7 +144,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 			if (acl !== undefined) await addManagementToken(secretId, engine.store, acl);
 		},
 		...core,
-		keepHistory,
+		writeHistoryRules,
 		poolOpened,
 		setExplainHandler: (handler) => {
 			explain = handler;
@@ -209,7 +211,7 @@ function openCore(
 	opened.push(() => cluster.close());
 
 	registerServerGauges(metrics, { engine, cluster, clock });
-	engine.store.observe({ restored: () => cluster.restored() });
+	engine.store.observe({ onRestored: () => cluster.onRestored() });
 
 	const datacenters = openDatacenters({
 		...deps,
@@ -290,7 +292,7 @@ function createRoutedEndpoints(
 				? ownEndpoints
 				: forwardToLeader(deps, { ownEndpoints, cluster, store: engine.store }),
 		datacenter: deps.config.datacenter,
-		endpointsOf: (name) => datacenters.endpointsOf(name),
+		getEndpoints: (name) => datacenters.getEndpoints(name),
 	});
 }
 
@@ -335,7 +337,7 @@ function forwardToLeader(
 		logger: logger.named("agent.server.rpc"),
 		datacenter: config.datacenter,
 		ownEndpoints,
-		leads: () => cluster.leadership.leads(),
+		isLeader: () => cluster.leadership.isLeader(),
 		leaderAddress: () => cluster.leaderAddress(),
 		servers: () => aliveServers(cluster.servers(), config.nodeName),
 		event: undefined,

@@ -20,8 +20,8 @@ import {
 	type AutoEncrypt,
 	fileRenewalAdvice,
 	gossipAddresses,
-	keepIdentity,
 	keepIncarnation,
+	maintainIdentity,
 	openAgentTokens,
 	openTokensFile,
 	serverRenewalAdvice,
@@ -91,25 +91,25 @@ export interface RunningAgent {
  * configuration.
  */
 export async function startAgent(config: RuntimeConfig, deps: AgentDependencies): Promise<RunningAgent> {
-	const opened: Closer[] = [];
+	const closers: Closer[] = [];
 	try {
-		return await start(config, deps, opened);
+		return await start(config, deps, closers);
 	} catch (error) {
-		await closeAll(opened, deps.logger);
+		await closeAll(closers, deps.logger);
 		throw error;
 	}
 }
 
-/** Opens the agent's components in order, and adds a function that closes each one to `opened`. */
-async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Closer[]): Promise<RunningAgent> {
+/** Opens the agent's components in order, and adds a function that closes each one to `closers`. */
+async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Closer[]): Promise<RunningAgent> {
 	const { logger } = deps;
-	opened.push(catchUnhandled(logger));
+	closers.push(catchUnhandled(logger));
 	// Check scripts, watch handlers and `disco exec` commands must not inherit this secret.
 	delete process.env["DISCO_NOTIFY"];
 
 	const active = createActiveConfig(config, deps.reloadConfig, logger);
 	const rpcTls = createRpcTls(config, logger.named("agent.tls"));
-	const dir = config.dataDir === "" ? undefined : await lockDataDir(config, logger, opened);
+	const dir = config.dataDir === "" ? undefined : await lockDataDir(config, logger, closers);
 	const nodeId = dir?.nodeId ?? nodeIdWithoutDataDir(config);
 	deps.onIdentity?.(nodeId);
 	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataDir || "memory" });
@@ -128,7 +128,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 		queue: createRequestQueue({ compat: config.compat, metrics, clock: nodeClock, logger: logger.named("agent") }),
 		logger,
 		stopping: deps.stopping,
-		opened,
+		opened: closers,
 	};
 
 	const withCertificate = setUpAutoEncrypt(context, rpcTls);
@@ -152,13 +152,13 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 
 	const actions = { local, agents: () => endpoints.agents, tokens, clock: nodeClock, logger: logger.named("agent") };
 	datacenter.onActions(createActionRunner(actions));
-	active.onReload((next) => rpcTls.prepare(withCertificate(next.config)));
-	await datacenter.server?.keepHistory();
+	active.onReload((next) => rpcTls.prepareReload(withCertificate(next.config)));
+	await datacenter.server?.writeHistoryRules();
 
 	const dns = await openDns(context, endpoints);
 	const shutdown = createAgentShutdown(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
-	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
+	if (deps.writeMetrics !== undefined) closers.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
 	const http = await openHttp(context, {
 		datacenter,
 		endpoints,
@@ -176,10 +176,10 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
 	if (dir !== undefined) startDataDirGuard(context, dir, { local, datacenter, onTakenOver: giveUp });
-	opened.push(await sendMetrics(context));
+	closers.push(await sendMetrics(context));
 
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
-	opened.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
+	closers.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
 	logger.named("agent").info("ready", { node: config.nodeName, datacenter: config.datacenter, server: config.server });
 	return {
 		nodeId,
@@ -197,7 +197,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
  * configuration.
  */
 function setUpAutoEncrypt(
-	{ config, active, tokens, clock, random, logger, opened }: AgentContext,
+	{ config, active, tokens, clock, random, logger, opened: closers }: AgentContext,
 	rpcTls: RpcTls,
 ): AutoEncrypt["apply"] {
 	if (config.autoEncrypt === undefined) return (unchanged) => unchanged;
@@ -208,12 +208,12 @@ function setUpAutoEncrypt(
 		random,
 		logger: logger.named("agent.tls"),
 		onChange() {
-			rpcTls.prepare(auto.apply(active.current().config))();
+			rpcTls.prepareReload(auto.apply(active.current().config))();
 			active.setAutoEncryptCertificate(auto.apply);
 		},
 	});
 
-	opened.push(auto.stop);
+	closers.push(auto.stop);
 	return auto.apply;
 }
 
@@ -222,20 +222,20 @@ function setUpAutoEncrypt(
  * updater is restarted when a reload brings a new agent token, which means that the agent has joined the cluster again.
  */
 function startIdentity(
-	{ config, active, tokens, logger, opened }: AgentContext,
+	{ config, active, tokens, logger, opened: closers }: AgentContext,
 	datacenter: OwnDatacenter,
 	rpcTls: RpcTls,
 ): void {
 	let currentToken: string | undefined;
 	let stop = () => {};
-	opened.push(() => stop());
+	closers.push(() => stop());
 
 	const restartIfChanged = (current: RuntimeConfig) => {
 		if (current.identity === undefined || current.identity.tokens.agent === currentToken) return;
 
 		currentToken = current.identity.tokens.agent;
 		stop();
-		stop = keepIdentity(current, {
+		stop = maintainIdentity(current, {
 			servers: () => aliveServers(serversInDatacenter(datacenter.members(), config.datacenter), config.nodeName),
 			join: () =>
 				gossipAddresses(withoutOtherIncarnations(datacenter.members()).filter(({ name }) => name !== config.nodeName)),
@@ -269,7 +269,7 @@ function startTagPublishers(context: AgentContext, { server, pool, members }: Ow
 }
 
 /** Warns when this agent's certificates are about to expire or have expired. */
-function startCertificateWatch({ config, active, clock, logger, opened }: AgentContext, rpcTls: RpcTls): void {
+function startCertificateWatch({ config, active, clock, logger, opened: closers }: AgentContext, rpcTls: RpcTls): void {
 	const isAutoRenewed = config.identity !== undefined || config.autoEncrypt !== undefined;
 
 	const watch = watchCertificates({
@@ -278,7 +278,11 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 			const { config: current, httpTls } = active.current();
 			const { https, internalRpc } = current.tls;
 
-			const rpcCertificate = { pem: rpcTls.certificate(), ...rpcTls.verification(), file: internalRpc.certFile };
+			const rpcCertificate = {
+				pem: rpcTls.certificate(),
+				...rpcTls.getVerificationSettings(),
+				file: internalRpc.certFile,
+			};
 			const httpsCertificate = { pem: httpTls.files.cert, authorities: httpTls.files.ca ?? [], file: https.certFile };
 			const issuedByServers = {
 				source: current.identity === undefined ? "auto_encrypt" : "cluster/identity.json",
@@ -297,7 +301,7 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 	});
 
 	active.onReload(() => watch.recheck);
-	opened.push(watch.stop);
+	closers.push(watch.stop);
 }
 
 /**
@@ -310,15 +314,15 @@ function nodeIdWithoutDataDir(config: RuntimeConfig): string {
 	return config.engine === undefined ? uuid(nodeRandom) : derivedNodeId(config.datacenter, config.nodeName);
 }
 
-async function lockDataDir(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataDirectory> {
+async function lockDataDir(config: RuntimeConfig, logger: Logger, closers: Closer[]): Promise<DataDirectory> {
 	const dir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
-	opened.push(() => dir.release());
+	closers.push(() => dir.release());
 	return dir;
 }
 
 /** Restores files that are deleted from the data directory while the agent is running. */
 function startDataDirGuard(
-	{ clock, logger, opened }: AgentContext,
+	{ clock, logger, opened: closers }: AgentContext,
 	{ path, lock }: DataDirectory,
 	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTakenOver: () => void },
 ): void {
@@ -335,7 +339,7 @@ function startDataDirGuard(
 		logger: logger.named("agent"),
 	});
 
-	opened.push(guard.stop);
+	closers.push(guard.stop);
 }
 
 /** Opens the agent's own tokens, which a reload may change. */
@@ -352,7 +356,7 @@ function namesAndTags(local: LocalAgent) {
 }
 
 async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoints"]): Promise<DnsServer> {
-	const { config, active, tokens, consumers, clock, random, logger, opened } = context;
+	const { config, active, tokens, consumers, clock, random, logger, opened: closers } = context;
 	const queries = preparedQueries(endpoints, config.nodeName);
 
 	const deps: DnsServerDependencies = {
@@ -371,14 +375,14 @@ async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoint
 	};
 
 	const dns = createDnsServer(deps);
-	opened.push(() => dns.close());
+	closers.push(() => dns.close());
 	await dns.start();
 	await openContainerDns(context, deps);
 	return dns;
 }
 
 function registerMetrics(
-	{ metrics, active, clock, opened }: AgentContext,
+	{ metrics, active, clock, opened: closers }: AgentContext,
 	deps: Pick<HttpDependencies, "datacenter" | "local" | "dns" | "rpcTls">,
 ): void {
 	const { datacenter, local, dns, rpcTls } = deps;
@@ -392,12 +396,12 @@ function registerMetrics(
 	);
 
 	registerGauges(metrics, { local, pool: datacenter.pool, clock });
-	if (datacenter.server !== undefined) opened.push(startRaftMetrics(metrics, datacenter.server.engine, clock));
+	if (datacenter.server !== undefined) closers.push(startRaftMetrics(metrics, datacenter.server.engine, clock));
 }
 
 /** Periodically reports to the leader which programs use this agent. */
 function startConsumerReports(
-	{ consumers, config, tokens, clock, logger, opened }: AgentContext,
+	{ consumers, config, tokens, clock, logger, opened: closers }: AgentContext,
 	{ endpoints, members }: OwnDatacenter,
 ): void {
 	if (consumers === undefined) return;
@@ -412,12 +416,12 @@ function startConsumerReports(
 		clock,
 		logger: logger.named("agent"),
 	};
-	opened.push(reportConsumers(parts));
+	closers.push(reportConsumers(parts));
 }
 
 /** Periodically writes this node's network coordinate to the catalog. */
 function startCoordinates(
-	{ config, tokens, clock, random, opened }: AgentContext,
+	{ config, tokens, clock, random, opened: closers }: AgentContext,
 	{ endpoints, pool }: OwnDatacenter,
 ): void {
 	if (pool === undefined || !config.coordinates) return;
@@ -432,5 +436,5 @@ function startCoordinates(
 		random,
 	});
 
-	opened.push(stop);
+	closers.push(stop);
 }

@@ -58,6 +58,6 @@ export class CoordinateTable {
 	}
 
 	#recordsForNode(node: string): CoordinateRecord[] {
-		return this.#table.prefixed(compositeKey(foldCase(node)));
+		return this.#table.listByPrefix(compositeKey(foldCase(node)));
 	}
 }

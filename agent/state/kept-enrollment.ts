@@ -29,7 +29,7 @@ export function withKeptEnrollment(restored: Tables, current: Tables, { accessor
 		const token = current.acl.tokens.get(id).value;
 		if (token !== undefined) replaceToken(restored, token);
 	}
-	restored.acl.keepBootstrap(current.acl.bootstrapIndex);
+	restored.acl.inheritBootstrapIndex(current.acl.bootstrapIndex);
 
 	// The `authority` table holds the datacenter's CA, which is separate from the enrollment's CAs.
 	const hasCa = current.authority.get().value !== undefined;

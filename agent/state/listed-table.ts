@@ -41,8 +41,8 @@ export class ListedTable<Value> {
 	}
 
 	/** Returns the records whose key begins with `keyPrefix`, in key order. */
-	prefixed(keyPrefix: string): Value[] {
-		return this.#records.prefixed(keyPrefix);
+	listByPrefix(keyPrefix: string): Value[] {
+		return this.#records.listByPrefix(keyPrefix);
 	}
 
 	list(watchSet: WatchSet | undefined): QueryResult<readonly Value[]> {

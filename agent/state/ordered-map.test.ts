@@ -30,7 +30,7 @@ test("a map and its clones keep their content while keys are read, written and d
 		expect(results).not.toContain(false);
 		const prefix = key.slice(0, 2);
 		const inside = sorted(model).filter(([each]) => each.startsWith(prefix));
-		expect(map.prefixed(prefix)).toEqual(inside.map(([, value]) => value));
+		expect(map.listByPrefix(prefix)).toEqual(inside.map(([, value]) => value));
 		if (round % 2 === 0) {
 			map.takePrefixed(prefix);
 			for (const [each] of inside) model.delete(each);

@@ -115,7 +115,7 @@ export class OrderedMap<Value> {
 	}
 
 	/** Returns the values whose key begins with `prefix`, in key order. */
-	prefixed(prefix: string): Value[] {
+	listByPrefix(prefix: string): Value[] {
 		const found: Value[] = [];
 		this.forEachPrefixed(prefix, (value) => {
 			found.push(value);

@@ -80,7 +80,7 @@ export class QueryTable {
 
 	/** Deletes the queries that belong to a session that has ended. */
 	sessionEnded(index: number, session: string): void {
-		for (const id of this.#idsBySession.prefixed(compositeKey(session))) this.delete(index, id);
+		for (const id of this.#idsBySession.listByPrefix(compositeKey(session))) this.delete(index, id);
 	}
 
 	snapshot(): { readonly index: number; readonly records: IterableIterator<PreparedQueryRecord> } {

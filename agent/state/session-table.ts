@@ -66,12 +66,12 @@ export class SessionTable {
 
 	/** Ends the sessions of a node that was removed or renamed. */
 	nodeRemoved(index: number, node: string): void {
-		for (const id of this.#idsByNode.prefixed(compositeKey(foldCase(node)))) this.destroy(index, id);
+		for (const id of this.#idsByNode.listByPrefix(compositeKey(foldCase(node)))) this.destroy(index, id);
 	}
 
 	/** Ends the sessions that are bound to a check that became critical or was removed. */
 	checkFailedOrRemoved(index: number, node: string, checkId: string): void {
-		const bound = this.#idsByCheck.prefixed(compositeKey(foldCase(node), foldCase(checkId)));
+		const bound = this.#idsByCheck.listByPrefix(compositeKey(foldCase(node), foldCase(checkId)));
 		for (const id of bound) this.destroy(index, id);
 	}
 

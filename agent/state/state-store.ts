@@ -208,11 +208,11 @@ export class StateStore extends StateReads {
 	}
 
 	/** Drops the oldest revisions and tombstones until at most the given numbers are left. */
-	keepNewest({ revisions, tombstones }: HistoryCounts): void {
+	trimToNewest({ revisions, tombstones }: HistoryCounts): void {
 		const { kv, history } = this.tables;
 		kv.addPendingTombstones();
-		history.keepNewest(revisions);
-		kv.tombstones.keepNewest(tombstones);
+		history.trimToNewest(revisions);
+		kv.tombstones.trimToNewest(tombstones);
 	}
 
 	/**
@@ -355,7 +355,7 @@ export class StateStore extends StateReads {
 		const { add, finish } = restoreInto(tables, () => {
 			this.tables = keptEnrollment === undefined ? tables : withKeptEnrollment(tables, this.tables, keptEnrollment);
 			this.watches.allChanged();
-			for (const observer of this.#observers) observer.restored?.();
+			for (const observer of this.#observers) observer.onRestored?.();
 		});
 
 		return {
@@ -441,7 +441,7 @@ export interface StateObserver {
 	/** Called after an agent or a join token was added, changed or removed. */
 	readonly enrollmentChanged?: () => void;
 	/** Called after a snapshot replaced the whole state. */
-	readonly restored?: () => void;
+	readonly onRestored?: () => void;
 	/** Called whenever the state, including one that is being restored, has grown by another half MiB. */
 	readonly grew?: () => void;
 }

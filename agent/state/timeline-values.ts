@@ -16,7 +16,7 @@ export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeR
 	const { kind, key, index, before, after } = change;
 	if (kind !== "key" || key === undefined) return change;
 
-	const revisions = history.revisionsOf(key);
+	const revisions = history.listRevisions(key);
 	const at = revisions.findIndex((revision) => revision.index === index);
 	if (at < 0) return change;
 

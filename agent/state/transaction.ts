@@ -70,7 +70,7 @@ function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[
 
 	switch (verb) {
 		case "get":
-			return [kvResult(find() ?? fail(`key ${quoted(key)} doesn't exist`), includeValue)];
+			return [kvResult(find() ?? fail(`key ${quote(key)} doesn't exist`), includeValue)];
 		case "get-or-empty":
 			return [kvResult(find() ?? emptyKey(operation), includeValue)];
 		case "get-tree":
@@ -80,7 +80,7 @@ function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[
 		case "check-session":
 			return [kvResult(requireSession(operation, find()), omitValue)];
 		case "check-not-exists":
-			return find() === undefined ? [] : fail(`key ${quoted(key)} exists`);
+			return find() === undefined ? [] : fail(`key ${quote(key)} exists`);
 		case "set":
 		case "cas":
 		case "lock":
@@ -90,7 +90,7 @@ function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[
 		case "delete-tree":
 			return writeKv(run, operation, verb);
 		default:
-			return fail(`unknown KV verb ${quoted(verb)}`);
+			return fail(`unknown KV verb ${quote(verb)}`);
 	}
 }
 
@@ -101,7 +101,7 @@ function writeKv(
 ): readonly TxnResult[] {
 	const { key, session } = operation;
 	if ((verb === "lock" || verb === "unlock") && session === "") fail("missing session");
-	if (verb === "lock" && !tables.sessions.has(session)) fail(`invalid session ${quoted(session)}`);
+	if (verb === "lock" && !tables.sessions.has(session)) fail(`invalid session ${quote(session)}`);
 
 	if (!tables.kv.write(index, toKvWrite(operation, verb), origin)) fail(kvFailureMessage(verb, key));
 	const record = tables.kv.get(key, undefined).value;
@@ -128,28 +128,28 @@ function toKvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWr
 }
 
 function kvFailureMessage(verb: KvWrite["operation"], key: string): string {
-	if (verb === "lock") return `failed to lock key ${quoted(key)}, lock is already held`;
-	if (verb === "unlock") return `failed to unlock key ${quoted(key)}, lock isn't held, or is held by another session`;
-	return `failed to ${verb === "cas" ? "set" : "delete"} key ${quoted(key)}, index is stale`;
+	if (verb === "lock") return `failed to lock key ${quote(key)}, lock is already held`;
+	if (verb === "unlock") return `failed to unlock key ${quote(key)}, lock isn't held, or is held by another session`;
+	return `failed to ${verb === "cas" ? "set" : "delete"} key ${quote(key)}, index is stale`;
 }
 
 function requireIndex({ key, index }: Operation<"kv">, record: KvRecord | undefined): KvRecord {
-	if (record === undefined) return fail(`failed to check index, key ${quoted(key)} doesn't exist`);
+	if (record === undefined) return fail(`failed to check index, key ${quote(key)} doesn't exist`);
 	if (record.modifyIndex === index) return record;
-	return fail(`failed index check for key ${quoted(key)}, current modify index ${record.modifyIndex} != ${index}`);
+	return fail(`failed index check for key ${quote(key)}, current modify index ${record.modifyIndex} != ${index}`);
 }
 
 function requireSession({ key, session }: Operation<"kv">, record: KvRecord | undefined): KvRecord {
-	if (record === undefined) return fail(`failed to check session, key ${quoted(key)} doesn't exist`);
+	if (record === undefined) return fail(`failed to check session, key ${quote(key)} doesn't exist`);
 	const holder = record.session ?? "";
 	if (holder === session) return record;
-	return fail(`failed session check for key ${quoted(key)}, current session ${quoted(holder)} != ${quoted(session)}`);
+	return fail(`failed session check for key ${quote(key)}, current session ${quote(holder)} != ${quote(session)}`);
 }
 
 function executeNode({ tables, index }: TxnRun, operation: Operation<"node">): readonly TxnResult[] {
 	const { verb, node } = operation;
 	const find = () => (node.id === "" ? tables.catalog.node(node.node) : tables.catalog.nodeById(node.id));
-	const findOrFail = () => find() ?? fail(`node ${quoted(node.node)} doesn't exist`);
+	const findOrFail = () => find() ?? fail(`node ${quote(node.node)} doesn't exist`);
 	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
 
 	switch (verb) {
@@ -157,23 +157,23 @@ function executeNode({ tables, index }: TxnRun, operation: Operation<"node">): r
 			return [{ kind: "node", record: findOrFail() }];
 		case "set":
 		case "cas":
-			if (verb === "cas" && isStale()) fail(`failed to set node ${quoted(node.node)}, index is stale`);
+			if (verb === "cas" && isStale()) fail(`failed to set node ${quote(node.node)}, index is stale`);
 			register(tables.catalog, index, { ...node, skipNodeUpdate: false, checks: [] });
 			return [{ kind: "node", record: findOrFail() }];
 		case "delete":
 		case "delete-cas":
 			if (verb === "delete-cas" && (find() === undefined || isStale()))
-				fail(`failed to delete node ${quoted(node.node)}, index is stale`);
+				fail(`failed to delete node ${quote(node.node)}, index is stale`);
 			deregister(tables.catalog, index, { node: node.node });
 			return [];
 		default:
-			return fail(`unknown Node verb ${quoted(verb)}`);
+			return fail(`unknown Node verb ${quote(verb)}`);
 	}
 }
 
 function executeService({ tables, index }: TxnRun, operation: Operation<"service">): readonly TxnResult[] {
 	const { verb, node, service } = operation;
-	const name = `service ${quoted(service.id)} on node ${quoted(node)}`;
+	const name = `service ${quote(service.id)} on node ${quote(node)}`;
 	const find = () => tables.catalog.service(node, service.id);
 	const findOrFail = () => find() ?? fail(`${name} doesn't exist`);
 	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
@@ -194,13 +194,13 @@ function executeService({ tables, index }: TxnRun, operation: Operation<"service
 			deregister(tables.catalog, index, { node, serviceId: service.id });
 			return [];
 		default:
-			return fail(`unknown Service verb ${quoted(verb)}`);
+			return fail(`unknown Service verb ${quote(verb)}`);
 	}
 }
 
 function executeCheck({ tables, index }: TxnRun, operation: Operation<"check">): readonly TxnResult[] {
 	const { verb, node, check } = operation;
-	const name = `check ${quoted(check.checkId)} on node ${quoted(node)}`;
+	const name = `check ${quote(check.checkId)} on node ${quote(node)}`;
 	const find = () => tables.catalog.check(node, check.checkId);
 	const findOrFail = () => find() ?? fail(`${name} doesn't exist`);
 	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
@@ -226,12 +226,12 @@ function executeCheck({ tables, index }: TxnRun, operation: Operation<"check">):
 			deregister(tables.catalog, index, { node, checkId: check.checkId });
 			return [];
 		default:
-			return fail(`unknown Check verb ${quoted(verb)}`);
+			return fail(`unknown Check verb ${quote(verb)}`);
 	}
 }
 
 function executeSession({ tables, index }: TxnRun, { verb, id }: Operation<"session">): readonly TxnResult[] {
-	if (verb !== "delete") fail(`unknown Session verb ${quoted(verb)}`);
+	if (verb !== "delete") fail(`unknown Session verb ${quote(verb)}`);
 	tables.sessions.destroy(index, id);
 	return [];
 }
@@ -263,7 +263,7 @@ function emptyKey({ key, flags, index, session }: Operation<"kv">): KvRecord {
 const missingIdMessage = "index error: object is missing a value for this index";
 
 /** Quotes a string. For nearly all names, the result matches Go's `%q`. */
-function quoted(text: string): string {
+function quote(text: string): string {
 	return JSON.stringify(text);
 }
 

@@ -213,7 +213,7 @@ async function followService(options: {
 
 	let listening = false;
 	for await (const { value } of responses) {
-		denials.answered(text);
+		denials.recordSuccess(text);
 		balancer.update(selectTargets(value));
 		if (!listening) await options.onFirst();
 		listening = true;

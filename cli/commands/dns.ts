@@ -7,7 +7,7 @@ import { extractCause } from "../../lib/api/verdict/service-rows.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { columns, oneLine } from "../output/columns.ts";
+import { formatColumns, oneLine } from "../output/columns.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
 import { outputWidth, wrapText } from "../output/wrap.ts";
 import { fallbackOnFailure } from "./fallback-on-failure.ts";
@@ -184,7 +184,9 @@ function formatReply(name: string, type: string, { host, port }: Server, reply: 
 		head +
 		sections
 			.filter(([, records]) => records.length > 0)
-			.map(([title, records]) => `\n${title}\n${columns(records.map((record) => ["", ...recordColumns(record)]))}`)
+			.map(
+				([title, records]) => `\n${title}\n${formatColumns(records.map((record) => ["", ...recordColumns(record)]))}`,
+			)
 			.join("")
 	);
 }
@@ -258,7 +260,7 @@ function formatRowsWithReasons(
 	reasons: readonly string[],
 	width: number,
 ): string {
-	const lines = columns(rows).split("\n");
+	const lines = formatColumns(rows).split("\n");
 	const tableWidth = lines.reduce((widest, line) => Math.max(widest, line.length), 0) + 2;
 	return reasons
 		.map((reason, at) =>

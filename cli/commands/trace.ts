@@ -1,7 +1,7 @@
 import type { Trace, TraceStepName } from "../../client/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { columns } from "../output/columns.ts";
+import { formatColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
 import { fallbackOnFailure } from "./fallback-on-failure.ts";
@@ -58,7 +58,7 @@ function formatTrace(change: Trace): string {
 		`${stepTexts[Name]}${Target === "" ? "" : ` (${Target})`}`,
 	]);
 	const location = Instance === "" ? Node : `${Instance} on ${Node}`;
-	return `${Time}  ${location} ${describeChange(change)} (index ${Index}, ${TotalMs.toFixed(1)} ms)\n${columns(rows)}`;
+	return `${Time}  ${location} ${describeChange(change)} (index ${Index}, ${TotalMs.toFixed(1)} ms)\n${formatColumns(rows)}`;
 }
 
 function describeChange({ Kind, Check, Before, After }: Trace): string {

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { columns } from "../output/columns.ts";
+import { formatColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { portState } from "./port-state.ts";
 
@@ -47,7 +47,7 @@ usually because of a firewall. Run "disco reachability" to test UDP between the 
 		io.stdout(
 			json
 				? jsonText(found)
-				: columns([["Port", "State", "Use"], ...found.map(({ Port, State, Use }) => [String(Port), State, Use])]),
+				: formatColumns([["Port", "State", "Use"], ...found.map(({ Port, State, Use }) => [String(Port), State, Use])]),
 		);
 		return 0;
 	},

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { columns, fittedColumns } from "./columns.ts";
+import { fittedColumns, formatColumns } from "./columns.ts";
 
 const rows = [
 	["Node", "Address"],
@@ -7,7 +7,7 @@ const rows = [
 ];
 
 it("keeps each row on one line, and shows control characters", () => {
-	expect(columns(rows)).toBe("Node                Address\nn\\nforged\\t\\x1b[2J  10.0.0.1\\r\n");
+	expect(formatColumns(rows)).toBe("Node                Address\nn\\nforged\\t\\x1b[2J  10.0.0.1\\r\n");
 });
 
 it("shows control characters in a narrow terminal, too", () => {

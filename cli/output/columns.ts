@@ -2,7 +2,7 @@ import { oneLine } from "../../lib/api/verdict/one-line.ts";
 import { wrapText } from "./wrap.ts";
 
 /** Formats rows as a text table. Columns are separated by two spaces, and lines have no trailing spaces. */
-export function columns(rawRows: readonly (readonly string[])[]): string {
+export function formatColumns(rawRows: readonly (readonly string[])[]): string {
 	const rows = rawRows.map((row) => row.map(oneLine));
 	const widths: number[] = [];
 	for (const row of rows) {
@@ -14,9 +14,9 @@ export function columns(rawRows: readonly (readonly string[])[]): string {
 }
 
 /**
- * Formats a table like `columns`, with the titles in the first row. If the terminal is too narrow, the columns listed
- * in `expendable` are dropped one by one until the table fits. If it still does not fit, each row becomes a block of
- * lines. If the output is not a terminal, all columns are kept, because a program may be reading it.
+ * Formats a table like `formatColumns`, with the titles in the first row. If the terminal is too narrow, the columns
+ * listed in `expendable` are dropped one by one until the table fits. If it still does not fit, each row becomes a
+ * block of lines. If the output is not a terminal, all columns are kept, because a program may be reading it.
  */
 export function fittedColumns(
 	rows: readonly (readonly string[])[],
@@ -24,13 +24,13 @@ export function fittedColumns(
 ): string {
 	let visibleRows = rows;
 	for (const title of expendable) {
-		const text = columns(visibleRows);
+		const text = formatColumns(visibleRows);
 		if (width === undefined || fits(text, width)) return text;
 		const at = visibleRows[0]?.indexOf(title) ?? -1;
 		if (at >= 0) visibleRows = visibleRows.map((row) => row.filter((_, index) => index !== at));
 	}
 
-	const text = columns(visibleRows);
+	const text = formatColumns(visibleRows);
 	if (width === undefined || fits(text, width)) return text;
 
 	const singleLineRows = rows.map((row) => row.map(oneLine));
@@ -73,7 +73,7 @@ export function clippedLines(
 		);
 	}
 
-	return columns(rows).split(/(?<=\n)/);
+	return formatColumns(rows).split(/(?<=\n)/);
 }
 
 export { oneLine };

@@ -1,7 +1,7 @@
 import { type Steps, withoutPause } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
 import { type Position, readNumber } from "./number.ts";
-import { skipSpace, stepLength, unexpected } from "./reader.ts";
+import { skipSpace, stepLength, unexpectedCharacterError } from "./reader.ts";
 import { readLongString, readString } from "./string.ts";
 
 /**
@@ -102,11 +102,12 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 function expectName(reader: Position, count: number, membersMax: number): void {
 	if (count >= membersMax) throw new DiscoError("JSON_INVALID", `more than ${membersMax} members in one object`);
 	skipSpace(reader);
-	if (reader.text[reader.at] !== '"') throw unexpected(reader, "looking for beginning of object key string");
+	if (reader.text[reader.at] !== '"')
+		throw unexpectedCharacterError(reader, "looking for beginning of object key string");
 }
 
 function skipColon(reader: Position): void {
-	if (!consume(reader, ":")) throw unexpected(reader, "after object key");
+	if (!consume(reader, ":")) throw unexpectedCharacterError(reader, "after object key");
 }
 
 function checkLimits(depth: number, count: number, valuesMax: number): void {
@@ -149,7 +150,7 @@ function beginValue(reader: Position, open: OpenContainer[]): Json | undefined {
 			return readWord(reader, "null", null);
 		default: {
 			const number = readNumber(reader);
-			if (number === undefined) throw unexpected(reader, "looking for beginning of value");
+			if (number === undefined) throw unexpectedCharacterError(reader, "looking for beginning of value");
 			return number;
 		}
 	}
@@ -169,7 +170,7 @@ function addValue(reader: Position, open: OpenContainer[], completedValue: Json)
 
 		if (consume(reader, ",")) return undefined;
 		if (!consume(reader, isList ? "]" : "}"))
-			throw unexpected(reader, isList ? "after array element" : "after object key:value pair");
+			throw unexpectedCharacterError(reader, isList ? "after array element" : "after object key:value pair");
 		value = values;
 	}
 	return value;
@@ -180,7 +181,7 @@ function readWord<Value>(reader: Position, word: string, value: Value): Value {
 		const character = word[offset];
 		if (reader.text[reader.at + offset] !== character) {
 			reader.at += offset;
-			throw unexpected(reader, `in literal ${word} (expecting '${character}')`);
+			throw unexpectedCharacterError(reader, `in literal ${word} (expecting '${character}')`);
 		}
 	}
 	reader.at += word.length;

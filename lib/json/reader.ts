@@ -30,7 +30,7 @@ export function unexpectedEof(): DiscoError {
  * Returns the error for the character at the position. `where` describes the context in Go's words, such as "after
  * object key".
  */
-export function unexpected(reader: Position, where: string): DiscoError {
+export function unexpectedCharacterError(reader: Position, where: string): DiscoError {
 	const character = reader.text[reader.at];
 	if (character === undefined) return unexpectedEof();
 	return new DiscoError("JSON_INVALID", `invalid character ${JSON.stringify(character)} ${where}`);

@@ -1,7 +1,7 @@
 import type { Steps } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
 import type { Position } from "./number.ts";
-import { stepLength, unexpected, unexpectedEof } from "./reader.ts";
+import { stepLength, unexpectedCharacterError, unexpectedEof } from "./reader.ts";
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -85,7 +85,7 @@ function findPieceEnd(reader: Position, start: number): number {
 			end++;
 		} else if (code < 0x20) {
 			reader.at = end;
-			throw unexpected(reader, "in string literal");
+			throw unexpectedCharacterError(reader, "in string literal");
 		}
 	}
 }

@@ -93,7 +93,7 @@ export class Reader {
 		const first = this.#takeByte();
 		if (first === 0xc3 || first === 1) return true;
 		if (first === 0xc2 || first === 0 || first === 0xc0) return false;
-		throw unexpected("a boolean", first, this.#at);
+		throw unexpectedTypeError("a boolean", first, this.#at);
 	}
 
 	float(): number {
@@ -149,7 +149,7 @@ export class Reader {
 		if ((first & 0xf0) === 0x90) return this.#checkCount(first & 0x0f, 1);
 		if (first === 0xdc) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 1);
 		if (first === 0xdd) return this.#checkCount(this.#view.getUint32(this.#advance(4)), 1);
-		throw unexpected("an array", first, this.#at);
+		throw unexpectedTypeError("an array", first, this.#at);
 	}
 
 	/** Reads the header of a map. Returns the number of pairs that follow, or null for nil. */
@@ -159,7 +159,7 @@ export class Reader {
 		if ((first & 0xf0) === 0x80) return this.#checkCount(first & 0x0f, 2);
 		if (first === 0xde) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 2);
 		if (first === 0xdf) return this.#checkCount(this.#view.getUint32(this.#advance(4)), 2);
-		throw unexpected("a map", first, this.#at);
+		throw unexpectedTypeError("a map", first, this.#at);
 	}
 
 	/** Skips one value of any type. */
@@ -209,7 +209,7 @@ export class Reader {
 		if (isRaw(first)) this.#advance(this.#readRawLength("text"));
 		else if (first >= 0xc7 && first <= 0xc9) this.#skipExtension(first);
 		else this.#advance(scalarSizes[first] ?? 1);
-		if (first === 0xc1) throw unexpected("a value", first, this.#at);
+		if (first === 0xc1) throw unexpectedTypeError("a value", first, this.#at);
 		return 0;
 	}
 
@@ -252,7 +252,7 @@ export class Reader {
 			case 0xd3:
 				return this.#view.getBigInt64(this.#advance(8));
 			default:
-				throw unexpected("an integer", first, this.#at);
+				throw unexpectedTypeError("an integer", first, this.#at);
 		}
 	}
 
@@ -265,18 +265,18 @@ export class Reader {
 		if (first === 0xd9 || first === 0xc4) return this.#view.getUint8(this.#advance(1));
 		if (first === 0xda || first === 0xc5) return this.#view.getUint16(this.#advance(2));
 		if (first === 0xdb || first === 0xc6) return this.#view.getUint32(this.#advance(4));
-		throw unexpected(expected, first, this.#at);
+		throw unexpectedTypeError(expected, first, this.#at);
 	}
 
 	/** Checks that the buffer still has enough bytes for this many elements. */
 	#checkCount(count: number, bytesEach: number): number {
-		if (count * bytesEach > this.leftBytes) throw truncated(this.#at);
+		if (count * bytesEach > this.leftBytes) throw truncatedDataError(this.#at);
 		return count;
 	}
 
 	#peek(): number {
 		const byte = this.#bytes[this.#at];
-		if (byte === undefined) throw truncated(this.#at);
+		if (byte === undefined) throw truncatedDataError(this.#at);
 		return byte;
 	}
 
@@ -288,7 +288,7 @@ export class Reader {
 
 	/** Skips `count` bytes, which must be available, and returns the position before them. */
 	#advance(count: number): number {
-		if (count > this.leftBytes) throw truncated(this.#at);
+		if (count > this.leftBytes) throw truncatedDataError(this.#at);
 		const before = this.#at;
 		this.#at += count;
 		return before;
@@ -329,12 +329,12 @@ function isRaw(first: number): boolean {
 	return (first & 0xe0) === 0xa0 || (first >= 0xd9 && first <= 0xdb) || (first >= 0xc4 && first <= 0xc6);
 }
 
-function unexpected(expected: string, first: number, at: number): DiscoError {
+function unexpectedTypeError(expected: string, first: number, at: number): DiscoError {
 	return invalid(`expected ${expected}, found 0x${first.toString(16).padStart(2, "0")}`, at - 1);
 }
 
 /** Returns the error for data that ends early; with more bytes the call can succeed. */
-export function truncated(at: number): DiscoError {
+export function truncatedDataError(at: number): DiscoError {
 	return new DiscoError("MSGPACK_TRUNCATED", `msgpack ends early: the value at byte ${at} is incomplete`);
 }
 

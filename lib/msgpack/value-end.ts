@@ -1,4 +1,4 @@
-import { invalid, nestingMax, truncated } from "./reader.ts";
+import { invalid, nestingMax, truncatedDataError } from "./reader.ts";
 
 /**
  * The size of a value's header, indexed by its first byte, which the size includes. 0 means that the byte is invalid.
@@ -42,13 +42,13 @@ export class ValueEndFinder {
 			}
 
 			const first = bytes[this.#at];
-			if (first === undefined) throw truncated(this.#at);
+			if (first === undefined) throw truncatedDataError(this.#at);
 			const headerSize = headerSizes[first] as number;
 			if (headerSize === 0) throw invalid("0xc1 is not a valid type byte", this.#at);
-			if (this.#at + headerSize > bytes.length) throw truncated(this.#at);
+			if (this.#at + headerSize > bytes.length) throw truncatedDataError(this.#at);
 
 			const size = payloadSize(bytes, this.#at, first);
-			if (this.#at + headerSize + size > bytes.length) throw truncated(this.#at);
+			if (this.#at + headerSize + size > bytes.length) throw truncatedDataError(this.#at);
 			const children = countChildren(bytes, this.#at, first);
 			if (children > 0 && open.length >= nestingMax) throw invalid(`nested deeper than ${nestingMax}`, this.#at);
 

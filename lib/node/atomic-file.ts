@@ -7,15 +7,15 @@ export interface StagedFile {
 	/** The path of the temporary file, which holds the new content until `swap`. */
 	readonly temporary: string;
 	/**
-	 * Replaces the destination atomically, and makes the change survive a crash. It is equivalent to `place` followed by
-	 * `settle`.
+	 * Replaces the destination atomically, and makes the change survive a crash. It is equivalent to `moveIntoPlace`
+	 * followed by `settle`.
 	 */
 	swap(): Promise<void>;
 	/**
 	 * Renames the temporary file to the destination. This is synchronous, so that several files can be replaced almost
 	 * simultaneously. The change survives a crash only after `settle`.
 	 */
-	place(): void;
+	moveIntoPlace(): void;
 	// Syncs the directory, so that the rename survives a crash.
 	settle(): Promise<void>;
 	/** Removes the temporary file; the destination stays unchanged. */
@@ -93,7 +93,7 @@ export async function stageFile(
 	return {
 		temporary,
 		discard,
-		place: () => renameSync(temporary, path),
+		moveIntoPlace: () => renameSync(temporary, path),
 		settle,
 		async swap() {
 			try {

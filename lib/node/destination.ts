@@ -22,11 +22,11 @@ export interface Destination {
 }
 
 /**
- * New content in a temporary file, where it can be validated. `place` then writes it to the destination, and `settle`
- * makes that change survive a crash.
+ * New content in a temporary file, where it can be validated. `moveIntoPlace` then writes it to the destination, and
+ * `settle` makes that change survive a crash.
  */
 export interface StagedContent extends Pick<StagedFile, "temporary" | "settle" | "discard"> {
-	place(): Promise<void>;
+	moveIntoPlace(): Promise<void>;
 }
 
 /**
@@ -86,9 +86,9 @@ export async function stageContent(
 
 	return {
 		...staged,
-		async place() {
+		async moveIntoPlace() {
 			try {
-				staged.place();
+				staged.moveIntoPlace();
 			} catch (error) {
 				await staged.discard();
 				// EBUSY means that the file is a mount point, as with a single file mounted into a container.
@@ -102,7 +102,7 @@ export async function stageContent(
 /** Writes the content in one call, for callers that do not need to validate it first. See `stageContent`. */
 export async function writeContent(to: Destination, content: Uint8Array, options: AtomicWriteOptions): Promise<void> {
 	const staged = await stageContent(to, content, options);
-	await staged.place();
+	await staged.moveIntoPlace();
 	await staged.settle();
 }
 
@@ -112,7 +112,7 @@ export async function writeContent(to: Destination, content: Uint8Array, options
  */
 async function stageInTempDir(path: string, content: Uint8Array, write: () => Promise<void>): Promise<StagedContent> {
 	const staged = await stageFile(join(tmpdir(), basename(path)), content, { mode: 0o600 });
-	return { ...staged, place: () => write().finally(() => staged.discard()) };
+	return { ...staged, moveIntoPlace: () => write().finally(() => staged.discard()) };
 }
 
 /** Overwrites an existing file in place, which is not atomic. */

@@ -72,7 +72,7 @@ export class Login {
 		const { type = "", mount_path, namespace, config = {} } = this.#method;
 		// The mount path may be written with or without `auth/` and surrounding slashes.
 		const path = `auth/${(mount_path || type).replace(/^\/?auth\/|^\/|\/$/g, "")}/login`;
-		const { data, fileToRemove } = await this.#credentials(api);
+		const { data, fileToRemove } = await this.#readCredentials(api);
 
 		const loginError = (reason: string) => {
 			const role = config.role === undefined ? "" : ` with role "${config.role}"`;
@@ -88,7 +88,7 @@ export class Login {
 	}
 
 	/** Returns the body of the login request, and the file that Vault Agent would remove afterwards. */
-	async #credentials(api: Api): Promise<{ readonly data: Data; readonly fileToRemove?: string | undefined }> {
+	async #readCredentials(api: Api): Promise<{ readonly data: Data; readonly fileToRemove?: string | undefined }> {
 		const { type, config = {} } = this.#method;
 		const { role, path = "", secret_id_file_path: secretPath } = config;
 		if (type === "cert") return { data: { name: config.name } };

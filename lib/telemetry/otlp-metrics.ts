@@ -11,7 +11,7 @@ export function otlpMetrics(
 	families: readonly MetricFamily[],
 	{ resource, startMs, nowMs }: { readonly resource: Resource; readonly startMs: number; readonly nowMs: number },
 ): object {
-	const times = { startTimeUnixNano: nanoseconds(startMs), timeUnixNano: nanoseconds(nowMs) };
+	const times = { startTimeUnixNano: toNanosecondString(startMs), timeUnixNano: toNanosecondString(nowMs) };
 	const metrics = families.map((family) => ({
 		name: family.path ?? family.name,
 		description: family.help,
@@ -66,6 +66,6 @@ export function toAttributes(labels: Labels): readonly object[] {
  * Converts a time to OTLP's nanosecond string. It uses a BigInt to keep the microseconds, which would be lost in a
  * JavaScript number of nanoseconds.
  */
-export function nanoseconds(ms: number): string {
+export function toNanosecondString(ms: number): string {
 	return `${BigInt(Math.round(ms * 1000)) * 1000n}`;
 }

@@ -4,7 +4,7 @@ import { type Clock, pause } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Destination, OtlpDestination } from "./destinations.ts";
-import { nanoseconds, toAttributes } from "./otlp-metrics.ts";
+import { toAttributes, toNanosecondString } from "./otlp-metrics.ts";
 import { createFailureReporter } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 
@@ -39,8 +39,8 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			spanId: id,
 			name,
 			kind: internalSpanKind,
-			startTimeUnixNano: nanoseconds(startMs + fromMs),
-			endTimeUnixNano: nanoseconds(startMs + fromMs + durationMs),
+			startTimeUnixNano: toNanosecondString(startMs + fromMs),
+			endTimeUnixNano: toNanosecondString(startMs + fromMs + durationMs),
 		});
 
 		const { Service, Instance, Node, Check, Index } = trace;

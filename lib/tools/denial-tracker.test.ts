@@ -7,9 +7,9 @@ test("a refusal is news once for each reason, until its reads succeed", () => {
 	const refusals = createDenialTracker();
 	const isNews = (id: string, body: string) => refusals.shouldLog(id, refusal(body));
 	expect(["a", "b", "a"].map((id) => isNews(id, "ACL not found"))).toEqual([true, false, false]);
-	refusals.answered("a");
+	refusals.recordSuccess("a");
 	expect(isNews("a", "ACL not found")).toBe(false);
-	for (const id of ["a", "b"]) refusals.answered(id);
+	for (const id of ["a", "b"]) refusals.recordSuccess(id);
 	expect(isNews("b", "ACL not found")).toBe(true);
 	expect(isNews("b", "another reason")).toBe(true);
 	expect(isNews("b", "ACL not found")).toBe(true);

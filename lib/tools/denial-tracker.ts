@@ -11,25 +11,25 @@ export interface DenialTracker {
 	 */
 	shouldLog(id: string, error: Error): boolean;
 	/** Records that a read has succeeded, so that a later denial is reported again. */
-	answered(id: string): void;
+	recordSuccess(id: string): void;
 }
 
 export function createDenialTracker(): DenialTracker {
 	/** The IDs of the denied reads, by reason. */
 	const deniedReads = new Map<string, Set<string>>();
-	const answered = (id: string) => {
+	const recordSuccess = (id: string) => {
 		for (const [reason, ids] of deniedReads) if (ids.delete(id) && ids.size === 0) deniedReads.delete(reason);
 	};
 
 	return {
-		answered,
+		recordSuccess,
 		shouldLog(id, error) {
 			const reason = denialReason(error);
 			if (reason === undefined) return true;
 
 			const known = deniedReads.get(reason);
 			// The read is now denied for a new reason, so remove it from its previous one.
-			if (known === undefined) answered(id);
+			if (known === undefined) recordSuccess(id);
 			deniedReads.set(reason, (known ?? new Set()).add(id));
 			return known === undefined;
 		},

@@ -55,7 +55,7 @@ export function finishedRequests({ Responses, Broken }: TrafficCounts): number {
 }
 
 /** Returns the number of requests that are still waiting for a response, or whose clients have given up. */
-export function unansweredRequests(counts: TrafficCounts): number {
+export function countRequestsWithoutResponse(counts: TrafficCounts): number {
 	return Math.max(0, counts.Requests - finishedRequests(counts));
 }
 

@@ -1,12 +1,12 @@
 import type { TrafficCounts } from "../api/index.ts";
 import {
 	addCounts,
+	countRequestsWithoutResponse,
 	failedRequests,
 	finishedRequests,
 	meanResponseMs,
 	noCounts,
 	successRate,
-	unansweredRequests,
 } from "./counts.ts";
 import { approximatePValue, type Proportion } from "./p-value.ts";
 
@@ -120,7 +120,7 @@ export function judgeAgainst(instance: TrafficCounts, siblings: TrafficCounts, o
 export function hasSymptoms(counts: TrafficCounts): boolean {
 	return (
 		failedRequests(counts) >= failedRequestsMin ||
-		unansweredRequests(counts) >= delayedRequestsMin ||
+		countRequestsWithoutResponse(counts) >= delayedRequestsMin ||
 		meanResponseMs(counts) > margins.slowMs
 	);
 }
@@ -157,12 +157,12 @@ function siblingsSucceedAsOften(siblings: TrafficCounts, instance: TrafficCounts
 }
 
 function judgeUnanswered(instance: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	const ownUnanswered = { hits: unansweredRequests(instance), total: instance.Requests };
+	const ownUnanswered = { hits: countRequestsWithoutResponse(instance), total: instance.Requests };
 
 	// `Waiting` also includes long polls that began before this period. Count those as unanswered requests of the
 	// siblings, because they show that waiting is normal on this route. They are not in `Requests`, so cap the count at
 	// that total.
-	const waiting = Math.max(unansweredRequests(siblings), siblings.Waiting);
+	const waiting = Math.max(countRequestsWithoutResponse(siblings), siblings.Waiting);
 	const siblingUnanswered = { hits: Math.min(waiting, siblings.Requests), total: siblings.Requests };
 	if (!isDelayOutlier(ownUnanswered, siblingUnanswered, margins.unanswered)) return undefined;
 
@@ -210,7 +210,7 @@ function failureProportion(counts: TrafficCounts): Proportion {
  * as failing every request.
  */
 function unhealthinessScore(counts: TrafficCounts): number {
-	const unansweredRate = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
+	const unansweredRate = ratio({ hits: countRequestsWithoutResponse(counts), total: counts.Requests });
 	const unsuccessfulRate = 1 - (successRate(counts) ?? 1);
 	return unsuccessfulRate + unansweredRate + meanResponseMs(counts) / 10_000;
 }

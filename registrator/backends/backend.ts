@@ -40,7 +40,7 @@ export interface Backend {
 	/** Absent if the registry supports neither maintenance nor checks. */
 	readonly conditions?: ConditionBackend;
 	/** Returns the entry that `list` would return for the service. */
-	entryOf(service: WantedService): RegistryEntry;
+	toRegistryEntry(service: WantedService): RegistryEntry;
 	/** Closes the connections. It is safe to call more than once. */
 	close(): void;
 }

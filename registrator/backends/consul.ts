@@ -97,7 +97,7 @@ export function createConsulBackend(client: Client, { isLongRunning } = { isLong
 				return new Set(ourDrains.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
 		},
-		entryOf: (service) => toEntry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
+		toRegistryEntry: (service) => toEntry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
 		close: () => client.close(),
 	};
 }

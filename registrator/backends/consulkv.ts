@@ -34,7 +34,7 @@ export function createConsulKvBackend(client: Client, path: string): Backend {
 			const pairs = (await client.kv.list(keyPrefix)).value;
 			return pairs.flatMap((pair) => parseEntry(keyPrefix, pair.Key, kvText(pair)));
 		},
-		entryOf: (service) => toEntry(keyPrefix, service),
+		toRegistryEntry: (service) => toEntry(keyPrefix, service),
 		close: () => client.close(),
 	};
 }

@@ -13,7 +13,7 @@ export function createDryRunBackend(backend: Backend): Backend {
 		name: backend.name,
 		ping: () => backend.ping(),
 		async register(service) {
-			const entry = backend.entryOf(service);
+			const entry = backend.toRegistryEntry(service);
 			written.set(entry.key, entry);
 		},
 		async deregister({ key }) {
@@ -23,7 +23,7 @@ export function createDryRunBackend(backend: Backend): Backend {
 			const entries = (await backend.list()).filter(({ key }) => !written.has(key));
 			return [...entries, ...[...written.values()].filter((entry) => entry !== undefined)];
 		},
-		entryOf: (service) => backend.entryOf(service),
+		toRegistryEntry: (service) => backend.toRegistryEntry(service),
 		close: () => backend.close(),
 	};
 }

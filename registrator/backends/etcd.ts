@@ -38,7 +38,7 @@ function createKeysBackend(
 	ttlSeconds: number,
 ): Backend {
 	const prefix = dir === "/" ? "/" : `${dir}/`;
-	const entryOf = (service: WantedService): RegistryEntry => {
+	const toRegistryEntry = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
 		return { key: `${prefix}${name}/${id}`, id, name, fingerprint: formatValue(service) };
 	};
@@ -47,12 +47,12 @@ function createKeysBackend(
 		name: `etcd at ${keys.address}`,
 		ping: () => keys.ping(),
 		register: (service) => {
-			const { key, fingerprint } = entryOf(service);
+			const { key, fingerprint } = toRegistryEntry(service);
 			return keys.set(key, fingerprint, ttlSeconds);
 		},
 		deregister: ({ key }) => keys.remove(key),
 		list: async () => (await keys.list(dir)).flatMap((key) => parseEntry(prefix, key)),
-		entryOf,
+		toRegistryEntry,
 		close: () => keys.close(),
 	};
 }

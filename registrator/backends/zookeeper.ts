@@ -22,7 +22,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 	const base = `/${path.replace(/^\/+|\/+$/g, "")}`;
 	const prefix = base === "/" ? "/" : `${base}/`;
 
-	const entryOf = (service: WantedService): RegistryEntry => {
+	const toRegistryEntry = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
 		return { key: `${prefix}${name}/${hostAndPort(service)}`, id, name, fingerprint: encodeNodeData(service) };
 	};
@@ -41,7 +41,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 			await createBasePath();
 		},
 		async register(service) {
-			const { key, fingerprint, name } = entryOf(service);
+			const { key, fingerprint, name } = toRegistryEntry(service);
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
 				// The parent node nearly always exists, so try without creating it. The first service of a name therefore costs
 				// two extra requests.
@@ -70,7 +70,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 			);
 			return found.flat().filter((entry) => entry !== undefined);
 		},
-		entryOf,
+		toRegistryEntry,
 		close: () => nodes.close(),
 	};
 }

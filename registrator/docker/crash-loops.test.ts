@@ -11,7 +11,7 @@ async function afterRuns(runMs: number, exitCode: number) {
 	const loops = new CrashLoops(clock);
 	const start = (RestartCount: number) => {
 		const State = { Running: true, StartedAt: new Date(clock.nowMs()).toISOString() };
-		loops.inspected(parseContainer({ Id: "c", Name: "/web-2", RestartCount, State }), [
+		loops.recordInspection(parseContainer({ Id: "c", Name: "/web-2", RestartCount, State }), [
 			{ Service: "web", ID: "web-2" },
 		]);
 	};
@@ -19,7 +19,7 @@ async function afterRuns(runMs: number, exitCode: number) {
 	for (let restarts = 0; restarts < 4; restarts++) {
 		start(restarts);
 		await clock.advanceAsync(runMs);
-		loops.died("c", exitCode, clock.nowMs());
+		loops.recordDeath("c", exitCode, clock.nowMs());
 	}
 	const countAfter = (waitMs: number) => clock.advanceAsync(waitMs).then(() => loops.problems().length);
 	return { loops, start, countAfter };

@@ -47,7 +47,7 @@ export class CrashLoops {
 	}
 
 	/** Records the state of a container, running or not. `instances` are the services that it has while it runs. */
-	inspected(container: Container, instances: Instances): void {
+	recordInspection(container: Container, instances: Instances): void {
 		const { id, name, startedAtMs, running: isRunning } = container;
 		const { restarts, exitCode, finishedAtMs } = restartState(container);
 		// Docker resets the restart count when a user starts the container, so any earlier crashes no longer matter.
@@ -80,7 +80,7 @@ export class CrashLoops {
 	}
 
 	/** Records a `die` event. An event from before the container's latest start is outdated, and is ignored. */
-	died(id: string, exitCode: number, timeMs: number): void {
+	recordDeath(id: string, exitCode: number, timeMs: number): void {
 		const history = this.#containers.get(id);
 		if (history === undefined || timeMs < history.startedAtMs) return;
 

@@ -28,7 +28,7 @@ function afterRun({ exitCode, isOutOfMemory, policy, signal, isUnwatched, hasNoS
 	const inspect = { Id: "c", Name: "/web-2", State, RestartCount: 2, HostConfig: { RestartPolicy: policy } };
 	crashes.ended(parseContainer(inspect), []);
 
-	if (signal !== undefined) crashes.signalled("c", ...signal);
+	if (signal !== undefined) crashes.recordSignal("c", ...signal);
 	return crashes;
 }
 

@@ -72,7 +72,7 @@ export class Crashes {
 	}
 
 	/** Records a signal that was sent to a container. Podman's events omit the signal, so SIGTERM is assumed. */
-	signalled(id: string, signal: number | undefined, timeMs: number): void {
+	recordSignal(id: string, signal: number | undefined, timeMs: number): void {
 		this.#signals.set(id, new Map(this.#signals.get(id)).set(signal ?? SIGTERM, timeMs));
 	}
 

@@ -46,7 +46,7 @@ export class SharedNetworks {
 	 * Returns the containers that share a network and must be inspected again, because they or their owner have stopped
 	 * or changed since the previous listing. This catches changes whose events were missed.
 	 */
-	outdated(listing: readonly DockerListing[]): readonly string[] {
+	findOutdated(listing: readonly DockerListing[]): readonly string[] {
 		const previous = this.#digests;
 		const digests = new Map(listing.filter(({ running }) => running).map(({ id, digest }) => [id, digest]));
 		this.#digests = digests;

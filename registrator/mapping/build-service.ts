@@ -78,7 +78,7 @@ function buildPublishedMetadata(
 	const problem = findPublishingProblem(namedPort, options);
 	const routeKeys = fitRoutesIntoMeta(problem === undefined ? meta : withProblem(meta, problem));
 
-	const written = [...metadata.values].filter(([key]) => !routes?.replaces(key) && !routeKeys.has(key));
+	const written = [...metadata.values].filter(([key]) => !routes?.replacesKey(key) && !routeKeys.has(key));
 	const { kept, warnings } = withoutSecrets(written, metadata.labelKeys, options.spelling.prefix);
 
 	// Warnings that do not fit into Meta still appear in the log.

@@ -12,7 +12,7 @@ it("warns once when a mentioned name becomes known, without the variable's value
 	const HostConfig = { ExtraHosts: ["api.internal:host-gateway"] };
 	const container = parseContainer({ Id: "1", Name: "/web", Config: { Env }, HostConfig });
 	const missing = new MissingHosts();
-	const inspect = missing.recording(async () => ({ services: [], warnings: [] }));
+	const inspect = missing.wrapServiceSource(async () => ({ services: [], warnings: [] }));
 	const known = async () => new Set(["db.internal", "api.internal", "web.internal"]);
 
 	await inspect(container, undefined);

@@ -26,7 +26,7 @@ export class MissingHosts {
 	readonly #byId = new BoundedMap<string, Mentions>({ entriesMax: containersMax });
 
 	/** Wraps a service source so that it also records the internal names in each container's variables. */
-	recording(servicesOf: ServiceSource): ServiceSource {
+	wrapServiceSource(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
 			if (this.#byId.get(container.id) === undefined)

@@ -63,7 +63,7 @@ export interface ContainerRoutes {
 	/** The network that translated labels prefer. */
 	readonly network?: string | undefined;
 	/** Returns whether a key of the container's metadata is replaced by those in `ports`. */
-	readonly replaces: (key: string) => boolean;
+	readonly replacesKey: (key: string) => boolean;
 	readonly warnings: readonly string[];
 }
 
@@ -101,7 +101,7 @@ export function containerRoutes(
 		const mistake = misspeltAddressLabel ?? emptyRoute;
 
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
-		return { ports, name: undefined, replaces: () => false, warnings };
+		return { ports, name: undefined, replacesKey: () => false, warnings };
 	}
 
 	const strayOptionProblem = findStrayOption(metadata, new Set(routed.keys()));
@@ -119,7 +119,7 @@ export function containerRoutes(
 		ports: new Map(ports),
 		name: translation.name ?? stableName(container),
 		network: translation.network,
-		replaces: (key) => isRouteKey(key) || misspeltKeys.has(key),
+		replacesKey: (key) => isRouteKey(key) || misspeltKeys.has(key),
 		warnings: [...warnings, ...misspeltLabels.map(({ problem }) => problem)],
 	};
 }

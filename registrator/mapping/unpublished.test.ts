@@ -55,7 +55,9 @@ test("a caller has its bridged addresses until it ends or a newer container has 
 	const inspect = async (id: string, labels: Record<string, string>) => {
 		const environment = { SERVICE_80_ROUTE: "tcp://db.internal:80", SERVICE_DISCO_PROJECT: "bank" };
 		const container = containerOf({ labels, environment, addresses: { bridge: "172.17.0.2", lan: "192.168.1.9" } });
-		return (await callers.recording(source)({ ...container, id }, undefined)).services[0]?.meta["disco_project"];
+		return (await callers.wrapServiceSource(source)({ ...container, id }, undefined)).services[0]?.meta[
+			"disco_project"
+		];
 	};
 
 	const among = (...ids: string[]) => callers.retainRunning(ids.map((id) => ({ id, name: id, phase: "up" })));

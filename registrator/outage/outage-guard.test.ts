@@ -38,7 +38,7 @@ function machine() {
 		const Networks = { bridge: { IPAddress: address, MacAddress: address } };
 		return parseContainer({ Id: name, Name: name, HostConfig: { NetworkMode }, NetworkSettings: { Networks } });
 	};
-	const record = guard.recording(async () => ({ services: [{ port: 80 } as WantedService], warnings: [] }));
+	const record = guard.wrapServiceSource(async () => ({ services: [{ port: 80 } as WantedService], warnings: [] }));
 
 	return {
 		interfaces,

@@ -73,7 +73,7 @@ export class OutageGuard {
 	}
 
 	/** Wraps a service source so that it records where each container receives its requests. */
-	recording(servicesOf: ServiceSource): ServiceSource {
+	wrapServiceSource(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
 			this.#footprints.set(container.id, this.#buildFootprint(container.name, peer ?? container, mapped.services));

@@ -21,7 +21,7 @@ interface ProtectionOptions {
 /** A Docker client, and a wrapper that must be applied to the service source that is used with it. */
 interface ProtectedDocker {
 	readonly docker: Docker;
-	readonly recording: (servicesOf: ServiceSource) => ServiceSource;
+	readonly wrapServiceSource: (servicesOf: ServiceSource) => ServiceSource;
 }
 
 const reloadSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
@@ -62,8 +62,8 @@ export function protectFromOutages(unprotected: Docker, options: ProtectionOptio
 		mount === undefined
 			? unprotected
 			: new ReplacedSocket(unprotected, { ...options, mount, lastContact: getLastContact(options.socketPath) }).docker;
-	if (!options.isLocal) return { docker, recording: (servicesOf) => servicesOf };
+	if (!options.isLocal) return { docker, wrapServiceSource: (servicesOf) => servicesOf };
 
 	const guard = new OutageGuard(docker, { ...options, network: hostNetwork });
-	return { docker: guard.docker, recording: (servicesOf) => guard.recording(servicesOf) };
+	return { docker: guard.docker, wrapServiceSource: (servicesOf) => guard.wrapServiceSource(servicesOf) };
 }

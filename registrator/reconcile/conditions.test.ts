@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
+import { createHostReconciler, registration, toRegistryEntry } from "./testing/registrations.ts";
 import type { ConditionChange, Outcome, Reconciler } from "./types.ts";
 
 const term = 15;
@@ -14,7 +14,7 @@ function settle(reconciler: Reconciler, outcome: Outcome = "done"): (ConditionCh
 	const done: (ConditionChange | "+" | "-")[] = [];
 	for (let round = 0; round < 5; round++) {
 		for (const operation of reconciler.plan(100)) {
-			reconciler.finished(operation, outcome);
+			reconciler.recordOutcome(operation, outcome);
 			done.push(operation.kind === "condition" ? operation.change : operation.kind === "register" ? "+" : "-");
 		}
 	}
@@ -28,7 +28,7 @@ function response(startedAtMs: number, health?: ServiceHealth, drainMs = 10_000)
 
 function running(health?: ServiceHealth, drainMs?: number): Reconciler {
 	const reconciler = createHostReconciler(true, true);
-	reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, health, drainMs));
+	reconciler.recordInspection(reconciler.started("a", "a", 1000), response(1000, health, drainMs));
 	settle(reconciler);
 	return reconciler;
 }
@@ -38,21 +38,21 @@ const drains = { drain: { untilMs: 12_000 } };
 describe("draining", () => {
 	test("begins with the stop signal and ends with the service", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		expect(settle(reconciler)).toEqual([drains]);
 		expect(reconciler.overview().services[0]).toMatchObject({ state: "registered", drainingUntilMs: 12_000 });
-		reconciler.died("a", 3000, false);
+		reconciler.recordDeath("a", 3000, false);
 		expect(settle(reconciler)).toEqual(["-"]);
 	});
 
 	test("begins when Compose creates a successor, but only for a routed container", () => {
 		const reconciler = running();
-		reconciler.replacing("a", 2000);
+		reconciler.recordPendingReplacement("a", 2000);
 		expect(settle(reconciler)).toEqual([]);
 		const services = [{ ...registration("a", 8001), drainMs: 10_000, meta: { route: "a.test" } }];
-		reconciler.inspected(reconciler.started("a", "a", 1000), { ...response(1000), services });
+		reconciler.recordInspection(reconciler.started("a", "a", 1000), { ...response(1000), services });
 		settle(reconciler);
-		reconciler.replacing("a", 2000);
+		reconciler.recordPendingReplacement("a", 2000);
 		expect(settle(reconciler)).toEqual([drains]);
 	});
 
@@ -64,55 +64,55 @@ describe("draining", () => {
 		["another container's", () => running(), term, 2000, "b"],
 	])("does not begin with %s", (_, make, signal, timeMs, id = "a") => {
 		const reconciler = make();
-		reconciler.signalled(id, signal, timeMs);
+		reconciler.recordSignal(id, signal, timeMs);
 		expect(settle(reconciler)).toEqual([]);
 	});
 
 	test("does not begin if the registry has no maintenance mode", () => {
 		const reconciler = createHostReconciler(true, false);
-		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, passing));
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordInspection(reconciler.started("a", "a", 1000), response(1000, passing));
+		reconciler.recordSignal("a", term, 2000);
 		expect(settle(reconciler)).toEqual(["+"]);
 	});
 
 	test("keeps its time if the signal is repeated", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
-		reconciler.signalled("a", term, 5000);
+		reconciler.recordSignal("a", term, 2000);
+		reconciler.recordSignal("a", term, 5000);
 		expect(settle(reconciler)).toEqual([drains]);
 	});
 
 	test("ends with a restart, also if the entry was never removed", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		settle(reconciler);
-		reconciler.died("a", 3000, false);
-		reconciler.inspected(reconciler.started("a", "a", 3001), response(3001));
+		reconciler.recordDeath("a", 3000, false);
+		reconciler.recordInspection(reconciler.started("a", "a", 3001), response(3001));
 		expect(settle(reconciler)).toEqual(["+", { drain: "ended" }]);
 	});
 
 	test("ends with a restart whose event was lost", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		settle(reconciler);
 		const listed = [{ id: "a", name: "a", state: "running" as const, digest: "other" }];
 		for (const inspection of reconciler.dockerListed(reconciler.beginListing(), listed, { missedEvents: true })) {
-			reconciler.inspected(inspection, response(4000));
+			reconciler.recordInspection(inspection, response(4000));
 		}
 		expect(settle(reconciler)).toEqual([{ drain: "ended" }]);
 	});
 
 	test("does not end with a delayed start event of the same run", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		settle(reconciler);
-		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000));
+		reconciler.recordInspection(reconciler.started("a", "a", 1000), response(1000));
 		expect(settle(reconciler)).toEqual(["+", drains]);
 	});
 
 	test("ends if the container continues to run", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		settle(reconciler);
 		expect(reconciler.endOverdueDrains(71_999, 60_000)).toEqual([]);
 		expect(reconciler.endOverdueDrains(72_000, 60_000)).toEqual(["a"]);
@@ -123,10 +123,14 @@ describe("draining", () => {
 	test("is repeated if the registry has lost it, and ended if it comes from an earlier run", () => {
 		const reconciler = running();
 		const list = (draining: readonly string[]) =>
-			reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))], new Set(draining));
+			reconciler.registryListed(
+				reconciler.beginListing(),
+				[toRegistryEntry(registration("a", 8001))],
+				new Set(draining),
+			);
 		list(["host:a:80"]);
 		expect(settle(reconciler)).toEqual([{ drain: "ended" }]);
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		settle(reconciler);
 		list(["host:a:80"]);
 		expect(settle(reconciler)).toEqual([]);
@@ -136,9 +140,9 @@ describe("draining", () => {
 
 	test("is repeated after the registry was unreachable, but not after it refused", () => {
 		const reconciler = running();
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		const [away] = reconciler.plan(1);
-		if (away !== undefined) reconciler.finished(away, "unreachable");
+		if (away !== undefined) reconciler.recordOutcome(away, "unreachable");
 		expect(settle(reconciler, "refused")).toEqual([drains]);
 		expect(settle(reconciler)).toEqual([]);
 	});
@@ -147,12 +151,12 @@ describe("draining", () => {
 describe("health", () => {
 	const inspected = (reconciler: Reconciler, health: ServiceHealth) => {
 		const inspection = reconciler.changed("a");
-		if (inspection !== undefined) reconciler.inspected(inspection, response(1000, health));
+		if (inspection !== undefined) reconciler.recordInspection(inspection, response(1000, health));
 	};
 
 	test("is written with the registration and after changes, without registering again", () => {
 		const reconciler = createHostReconciler(true, true);
-		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, critical));
+		reconciler.recordInspection(reconciler.started("a", "a", 1000), response(1000, critical));
 		expect(settle(reconciler)).toEqual(["+", { health: critical }]);
 		inspected(reconciler, passing);
 		expect(settle(reconciler)).toEqual([{ health: passing }]);
@@ -175,7 +179,7 @@ describe("health", () => {
 
 	test("can change together with draining", () => {
 		const reconciler = running(passing);
-		reconciler.signalled("a", term, 2000);
+		reconciler.recordSignal("a", term, 2000);
 		inspected(reconciler, critical);
 		expect(settle(reconciler)).toEqual([{ ...drains, health: critical }]);
 	});

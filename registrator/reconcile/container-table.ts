@@ -54,7 +54,7 @@ interface ContainerRecord {
 	readonly pendingExit?: { readonly timeMs: number; readonly keep: boolean };
 }
 
-interface Options extends Pick<ReconcilerOptions, "entryOf" | "repair"> {
+interface Options extends Pick<ReconcilerOptions, "toRegistryEntry" | "repair"> {
 	readonly generations: Generations;
 	/**
 	 * Called when a failed container keeps its services and `repair` is off. The table forgets the container, and its
@@ -149,7 +149,7 @@ export class ContainerTable {
 		});
 	}
 
-	inspected({ containerId, generation }: Inspection, response: InspectionResponse | undefined): void {
+	recordInspection({ containerId, generation }: Inspection, response: InspectionResponse | undefined): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.generation !== generation) return;
 
@@ -172,7 +172,7 @@ export class ContainerTable {
 			epoch: record.nextEpoch,
 			stopSignal: response.stopSignal,
 			drainingSinceMs: isSameRun ? drainingSinceMs : undefined,
-			claims: response.services.map((service) => ({ service, entry: this.#options.entryOf(service) })),
+			claims: response.services.map((service) => ({ service, entry: this.#options.toRegistryEntry(service) })),
 		});
 	}
 
@@ -181,7 +181,7 @@ export class ContainerTable {
 		return record === undefined || record.phase === "kept" ? undefined : this.#beginInspection(containerId, record);
 	}
 
-	died(containerId: string, timeMs: number, keep: boolean): void {
+	recordDeath(containerId: string, timeMs: number, keep: boolean): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || timeMs < record.startedAtMs) return;
 
@@ -192,13 +192,13 @@ export class ContainerTable {
 			this.#put(containerId, { ...record, pendingExit: { timeMs, keep } });
 	}
 
-	destroyed(containerId: string): void {
+	recordRemoval(containerId: string): void {
 		this.#options.generations.next();
 		this.#winners = undefined;
 		this.#containers.delete(containerId);
 	}
 
-	signalled(containerId: string, signal: number, timeMs: number): void {
+	recordSignal(containerId: string, signal: number, timeMs: number): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.phase === "kept" || timeMs < record.startedAtMs) return;
 		// Only the first stop signal starts a drain.
@@ -209,11 +209,11 @@ export class ContainerTable {
 		this.#put(containerId, { ...record, drainingSinceMs: timeMs });
 	}
 
-	replacing(idPrefix: string, timeMs: number): void {
+	recordPendingReplacement(idPrefix: string, timeMs: number): void {
 		for (const [id, { claims, stopSignal }] of this.#containers) {
 			if (!id.startsWith(idPrefix) || stopSignal === undefined) continue;
 			const isRouted = claims.some(({ service }) => Object.keys(service.meta).some(isAddressKey));
-			if (isRouted) this.signalled(id, stopSignal, timeMs);
+			if (isRouted) this.recordSignal(id, stopSignal, timeMs);
 		}
 	}
 
@@ -253,7 +253,7 @@ export class ContainerTable {
 			if (present.has(id) || record.generation > listingGeneration) continue;
 			// The inspection in progress may be newer than the listing, so the container may be running after all.
 			if (record.phase === "inspecting") inspections.push(this.#beginInspection(id, record));
-			else this.destroyed(id);
+			else this.recordRemoval(id);
 		}
 		return inspections;
 	}
@@ -315,7 +315,7 @@ export class ContainerTable {
 	/** Handles the exit of a container. With `keep`, its services stay in the registry. */
 	#handleExit(containerId: string, record: ContainerRecord, keep: boolean): void {
 		const { repair, generations, onAbandoned } = this.#options;
-		this.destroyed(containerId);
+		this.recordRemoval(containerId);
 		if (!keep) return;
 		if (repair) this.#put(containerId, { ...record, generation: generations.current(), phase: "kept" });
 		else onAbandoned(record.claims.map(({ entry }) => entry));

@@ -217,7 +217,7 @@ export class EntryTable {
 	}
 
 	/** Records the outcome of an operation. */
-	finished(operation: Operation, outcome: Outcome): void {
+	recordOutcome(operation: Operation, outcome: Outcome): void {
 		const { key } = operation.entry;
 		const generation = this.#options.generations.next();
 		this.#inProgress.delete(key);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
+import { createHostReconciler, registration, toRegistryEntry } from "./testing/registrations.ts";
 import type { Inspection, ListedContainer, Operation, RegistryEntry } from "./types.ts";
 
 /**
@@ -19,7 +19,10 @@ const seeds = Array.from({ length: process.env["DISCO_EXPLORE"] === undefined ? 
 
 const delayMax = 40;
 const stopSignal = 15;
-const others = [entryOf(registration("x", 1, "otherhost:x:80")), entryOf(registration("x", 1, "plain-id"))];
+const others = [
+	toRegistryEntry(registration("x", 1, "otherhost:x:80")),
+	toRegistryEntry(registration("x", 1, "plain-id")),
+];
 
 interface SimulatedContainer {
 	readonly id: string;
@@ -42,7 +45,7 @@ function simulate(seed: number) {
 	const reconciler = createHostReconciler(true, true);
 	const docker = new Map<string, SimulatedContainer>();
 	const registry = new Map<string, RegistryEntry>(
-		[...others, entryOf(registration("left", 80))].map((e) => [e.key, e]),
+		[...others, toRegistryEntry(registration("left", 80))].map((e) => [e.key, e]),
 	);
 	const conditions = new Map<string, { draining: boolean; health: string }>();
 	const agenda = new Map<number, (() => void)[]>();
@@ -74,33 +77,33 @@ function simulate(seed: number) {
 		const time = now;
 		news(() => {
 			container.knownRun = Math.max(container.knownRun, time);
-			ask(reconciler.started(container.id, container.name, time));
+			requestInspection(reconciler.started(container.id, container.name, time));
 		});
 	};
 	const stopContainer = (container: SimulatedContainer) => {
 		container.running = false;
 		const time = now;
-		news(() => reconciler.died(container.id, time, false));
+		news(() => reconciler.recordDeath(container.id, time, false));
 	};
 
 	const signalContainer = (container: SimulatedContainer) => {
 		const stopping = chance(0.7);
 		container.toldToStop ||= stopping;
 		const time = now;
-		news(() => reconciler.signalled(container.id, stopping ? stopSignal : 1, time));
+		news(() => reconciler.recordSignal(container.id, stopping ? stopSignal : 1, time));
 	};
 	const changeHealth = (container: SimulatedContainer) => {
 		container.health = container.health === "passing" ? "critical" : "passing";
 		news(() => {
 			const inspection = reconciler.changed(container.id);
-			if (inspection !== undefined) ask(inspection);
+			if (inspection !== undefined) requestInspection(inspection);
 		});
 	};
 
 	// As in container-watch.ts, each container has at most one inspection in flight. The next one serves the newest
 	// request that arrived in the meantime.
 	const waiting = new Map<string, Inspection | undefined>();
-	const ask = (inspection: Inspection) => {
+	const requestInspection = (inspection: Inspection) => {
 		const { containerId } = inspection;
 		const busy = waiting.has(containerId);
 		waiting.set(containerId, busy ? inspection : undefined);
@@ -124,9 +127,9 @@ function simulate(seed: number) {
 				waiting.delete(containerId);
 				if (!lost) {
 					if (container !== undefined) container.knownRun = Math.max(container.knownRun, response?.startedAtMs ?? 0);
-					reconciler.inspected(inspection, response);
+					reconciler.recordInspection(inspection, response);
 				}
-				if (next !== undefined) ask(next);
+				if (next !== undefined) requestInspection(next);
 			});
 		});
 	};
@@ -145,7 +148,8 @@ function simulate(seed: number) {
 					}),
 				);
 			at(late(), () => {
-				for (const inspection of reconciler.dockerListed(generation, listed, { missedEvents })) ask(inspection);
+				for (const inspection of reconciler.dockerListed(generation, listed, { missedEvents }))
+					requestInspection(inspection);
 			});
 		});
 	};
@@ -176,7 +180,7 @@ function simulate(seed: number) {
 			const fate = faults ? random() : 1;
 			if (fate >= 0.1) write(operation);
 			const outcome = fate < 0.05 || (fate >= 0.1 && fate < 0.15) ? "unreachable" : fate < 0.1 ? "refused" : "done";
-			at(late(), () => reconciler.finished(operation, outcome));
+			at(late(), () => reconciler.recordOutcome(operation, outcome));
 		});
 	};
 	const write = (operation: Operation) => {
@@ -227,7 +231,7 @@ function simulate(seed: number) {
 		} else if (dice < 0.2) {
 			if (container.running) stopContainer(container);
 			docker.delete(container.id);
-			news(() => reconciler.destroyed(container.id));
+			news(() => reconciler.recordRemoval(container.id));
 		} else if (dice < 0.3) {
 			if (container.running) changeHealth(container);
 		} else if (dice < 0.4) {
@@ -286,7 +290,7 @@ function simulate(seed: number) {
 	}
 	const wanted = [...docker.values()]
 		.filter(({ running }) => running)
-		.map(({ name, port }) => entryOf(registration(name, port)));
+		.map(({ name, port }) => toRegistryEntry(registration(name, port)));
 	for (const { name, running, health, toldToStop } of docker.values()) {
 		if (!running) continue;
 		const { draining, health: told } = conditions.get(`host:${name}:80`) ?? { draining: false, health: "absent" };

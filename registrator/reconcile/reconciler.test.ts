@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
+import { createHostReconciler, registration, toRegistryEntry } from "./testing/registrations.ts";
 import type { Operation, Reconciler } from "./types.ts";
 
 /** Returns `+id@port` for a registration and `-id` for a removal. */
@@ -17,13 +17,13 @@ function text(operation: Operation): string {
 /** Plans and finishes all operations, and returns them as text. */
 function settle(reconciler: Reconciler): string[] {
 	const operations = reconciler.plan(100);
-	for (const operation of operations) reconciler.finished(operation, "done");
+	for (const operation of operations) reconciler.recordOutcome(operation, "done");
 	return operations.map(text);
 }
 
 function start(reconciler: Reconciler, name: string, timeMs: number, port: number, id?: string) {
 	const inspection = reconciler.started(name, name, timeMs);
-	reconciler.inspected(inspection, { name, startedAtMs: timeMs, services: [registration(name, port, id)] });
+	reconciler.recordInspection(inspection, { name, startedAtMs: timeMs, services: [registration(name, port, id)] });
 }
 
 const running = (name: string, digest = "") => ({ id: name, name, state: "running" as const, digest });
@@ -34,7 +34,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		start(reconciler, "a", 1, 8001);
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
 		expect(settle(reconciler)).toEqual([]);
-		reconciler.died("a", 2, false);
+		reconciler.recordDeath("a", 2, false);
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 
@@ -42,7 +42,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
-		reconciler.died("a", 2, false);
+		reconciler.recordDeath("a", 2, false);
 		start(reconciler, "a", 3, 8001);
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
 	});
@@ -50,8 +50,8 @@ describe.each([true, false])("repair %s", (repair) => {
 	test("ignores the result of an inspection after a newer event", () => {
 		const reconciler = createHostReconciler(repair);
 		const inspection = reconciler.started("a", "a", 1);
-		reconciler.died("a", 2, false);
-		reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
+		reconciler.recordDeath("a", 2, false);
+		reconciler.recordInspection(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
 		expect(settle(reconciler)).toEqual([]);
 	});
 
@@ -59,7 +59,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 5, 8001);
 		settle(reconciler);
-		reconciler.died("a", 4, false);
+		reconciler.recordDeath("a", 4, false);
 		expect(settle(reconciler)).toEqual([]);
 	});
 
@@ -67,16 +67,16 @@ describe.each([true, false])("repair %s", (repair) => {
 		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		const [register] = reconciler.plan(100);
-		reconciler.died("a", 2, false);
+		reconciler.recordDeath("a", 2, false);
 		expect(reconciler.plan(100)).toEqual([]);
-		reconciler.finished(register as Operation, "done");
+		reconciler.recordOutcome(register as Operation, "done");
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 
 	test("repeats refused operations only after forgetRefusals", () => {
 		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
-		reconciler.finished(reconciler.plan(1)[0] as Operation, "refused");
+		reconciler.recordOutcome(reconciler.plan(1)[0] as Operation, "refused");
 		expect(reconciler.plan(1)).toEqual([]);
 		reconciler.clearRejections();
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
@@ -87,7 +87,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		start(reconciler, "a", 1, 8001, "x");
 		start(reconciler, "b", 2, 8002, "x");
 		expect(settle(reconciler)).toEqual(["+x@8002"]);
-		reconciler.died("b", 3, false);
+		reconciler.recordDeath("b", 3, false);
 		expect(settle(reconciler)).toEqual(["+x@8001"]);
 	});
 
@@ -115,7 +115,7 @@ describe("with repair", () => {
 		const inspections = reconciler.dockerListed(reconciler.beginListing(), [running("b")], { missedEvents: true });
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 		for (const inspection of inspections) {
-			reconciler.inspected(inspection, { name: "b", startedAtMs: 1, services: [registration("b", 8002)] });
+			reconciler.recordInspection(inspection, { name: "b", startedAtMs: 1, services: [registration("b", 8002)] });
 		}
 		expect(settle(reconciler)).toEqual(["+host:b:80@8002"]);
 	});
@@ -126,11 +126,11 @@ describe("with repair", () => {
 		settle(reconciler);
 		const generation = reconciler.beginListing();
 		start(reconciler, "new", 2, 8002);
-		reconciler.died("gone", 3, false);
+		reconciler.recordDeath("gone", 3, false);
 		settle(reconciler);
 		const [question] = reconciler.dockerListed(generation, [running("gone")], { missedEvents: false });
 		expect(question?.containerId).toBe("gone");
-		reconciler.inspected(question as NonNullable<typeof question>, undefined);
+		reconciler.recordInspection(question as NonNullable<typeof question>, undefined);
 		expect(settle(reconciler)).toEqual([]);
 		expect(reconciler.overview().services.map(({ id }) => id)).toEqual(["host:new:80"]);
 	});
@@ -140,7 +140,7 @@ describe("with repair", () => {
 		const list = (digest: string) =>
 			reconciler.dockerListed(reconciler.beginListing(), [running("a", digest)], { missedEvents: false });
 		for (const inspection of list("1")) {
-			reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
+			reconciler.recordInspection(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
 		}
 		expect(list("1")).toEqual([]);
 		expect(list("2")).toHaveLength(1);
@@ -153,30 +153,30 @@ describe("with repair", () => {
 		settle(reconciler);
 		reconciler.dockerListed(reconciler.beginListing(), [running("a"), running("b")], { missedEvents: false });
 		reconciler.registryListed(reconciler.beginListing(), [
-			entryOf(registration("a", 9)),
-			entryOf(registration("left", 80)),
-			entryOf(registration("other", 80, "otherhost:other:80")),
-			entryOf(registration("plain", 80, "plain-id")),
+			toRegistryEntry(registration("a", 9)),
+			toRegistryEntry(registration("left", 80)),
+			toRegistryEntry(registration("other", 80, "otherhost:other:80")),
+			toRegistryEntry(registration("plain", 80, "plain-id")),
 		]);
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001", "+host:b:80@8002", "-host:left:80"]);
 	});
 
 	test("removes nothing before Docker was listed, or while the container is being inspected", () => {
 		const reconciler = createHostReconciler(true);
-		const list = () => reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))]);
+		const list = () => reconciler.registryListed(reconciler.beginListing(), [toRegistryEntry(registration("a", 8001))]);
 		list();
 		expect(settle(reconciler)).toEqual([]);
 		const [question] = reconciler.dockerListed(reconciler.beginListing(), [running("a")], { missedEvents: true });
 		list();
 		expect(settle(reconciler)).toEqual([]);
-		reconciler.inspected(question as NonNullable<typeof question>, { name: "a", startedAtMs: 1, services: [] });
+		reconciler.recordInspection(question as NonNullable<typeof question>, { name: "a", startedAtMs: 1, services: [] });
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 
 	test("leaves an entry alone that returns after each removal, because it belongs to another registrator", () => {
 		const reconciler = createHostReconciler(true);
 		reconciler.dockerListed(reconciler.beginListing(), [], { missedEvents: true });
-		const list = () => reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 1))]);
+		const list = () => reconciler.registryListed(reconciler.beginListing(), [toRegistryEntry(registration("a", 1))]);
 		for (let round = 0; round < 2; round++) {
 			expect(list()).toEqual([]);
 			expect(settle(reconciler)).toEqual(["-host:a:80"]);
@@ -191,8 +191,8 @@ describe("with repair", () => {
 	test("removes entries that may have been registered", () => {
 		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
-		reconciler.finished(reconciler.plan(1)[0] as Operation, "unreachable");
-		reconciler.died("a", 2, false);
+		reconciler.recordOutcome(reconciler.plan(1)[0] as Operation, "unreachable");
+		reconciler.recordDeath("a", 2, false);
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 
@@ -200,9 +200,9 @@ describe("with repair", () => {
 		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
-		reconciler.died("a", 2, true);
+		reconciler.recordDeath("a", 2, true);
 		expect(settle(reconciler)).toEqual([]);
-		reconciler.destroyed("a");
+		reconciler.recordRemoval("a");
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
 	});
 
@@ -210,7 +210,7 @@ describe("with repair", () => {
 		const reconciler = createHostReconciler(true);
 		const kept = { id: "a", name: "a", state: "kept" as const, digest: "" };
 		reconciler.dockerListed(reconciler.beginListing(), [kept], { missedEvents: true });
-		reconciler.registryListed(reconciler.beginListing(), [entryOf(registration("a", 8001))]);
+		reconciler.registryListed(reconciler.beginListing(), [toRegistryEntry(registration("a", 8001))]);
 		expect(settle(reconciler)).toEqual([]);
 		reconciler.dockerListed(reconciler.beginListing(), [], { missedEvents: false });
 		expect(settle(reconciler)).toEqual(["-host:a:80"]);
@@ -222,8 +222,8 @@ describe("without repair", () => {
 		const reconciler = createHostReconciler(false);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
-		reconciler.died("a", 2, true);
-		reconciler.destroyed("a");
+		reconciler.recordDeath("a", 2, true);
+		reconciler.recordRemoval("a");
 		expect(settle(reconciler)).toEqual([]);
 		start(reconciler, "a", 3, 8001);
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
@@ -235,11 +235,11 @@ describe("without repair", () => {
 		reconciler.dockerListed(reconciler.beginListing(), [running("a")], { missedEvents: false });
 		settle(reconciler);
 		reconciler.removeDangling([
-			entryOf(registration("a", 8001)),
-			{ ...entryOf(registration("a", 1, "host:a:81")), name: "other" },
-			entryOf(registration("a", 1, "host:a:82")),
-			entryOf(registration("gone", 1)),
-			entryOf(registration("gone", 1, "otherhost:gone:80")),
+			toRegistryEntry(registration("a", 8001)),
+			{ ...toRegistryEntry(registration("a", 1, "host:a:81")), name: "other" },
+			toRegistryEntry(registration("a", 1, "host:a:82")),
+			toRegistryEntry(registration("gone", 1)),
+			toRegistryEntry(registration("gone", 1, "otherhost:gone:80")),
 		]);
 		expect(settle(reconciler)).toEqual(["-host:a:81", "-host:gone:80"]);
 	});

@@ -19,13 +19,13 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 
 	return {
 		started: (containerId, name, timeMs) => containers.started(containerId, name, timeMs),
-		inspected: (inspection, response) => containers.inspected(inspection, response),
+		recordInspection: (inspection, response) => containers.recordInspection(inspection, response),
 		changed: (containerId) => containers.changed(containerId),
-		signalled: (containerId, signal, timeMs) => containers.signalled(containerId, signal, timeMs),
-		replacing: (idPrefix, timeMs) => containers.replacing(idPrefix, timeMs),
+		recordSignal: (containerId, signal, timeMs) => containers.recordSignal(containerId, signal, timeMs),
+		recordPendingReplacement: (idPrefix, timeMs) => containers.recordPendingReplacement(idPrefix, timeMs),
 		endOverdueDrains: (nowMs, graceMs) => containers.endOverdueDrains(nowMs, graceMs),
-		died: (containerId, timeMs, keep) => containers.died(containerId, timeMs, keep),
-		destroyed: (containerId) => containers.destroyed(containerId),
+		recordDeath: (containerId, timeMs, keep) => containers.recordDeath(containerId, timeMs, keep),
+		recordRemoval: (containerId) => containers.recordRemoval(containerId),
 		beginListing: generations.next,
 		dockerListed: (listingGeneration, listed, { missedEvents }) =>
 			containers.dockerListed(listingGeneration, listed, { missedEvents }),
@@ -43,7 +43,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		refreshConditions: () => entries.refreshConditions(),
 		clearRejections: () => entries.clearRejections(),
 		plan: (operationsMax) => entries.plan(operationsMax, containers.claims(), containers),
-		finished: (operation, outcome) => entries.finished(operation, outcome),
+		recordOutcome: (operation, outcome) => entries.recordOutcome(operation, outcome),
 		claimedServices: () => [...containers.claims().values()],
 		overview: () => ({ containers: containers.overview(), services: entries.overview(containers.claims()) }),
 	};

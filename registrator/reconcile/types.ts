@@ -91,7 +91,7 @@ export const unknownName = "?";
 
 export interface ReconcilerOptions {
 	/** Returns the entry that the registry will list once the service is registered. */
-	readonly entryOf: (service: WantedService) => RegistryEntry;
+	readonly toRegistryEntry: (service: WantedService) => RegistryEntry;
 	/**
 	 * Returns the name of the container that an entry belongs to, if this registrator wrote the entry in this run or a
 	 * previous one. Returns undefined for other programs' entries.
@@ -130,7 +130,7 @@ export interface Reconciler {
 	/** Handles a start event. `timeMs` is the event's time by Docker's clock. */
 	started(containerId: string, name: string, timeMs: number): Inspection;
 	/** Handles the response to an inspection. Undefined means that the container is not running. */
-	inspected(inspection: Inspection, response: InspectionResponse | undefined): void;
+	recordInspection(inspection: Inspection, response: InspectionResponse | undefined): void;
 	/**
 	 * Requests an inspection because something about a container has changed. Returns undefined if the container is not
 	 * known to be running.
@@ -140,13 +140,13 @@ export interface Reconciler {
 	 * Handles a signal that was sent to a container. If it is the container's stop signal, its services drain until the
 	 * container exits.
 	 */
-	signalled(containerId: string, signal: number, timeMs: number): void;
+	recordSignal(containerId: string, signal: number, timeMs: number): void;
 	/**
 	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. If the container has routes,
 	 * it starts draining now. Waiting for the stop signal would lose requests, because the container might close its
 	 * connections before the balancer has been updated.
 	 */
-	replacing(idPrefix: string, timeMs: number): void;
+	recordPendingReplacement(idPrefix: string, timeMs: number): void;
 	/**
 	 * Ends the drain of containers that are still running `graceMs` after their drain time, because the signal did not
 	 * stop them. Returns their names.
@@ -158,9 +158,9 @@ export interface Reconciler {
 	 * Handles a die event. `keep` means that the container failed and keeps its services. Events that are older than the
 	 * container's last start are ignored.
 	 */
-	died(containerId: string, timeMs: number, keep: boolean): void;
+	recordDeath(containerId: string, timeMs: number, keep: boolean): void;
 	/** Handles the removal of a container from Docker. */
-	destroyed(containerId: string): void;
+	recordRemoval(containerId: string): void;
 	/**
 	 * Call this before requesting a listing from Docker or the registry, and pass the returned generation along with the
 	 * listing.
@@ -199,11 +199,11 @@ export interface Reconciler {
 	clearRejections(): void;
 	/**
 	 * Returns up to `operationsMax` operations to carry out now. They count as in progress until they are passed to
-	 * `finished`.
+	 * `recordOutcome`.
 	 */
 	plan(operationsMax: number): readonly Operation[];
 	// Records the outcome of an operation that `plan` returned.
-	finished(operation: Operation, outcome: Outcome): void;
+	recordOutcome(operation: Operation, outcome: Outcome): void;
 	/** Returns the services that the containers claim, regardless of what the registry has. */
 	claimedServices(): readonly ClaimedService[];
 	/** Returns the current state for display. */

@@ -14,7 +14,7 @@ it("measures from the event until the service is written, and forgets the event 
 
 	times.recordEvent("c1");
 	clock.advance(10);
-	times.inspected("c1", ["h:web:80"]);
+	times.recordInspection("c1", ["h:web:80"]);
 	write();
 	write();
 	times.recordEvent("c1");
@@ -45,7 +45,7 @@ it("does not name an event as the cause of a much later write, unless writes fai
 	const write = () => times.beginWrite({ id: "h:web:80", name: "web" }, false);
 	const stepsOf = () => times.log.changes.at(-1)?.Steps.map(({ Name }) => Name);
 	times.recordEvent("c1");
-	times.inspected("c1", ["h:web:80"]);
+	times.recordInspection("c1", ["h:web:80"]);
 	write();
 	clock.advance(60_000);
 	write()();
@@ -61,7 +61,7 @@ it("still measures after many containers have ended", () => {
 	const times = new ContainerTimes(new FakeClock());
 	for (let count = 0; count <= 10_000; count++) times.recordEvent(`ended-${count}`);
 	times.recordEvent("c1");
-	times.inspected("c1", ["h:web:80"]);
+	times.recordInspection("c1", ["h:web:80"]);
 	times.beginWrite({ id: "h:web:80", name: "web" }, false)();
 	expect(times.log.changes.at(-1)?.Steps).toHaveLength(2);
 });

@@ -49,7 +49,7 @@ export class ContainerTimes {
 	}
 
 	/** Records the services of a container once it has been inspected. */
-	inspected(containerId: string, serviceIds: readonly string[]): void {
+	recordInspection(containerId: string, serviceIds: readonly string[]): void {
 		const eventMs = this.#eventTimes.get(containerId);
 		this.#eventTimes.delete(containerId);
 

@@ -17,7 +17,7 @@ async function setUp() {
 	const reconciler = createHostReconciler(true);
 	const source = { isResponding: async () => true };
 	const inspection = reconciler.started("c1", "a", 1);
-	reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
+	reconciler.recordInspection(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
 
 	const server = await startStatusServer("127.0.0.1:0", {
 		logger: silentLogger,
@@ -74,7 +74,7 @@ test("/state lists containers and services with their state", async () => {
 		["done", "registered"],
 	] as const) {
 		reconciler.clearRejections();
-		for (const operation of reconciler.plan(1)) reconciler.finished(operation, outcome);
+		for (const operation of reconciler.plan(1)) reconciler.recordOutcome(operation, outcome);
 		expect(await services()).toEqual([{ ...service, state }]);
 	}
 });

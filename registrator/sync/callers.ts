@@ -23,7 +23,7 @@ export class Callers {
 	 * Wraps the function that maps containers to services. The wrapper records every container, and adds the Compose
 	 * project to the Meta of services that have an internal name.
 	 */
-	recording(mapServices: ServiceSource): ServiceSource {
+	wrapServiceSource(mapServices: ServiceSource): ServiceSource {
 		return async (container, ...others) => {
 			const mapped = await mapServices(container, ...others);
 			const caller = this.#toCaller(container, mapped.services);

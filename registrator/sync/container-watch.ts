@@ -14,7 +14,7 @@ import type { ContainerTimes } from "../report/container-times.ts";
 import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
 import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
-import { guarded } from "./guarded.ts";
+import { runAndLogErrors } from "./guarded.ts";
 import { createInspections } from "./inspections.ts";
 
 /**
@@ -125,7 +125,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	};
 
 	const onEvent = (event: DockerEvent) =>
-		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => handleEvent(event));
+		runAndLogErrors(logger, `event ${event.kind} of container ${event.containerName}`, () => handleEvent(event));
 
 	const handleEvent = (event: DockerEvent) => {
 		// A change of resource limits or restart policy does not affect services.
@@ -151,16 +151,16 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				void inspections.add(reconciler.started(containerId, event.containerName, timeMs));
 				return;
 			case "die":
-				status.crashLoops?.died(containerId, event.exitCode ?? 0, timeMs);
-				reconciler.died(containerId, timeMs, keepsServices(options.deregistration, event.exitCode));
+				status.crashLoops?.recordDeath(containerId, event.exitCode ?? 0, timeMs);
+				reconciler.recordDeath(containerId, timeMs, keepsServices(options.deregistration, event.exitCode));
 				inspectAgain(sharedNetworks.dependents(containerId));
 				break;
 			case "kill":
-				status.crashes?.signalled(containerId, event.signal, timeMs);
-				if (event.signal !== undefined) reconciler.signalled(containerId, event.signal, timeMs);
+				status.crashes?.recordSignal(containerId, event.signal, timeMs);
+				if (event.signal !== undefined) reconciler.recordSignal(containerId, event.signal, timeMs);
 				break;
 			case "replace":
-				reconciler.replacing(containerId, timeMs);
+				reconciler.recordPendingReplacement(containerId, timeMs);
 				break;
 			case "health": {
 				const inspection = conditions ? reconciler.changed(containerId) : undefined;
@@ -170,7 +170,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			case "destroy":
 				// Without `repair`, behave like the original registrator, which ignores this event and leaves a failed
 				// container's services registered forever.
-				if (repair) reconciler.destroyed(containerId);
+				if (repair) reconciler.recordRemoval(containerId);
 				sharedNetworks.forget(containerId);
 				status.crashLoops?.forget(containerId);
 				status.crashes?.forget(containerId);
@@ -190,7 +190,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 			const failed = status.crashes?.listed(all) ?? [];
 			if (failed.length > 0)
-				guarded(logger, "looking for crashes", () =>
+				runAndLogErrors(logger, "looking for crashes", () =>
 					inspections.inspectExited(failed).then(() => options.activity?.notify()),
 				);
 			return all.filter(({ running }) => running || keepsFailed);
@@ -219,13 +219,13 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		options.onStateChanged();
 
 		// Also inspect the containers whose last result was incomplete, or depends on a container that has changed.
-		const networkSharers = repair ? sharedNetworks.outdated(listing) : [];
+		const networkSharers = repair ? sharedNetworks.findOutdated(listing) : [];
 		const staleIds = [...inspections.takeIncomplete(), ...networkSharers, ...updateBalancers(listing)];
 		const reinspections = staleIds.flatMap((id) => reconciler.changed(id) ?? []);
 		await Promise.all([...requiredInspections, ...reinspections].map(inspections.add));
 
 		// Those inspections may have changed Traefik labels that other containers refer to.
-		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
+		const outdated = neighbourhood.findOutdated().flatMap((id) => reconciler.changed(id) ?? []);
 		if (outdated.length > 0) await Promise.all(outdated.map(inspections.add));
 		status.dockerListed = true;
 	};
@@ -249,7 +249,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				status.crashes?.streamOpened();
 				onOpen();
 				const listed = list({ missedEvents: true });
-				guarded(logger, "comparing with the registry", () => listed.then(options.onListed, onFailed));
+				runAndLogErrors(logger, "comparing with the registry", () => listed.then(options.onListed, onFailed));
 			},
 			onEvent,
 		});

@@ -12,7 +12,7 @@ import type { MappingResult } from "../mapping/services-from-container.ts";
 import type { Inspection, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
 import type { DeduplicatedLog } from "../report/deduplicated-log.ts";
-import { guarded } from "./guarded.ts";
+import { runAndLogErrors } from "./guarded.ts";
 
 /** Maximum number of concurrent inspections. Others wait in a queue, which holds at most one per container. */
 const inspectionsMax = 8;
@@ -56,7 +56,7 @@ export function createInspections(options: {
 	const incompleteIds = new Set<string>();
 
 	const countRestarts = (container: Container, mapped: MappingResult) => {
-		if (!mapped.isExcluded) options.crashLoops?.inspected(container, listInstances(mapped));
+		if (!mapped.isExcluded) options.crashLoops?.recordInspection(container, listInstances(mapped));
 	};
 
 	/** Exited containers whose inspection is queued or in progress. */
@@ -82,7 +82,7 @@ export function createInspections(options: {
 		try {
 			const container = await fetchContainer(docker, containerId);
 			if (!container?.running) {
-				reconciler.inspected(inspection, undefined);
+				reconciler.recordInspection(inspection, undefined);
 				// A container that crashes on startup is never seen running, so its restarts must be counted here.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
 					countRestarts(container, await options.mapServices(withPlaceholders(container), undefined));
@@ -102,11 +102,11 @@ export function createInspections(options: {
 			]);
 
 			const { name, startedAtMs, stopSignal } = container;
-			options.times?.inspected(
+			options.times?.recordInspection(
 				containerId,
 				services.map(({ id }) => id),
 			);
-			reconciler.inspected(inspection, { name, startedAtMs, stopSignal: signalNumber(stopSignal), services });
+			reconciler.recordInspection(inspection, { name, startedAtMs, stopSignal: signalNumber(stopSignal), services });
 		} catch (error) {
 			// With -compat, a failing -tags template is fatal, as it is in the original registrator.
 			if (errorCode(error) === "TAGS_FAILED") {
@@ -183,7 +183,7 @@ function createInspectionQueue(options: {
 
 			queue.delete(containerId);
 			inProgress.add(containerId);
-			guarded(options.logger, `following container ${containerId}`, () =>
+			runAndLogErrors(options.logger, `following container ${containerId}`, () =>
 				options.inspect(inspection).finally(() => {
 					inProgress.delete(containerId);
 					for (const resolve of waiters) resolve();

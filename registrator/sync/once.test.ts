@@ -3,7 +3,7 @@ import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { createDryRunBackend } from "../backends/dry-run.ts";
 import { createServiceSource } from "../mapping/service-source.ts";
-import { entryOf, registration } from "../reconcile/testing/registrations.ts";
+import { registration, toRegistryEntry } from "../reconcile/testing/registrations.ts";
 import { createStatus } from "../report/status.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
@@ -42,10 +42,10 @@ function setUp() {
 	docker.die("ended");
 
 	for (const [name, port] of Object.entries({ same: 8001, moved: 9, left: 9 })) {
-		backend.entries.set(`host:${name}:80`, entryOf(registration(name, port)));
+		backend.entries.set(`host:${name}:80`, toRegistryEntry(registration(name, port)));
 	}
 
-	backend.entries.set("plain-id", entryOf(registration("x", 1, "plain-id")));
+	backend.entries.set("plain-id", toRegistryEntry(registration("x", 1, "plain-id")));
 	const entries = () => [...backend.entries.values()].map(({ id, fingerprint }) => `${id}@${fingerprint}`).sort();
 	return { docker, backend, options, entries };
 }

@@ -70,7 +70,7 @@ async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 
 	const compat = false;
 	const reconciler = createReconciler({
-		entryOf: backend.entryOf,
+		toRegistryEntry: backend.toRegistryEntry,
 		ownContainerName: (entry) => findOwnedContainerName(owner, entry, compat),
 		repair: true,
 		conditions: backend.conditions !== undefined,

@@ -7,7 +7,7 @@ import type { Operation, Outcome, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
 import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
-import { guarded } from "./guarded.ts";
+import { runAndLogErrors } from "./guarded.ts";
 
 /** Maximum number of concurrent writes. */
 const operationsMax = 16;
@@ -74,7 +74,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		if (!closed && reconnectTimer === undefined && inProgress < operationsMax) {
 			for (const operation of reconciler.plan(operationsMax - inProgress)) {
 				inProgress++;
-				guarded(logger, `writing ${operation.entry.id}`, () => perform(operation));
+				runAndLogErrors(logger, `writing ${operation.entry.id}`, () => perform(operation));
 			}
 		}
 
@@ -86,7 +86,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	const perform = async (operation: Operation) => {
 		const outcome = await attempt(operation);
 		inProgress--;
-		reconciler.finished(operation, outcome);
+		reconciler.recordOutcome(operation, outcome);
 		if (outcome === "unreachable" && repair) suspendWrites();
 		wake();
 	};
@@ -138,7 +138,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const backoff = new Backoff({ firstMs: reconnectDelayMsFirst, maxMs: reconnectDelayMsMax });
 		const schedule = () => {
 			reconnectTimer = clock.after(backoff.nextMs(), () => {
-				guarded(logger, "reconnecting to the registry", async () => {
+				runAndLogErrors(logger, "reconnecting to the registry", async () => {
 					const isReachable = await tryReconnect();
 					if (closed) return;
 					if (isReachable) {

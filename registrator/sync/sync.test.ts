@@ -4,7 +4,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { createServiceSource } from "../mapping/service-source.ts";
 import { tagsTemplate } from "../mapping/tags/template.ts";
-import { entryOf, registration } from "../reconcile/testing/registrations.ts";
+import { registration, toRegistryEntry } from "../reconcile/testing/registrations.ts";
 import type { Overview } from "../reconcile/types.ts";
 import { buildAnnouncedState } from "../report/announcement.ts";
 import { createStatus } from "../report/status.ts";
@@ -215,7 +215,7 @@ describe("with repair", () => {
 		docker.start("b", { hostPort: 8002 });
 		await start();
 		for (const service of [registration("a", 9), registration("left", 9), registration("x", 1, "plain-id")]) {
-			backend.entries.set(service.id, entryOf(service));
+			backend.entries.set(service.id, toRegistryEntry(service));
 		}
 		backend.entries.delete("host:b:80");
 		await clock.advanceAsync(10_000);
@@ -295,7 +295,7 @@ describe("draining and health", () => {
 	test("ends the maintenance that a killed registrator has left", async () => {
 		const { docker, backend, start } = setUp();
 		docker.start("a");
-		backend.entries.set("host:a:80", entryOf(registration("a", 8000)));
+		backend.entries.set("host:a:80", toRegistryEntry(registration("a", 8000)));
 		backend.drained.add("host:a:80");
 		await start();
 		expect(backend.drained.size).toBe(0);
@@ -365,7 +365,7 @@ describe("following only", () => {
 
 	test("removes obsolete entries at the start and at each resync with -cleanup", async () => {
 		const { docker, backend, clock, start, entries } = setUp({ ...followOnly, resyncMs: 5_000, cleanup: true });
-		const leave = (name: string) => backend.entries.set(`host:${name}:80`, entryOf(registration(name, 9)));
+		const leave = (name: string) => backend.entries.set(`host:${name}:80`, toRegistryEntry(registration(name, 9)));
 		leave("left");
 		docker.start("a", { hostPort: 8001 });
 		await start();
@@ -378,7 +378,7 @@ describe("following only", () => {
 
 	test("keeps obsolete entries without -cleanup", async () => {
 		const { backend, clock, start, entries } = setUp({ ...followOnly, resyncMs: 5_000 });
-		backend.entries.set("host:left:80", entryOf(registration("left", 9)));
+		backend.entries.set("host:left:80", toRegistryEntry(registration("left", 9)));
 		await start();
 		await clock.advanceAsync(20_000);
 		expect(entries()).toEqual(["host:left:80@9"]);

@@ -13,7 +13,7 @@ import type { SyncStatus } from "../report/status.ts";
 import { findOwnedContainerName } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
 import type { DeregistrationPolicy } from "./deregistration.ts";
-import { guarded } from "./guarded.ts";
+import { runAndLogErrors } from "./guarded.ts";
 import { createRegistryWriter, type RegistryWriter } from "./registry-writer.ts";
 
 /**
@@ -127,7 +127,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	const conditions = repair && backend.conditions !== undefined;
 	const compat = !repair;
 	const reconciler = createReconciler({
-		entryOf: backend.entryOf,
+		toRegistryEntry: backend.toRegistryEntry,
 		ownContainerName: (entry) => findOwnedContainerName(options.owner, entry, compat),
 		repair,
 		conditions,
@@ -163,7 +163,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		onExisting: embedding?.onExisting,
 		onListed: () => {
 			embedding?.onListed?.();
-			if (repair) guarded(logger, "comparing with the registry", reconcileRegistry);
+			if (repair) runAndLogErrors(logger, "comparing with the registry", reconcileRegistry);
 			else if (options.cleanup) removeDangling().catch((error) => logger.error(errorMessage(error)));
 		},
 		onFatal,

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Backend } from "../backends/backend.ts";
-import { entryOf } from "../reconcile/testing/registrations.ts";
+import { toRegistryEntry } from "../reconcile/testing/registrations.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 
 /** An in-memory registry that can be unreachable, reject writes, or hang. */
@@ -45,7 +45,8 @@ export function fakeBackend(): FakeBackend {
 		writes,
 		drained,
 		ping: async () => assertReachable(),
-		register: (service) => write(`+${service.id}@${service.port}`, () => entries.set(service.id, entryOf(service))),
+		register: (service) =>
+			write(`+${service.id}@${service.port}`, () => entries.set(service.id, toRegistryEntry(service))),
 		deregister: (entry) =>
 			write(`-${entry.id}`, () => {
 				entries.delete(entry.key);
@@ -66,7 +67,7 @@ export function fakeBackend(): FakeBackend {
 				return drained;
 			},
 		},
-		entryOf,
+		toRegistryEntry,
 		close() {},
 	};
 	return backend;

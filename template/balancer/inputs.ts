@@ -153,9 +153,9 @@ export class Inputs {
 		const { state: machine, hasPorts } = this.machine;
 		const { records, instancesOf } = input;
 
-		const ejectedOf = (key: string) => this.traffic.ejected(key);
+		const getEjected = (key: string) => this.traffic.ejected(key);
 		const snapshot = buildSnapshot(
-			{ table, users: records.users, instancesOf, ejectedOf, ...resources },
+			{ table, users: records.users, instancesOf, getEjected, ...resources },
 			this.#snapshot,
 		);
 		this.#snapshot = snapshot;

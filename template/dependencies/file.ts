@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { normalize } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { readBytes } from "../../lib/node/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import type { Dependency } from "./dependency.ts";
 import { pollingFetch } from "./poll.ts";
 import { resolveInsideSandbox } from "./sandbox.ts";
@@ -28,7 +28,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		const stamp = `${resolvedPath} ${info.mtimeMs} ${info.size} ${info.ino}`;
 		if (cached?.stamp !== stamp) {
 			const content = await readBytes(resolvedPath)
-				.then(textOfBytes)
+				.then(bytesToText)
 				.catch((error: unknown) => throwUnreadable("open", path, error));
 			cached = { stamp, content };
 		}

@@ -1,6 +1,6 @@
 import { kvBytes } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
@@ -45,7 +45,7 @@ function toKeyPairRecord(pair: KvPair, prefix: string): KeyPairRecord {
 	return {
 		Path: pair.Key,
 		Key: pair.Key.slice(prefix.length).replace(/^\/+/, ""),
-		Value: textOfBytes(kvBytes(pair)),
+		Value: bytesToText(kvBytes(pair)),
 		CreateIndex: pair.CreateIndex,
 		ModifyIndex: pair.ModifyIndex,
 		LockIndex: pair.LockIndex,

@@ -1,5 +1,5 @@
 import { kvBytes } from "../../client/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { argumentSyntax, buildGrammar, dependencyId, matchArgument, withPrefix } from "./query-text.ts";
 
@@ -28,7 +28,7 @@ function createKeyDependency(kind: string, text: string, valueIfMissing: null | 
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
 			const response = await client.kv.get(key, withDatacenter(options, datacenter));
-			return toFetched(response, response.value === undefined ? valueIfMissing : textOfBytes(kvBytes(response.value)));
+			return toFetched(response, response.value === undefined ? valueIfMissing : bytesToText(kvBytes(response.value)));
 		},
 	};
 }

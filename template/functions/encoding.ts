@@ -1,5 +1,5 @@
 import { createHash, createHmac } from "node:crypto";
-import { bytesOfText, goFunc, textOfBytes } from "../gotmpl/index.ts";
+import { bytesOfText, bytesToText, goFunc } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
 /** Functions that compute the base64 encoding or a checksum of a string's bytes. */
@@ -52,7 +52,7 @@ export function decodeBase64(text: string, alphabet: RegExp = standardAlphabet):
 	if (padding > 2) throw corruptInputError(text.indexOf("="));
 
 	const plain = characters.map(({ character }) => character).join("");
-	return textOfBytes(Buffer.from(plain.replaceAll("-", "+").replaceAll("_", "/"), "base64"));
+	return bytesToText(Buffer.from(plain.replaceAll("-", "+").replaceAll("_", "/"), "base64"));
 }
 
 function decodeWithErrorPrefix(name: string, alphabet: RegExp, text: string): string {

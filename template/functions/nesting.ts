@@ -49,7 +49,7 @@ function nestByPath(name: string, pairs: readonly (readonly [string, GoValue])[]
 		for (const part of parts) {
 			const next = level.get(part) ?? new Map<string, GoValue>();
 			if (!(next instanceof Map)) {
-				throw new Error(`${name}: not a map: "${path}": "${part}" already has value ${quoted(next)}`);
+				throw new Error(`${name}: not a map: "${path}": "${part}" already has value ${quote(next)}`);
 			}
 			level.set(part, next);
 			level = next;
@@ -60,7 +60,7 @@ function nestByPath(name: string, pairs: readonly (readonly [string, GoValue])[]
 }
 
 /** Formats a value like Go's `%q`. */
-function quoted(value: GoValue): string {
+function quote(value: GoValue): string {
 	const text = stringValue(value);
 	if (text !== undefined) return JSON.stringify(text);
 	return `%!q(${typeName(value)}=${numberValue(value) ?? String(value)})`;

@@ -76,7 +76,7 @@ function formatInline(original: GoValue): string {
 	const value = withoutJsonNumber(original);
 
 	const text = stringValue(value);
-	if (text !== undefined) return quoted(text);
+	if (text !== undefined) return quote(text);
 	const number = numberValue(value);
 	if (number !== undefined) return kindOf(value) === "float64" ? formatTomlFloat(Number(number)) : String(number);
 
@@ -98,7 +98,7 @@ function formatTomlFloat(value: number): string {
 }
 
 function formatKey(key: string): string {
-	return /^[A-Za-z0-9_-]+$/.test(key) ? key : quoted(key);
+	return /^[A-Za-z0-9_-]+$/.test(key) ? key : quote(key);
 }
 
 const shortEscapes: Readonly<Record<string, string>> = {
@@ -111,7 +111,7 @@ const shortEscapes: Readonly<Record<string, string>> = {
 	"\r": "\\r",
 };
 
-function quoted(text: string): string {
+function quote(text: string): string {
 	const escaped = text.replace(
 		// biome-ignore lint/suspicious/noControlCharactersInRegex: TOML forbids exactly these
 		/["\\\u0000-\u001f\u007f]/g,

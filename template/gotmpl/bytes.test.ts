@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { byteAt, byteLength, bytesOfText, compareTexts, joinTexts, sliceBytes, textOfBytes } from "./bytes.ts";
+import { byteAt, byteLength, bytesOfText, bytesToText, compareTexts, joinTexts, sliceBytes } from "./bytes.ts";
 
 const bytes = fc.uint8Array({ maxLength: 12 });
 /** Any well-formed text; fast-check's own `unit: "binary"` takes seconds to set up. */
@@ -17,7 +17,7 @@ describe("texts as bytes", () => {
 			fc.property(text, (value) => {
 				expect(bytesOfText(value)).toEqual(new Uint8Array(Buffer.from(value)));
 				expect(byteLength(value)).toBe(Buffer.byteLength(value));
-				expect(textOfBytes(bytesOfText(value))).toBe(value);
+				expect(bytesToText(bytesOfText(value))).toBe(value);
 			}),
 		);
 	});
@@ -25,7 +25,7 @@ describe("texts as bytes", () => {
 	it("keep all bytes", () => {
 		fc.assert(
 			fc.property(bytes, (value) => {
-				expect(bytesOfText(textOfBytes(value))).toEqual(value);
+				expect(bytesOfText(bytesToText(value))).toEqual(value);
 			}),
 		);
 	});
@@ -33,7 +33,7 @@ describe("texts as bytes", () => {
 	it("keep valid text next to a byte that is not UTF-8", () => {
 		fc.assert(
 			fc.property(text, (value) => {
-				expect(textOfBytes(Buffer.concat([Buffer.from(value), Buffer.of(0xff)]))).toBe(`${value}\udcff`);
+				expect(bytesToText(Buffer.concat([Buffer.from(value), Buffer.of(0xff)]))).toBe(`${value}\udcff`);
 			}),
 		);
 	});
@@ -52,7 +52,7 @@ describe("texts as bytes", () => {
 	it("are compared by bytes", () => {
 		fc.assert(
 			fc.property(bytes, bytes, (a, b) => {
-				expect(Math.sign(compareTexts(textOfBytes(a), textOfBytes(b)))).toBe(Buffer.compare(a, b));
+				expect(Math.sign(compareTexts(bytesToText(a), bytesToText(b)))).toBe(Buffer.compare(a, b));
 			}),
 		);
 	});

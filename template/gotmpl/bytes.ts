@@ -67,7 +67,7 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 }
 
 /** Decodes UTF-8. Each byte that is not valid UTF-8 becomes an escaped byte. */
-export function textOfBytes(bytes: Uint8Array): string {
+export function bytesToText(bytes: Uint8Array): string {
 	// Short input skips the platform's decoder, which throws for invalid UTF-8. That exception costs as much as decoding
 	// a thousand bytes with our own loop.
 	if (bytes.length < nativeDecodeLengthMin) return decodeWithEscapes(bytes);
@@ -139,7 +139,7 @@ function sequenceSize(first: number): number {
 /** Returns the bytes from `from` up to, but not including, `to`. */
 export function sliceBytes(text: string, from: number, to: number): string {
 	if (isAscii(text)) return text.slice(from, to);
-	return textOfBytes(bytesOfText(text).subarray(from, to));
+	return bytesToText(bytesOfText(text).subarray(from, to));
 }
 
 /** Returns the byte at `index`, which must be within bounds. */
@@ -151,7 +151,7 @@ export function byteAt(text: string, index: number): number {
 /** Joins strings. The halves of a character that was split become one character again. */
 export function joinTexts(texts: readonly string[]): string {
 	const joined = texts.join("");
-	return !isWellFormed(joined) && hasEscapedBytes(joined) ? textOfBytes(bytesOfText(joined)) : joined;
+	return !isWellFormed(joined) && hasEscapedBytes(joined) ? bytesToText(bytesOfText(joined)) : joined;
 }
 
 /**

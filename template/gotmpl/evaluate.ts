@@ -51,7 +51,7 @@ export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 
 	const result = value as GoValue;
 	for (const name of pipe.variables) {
-		if (pipe.assigns) {
+		if (pipe.isAssignment) {
 			const binding = findBinding(state, name);
 			binding.value = result;
 			binding.staticType = undefined;

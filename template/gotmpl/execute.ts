@@ -314,7 +314,7 @@ function replayOrRecordLoop(state: State, node: Branch, value: GoValue): Recordi
 	const list = rawOf(value);
 	if (typeOf(value)?.kind !== "slice" || sliceItems(value).length === 0 || typeof list !== "object") return undefined;
 
-	const names = memo.captures(node);
+	const names = memo.getCapturedVariables(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	if (captured === undefined) return undefined;
 
@@ -400,20 +400,20 @@ function bindLoopVariables(
 	element: GoValue,
 	staticType: GoType | undefined,
 ): void {
-	const { variables, assigns } = pipe;
+	const { variables, isAssignment } = pipe;
 	if (variables.length === 0) return;
 
 	const { bindings } = state;
 	const elementName = variables[variables.length - 1] as string;
 	// With `:=`, the pipeline has just declared the variables, so they are the last bindings. With `=`, they can be
 	// anywhere.
-	const target = assigns ? findBinding(state, elementName) : bindings[bindingCount - 1];
+	const target = isAssignment ? findBinding(state, elementName) : bindings[bindingCount - 1];
 	if (target !== undefined) {
 		target.value = element;
 		target.staticType = staticType;
 	}
 
 	if (variables.length < 2) return;
-	const indexTarget = assigns ? findBinding(state, variables[0] as string) : bindings[bindingCount - 2];
+	const indexTarget = isAssignment ? findBinding(state, variables[0] as string) : bindings[bindingCount - 2];
 	if (indexTarget !== undefined) indexTarget.value = index;
 }

@@ -1,6 +1,6 @@
 /** Implements Go's text/template language: parse a template once, then execute it many times. Synchronous and pure. */
 export { builtins } from "./builtins.ts";
-export { bytesOfText, textOfBytes, toWellFormed } from "./bytes.ts";
+export { bytesOfText, bytesToText, toWellFormed } from "./bytes.ts";
 export { TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";
 export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";

@@ -17,10 +17,10 @@ import { type GoValue, Typed, typeOf } from "./values.ts";
 /** The cached loops of one template; pass it to every execution of that template. */
 export type Memo = {
 	/** Returns the outer variables that the loop's body reads; undefined if its output also depends on something else. */
-	captures(loop: Branch): readonly string[] | undefined;
+	getCapturedVariables(loop: Branch): readonly string[] | undefined;
 	/**
-	 * Like `captures`, but for a single iteration, whose body may read external data. Also returns undefined if the loop
-	 * can be cached as a whole, or if it is better to cache the loops inside its body.
+	 * Like `getCapturedVariables`, but for a single iteration, whose body may read external data. Also returns undefined
+	 * if the loop can be cached as a whole, or if it is better to cache the loops inside its body.
 	 */
 	iterationCaptures(loop: Branch): readonly string[] | undefined;
 	/**
@@ -75,9 +75,9 @@ export function newMemo(
 	isPure: (name: string) => boolean,
 	reads?: Reads,
 ): Memo {
-	const captures = withCache((loop) => findCaptures(loop, definitions, isPure));
+	const getCapturedVariables = withCache((loop) => findCaptures(loop, definitions, isPure));
 	const iterationCaptures = withCache((loop) => {
-		if (reads === undefined || captures(loop) !== undefined) return undefined;
+		if (reads === undefined || getCapturedVariables(loop) !== undefined) return undefined;
 
 		// If an inner loop reads external data, this loop is not cached. The inner loop then caches its own iterations,
 		// which are smaller, so less has to be executed again after a change.
@@ -95,7 +95,7 @@ export function newMemo(
 	const byLoop = new Map<Branch, WeakMap<object, CachedLoop>>();
 
 	return {
-		captures,
+		getCapturedVariables,
 		iterationCaptures,
 		reads,
 
@@ -231,7 +231,7 @@ function findCaptures(
 	function visitPipeline(pipe: Pipe, locals: string[]): void {
 		for (const { words } of pipe.commands) for (const word of words) visitOperand(word, locals);
 		for (const name of pipe.variables) {
-			if (!pipe.assigns) locals.push(name);
+			if (!pipe.isAssignment) locals.push(name);
 			// Assigning to an outer variable is a side effect, which cached output would not repeat.
 			else if (!locals.includes(name)) throw new NotCacheable();
 		}
@@ -248,7 +248,7 @@ function findCaptures(
 	}
 
 	// With `=`, the loop itself assigns to outer variables.
-	if (loop.pipe.assigns) return undefined;
+	if (loop.pipe.isAssignment) return undefined;
 	try {
 		visitList(loop.body, loop.pipe.variables);
 	} catch (thrown) {

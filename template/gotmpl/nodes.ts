@@ -39,7 +39,7 @@ export type Pipe = {
 	/** Variables that the value is assigned to, including their `$`. */
 	readonly variables: readonly string[];
 	/** True for `=`, false for `:=`. */
-	readonly assigns: boolean;
+	readonly isAssignment: boolean;
 	readonly commands: readonly Command[];
 };
 
@@ -120,7 +120,8 @@ export function describe(node: Node): string {
 		case "template":
 			return `{{template ${quote(node.name)}${node.pipe === undefined ? "" : ` ${describe(node.pipe)}`}}}`;
 		case "pipe": {
-			const target = node.variables.length === 0 ? "" : `${node.variables.join(", ")} ${node.assigns ? "=" : ":="} `;
+			const target =
+				node.variables.length === 0 ? "" : `${node.variables.join(", ")} ${node.isAssignment ? "=" : ":="} `;
 			return target + node.commands.map(describe).join(" | ");
 		}
 		case "command":

@@ -327,7 +327,7 @@ const plainValueKinds: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "n
 
 function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Pipe {
 	const { at } = peekNonSpace(parser);
-	const { variables, assigns } = parseVariables(parser, context);
+	const { variables, isAssignment } = parseVariables(parser, context);
 
 	const commands: Command[] = [];
 	for (;;) {
@@ -347,7 +347,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 		}
 	});
 
-	return { kind: "pipe", at, variables, assigns, commands };
+	return { kind: "pipe", at, variables, isAssignment, commands };
 }
 
 /**
@@ -357,25 +357,25 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 function parseVariables(
 	parser: Parser,
 	context: string,
-): { readonly variables: readonly string[]; readonly assigns: boolean } {
+): { readonly variables: readonly string[]; readonly isAssignment: boolean } {
 	const variables: string[] = [];
 	for (;;) {
 		const start = parser.next;
 		const variable = peekNonSpace(parser);
-		if (variable.type !== "variable") return { variables, assigns: false };
+		if (variable.type !== "variable") return { variables, isAssignment: false };
 
 		read(parser);
 		const next = readNonSpace(parser);
 		if (next.type === "assign" || next.type === "declare") {
 			variables.push(variable.value);
 			parser.scope.variables.push(variable.value);
-			return { variables, assigns: next.type === "assign" };
+			return { variables, isAssignment: next.type === "assign" };
 		}
 
 		// Without `:=`, `=` or a comma after it, the variable is an operand, so the parser backs up.
 		if (next.type !== "char" || next.value !== ",") {
 			parser.next = start;
-			return { variables, assigns: false };
+			return { variables, isAssignment: false };
 		}
 
 		variables.push(variable.value);

@@ -1,4 +1,4 @@
-import { bytesOfText, joinTexts, textOfBytes } from "./bytes.ts";
+import { bytesOfText, bytesToText, joinTexts } from "./bytes.ts";
 import { runeText } from "./format/quote.ts";
 
 /** The character codes of the single-letter escapes, such as `\n`. */
@@ -22,7 +22,7 @@ export function unquote(literal: string): string | undefined {
 	for (let at = 1; at < end; ) {
 		const character = readCharacter(literal, at, '"');
 		if (character === undefined || character.next > end) return undefined;
-		parts.push(character.isByte ? textOfBytes(Uint8Array.of(character.code)) : runeText(character.code));
+		parts.push(character.isByte ? bytesToText(Uint8Array.of(character.code)) : runeText(character.code));
 		at = character.next;
 	}
 

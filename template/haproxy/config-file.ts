@@ -1,7 +1,7 @@
 import { readFile, stat, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import { extractStructure, hasSections, parseSections } from "./section.ts";
 
 /**
@@ -52,7 +52,7 @@ export function createConfigFiles(): ConfigFiles {
 			() => true,
 			() => false,
 		);
-		const text = hasMarker ? undefined : await readFile(destination).then(textOfBytes, () => undefined);
+		const text = hasMarker ? undefined : await readFile(destination).then(bytesToText, () => undefined);
 
 		const state = { loaded: text === undefined ? undefined : extractStructure(text), written: undefined };
 		states.set(destination, state);
@@ -103,7 +103,7 @@ export async function isFileReady(
 	);
 	if (nowMs - markedAtMs < commandMaxMs) return false;
 
-	const text = await readFile(destination).then(textOfBytes, () => "");
+	const text = await readFile(destination).then(bytesToText, () => "");
 	const written = new Set(parseSections(text).map((section) => JSON.stringify(section)));
 	return lines.flatMap(parseSections).every((section) => written.has(JSON.stringify(section)));
 }

@@ -6,7 +6,7 @@ import { formatSocketAddress, nodeHaproxyClient } from "../../lib/haproxy/index.
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import { followInstances } from "./catalog.ts";
 import { detectFeatures } from "./features.ts";
 import { parseInfo, parseServers } from "./parse-replies.ts";
@@ -63,9 +63,9 @@ export interface Driver {
 	 */
 	waitsFor(backend: string): string | undefined;
 	/** Called before this text is written to HAProxy's configuration file. */
-	rendered(text: string): void;
+	beforeConfigWrite(text: string): void;
 	/** Called after HAProxy has been reloaded. */
-	reloaded(): void;
+	notifyReloaded(): void;
 	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
 	settled(timeoutMs: number): Promise<void>;
 	status(): HaproxyStatus;
@@ -134,7 +134,7 @@ class BlockDriver implements Driver {
 			reload: deps.reload,
 			requiredLines: (missingItems) => this.#serverLinesFor(missingItems),
 			onReloaded: () => {
-				for (const target of this.#targets) target.reloaded();
+				for (const target of this.#targets) target.notifyReloaded();
 			},
 		});
 
@@ -149,7 +149,7 @@ class BlockDriver implements Driver {
 			log,
 			ask,
 			pollMs: this.config.pollMs,
-			goals: () => this.#goals(),
+			goals: () => this.#desiredBackends(),
 			others: async () => findUnmanagedServers(await this.#fileText()),
 
 			onServers: (servers) => {
@@ -195,7 +195,7 @@ class BlockDriver implements Driver {
 		return this.#canAddBySocket.size === 0 ? undefined : [...this.#canAddBySocket.values()].every((can) => can);
 	}
 
-	#goals(): ReadonlyMap<string, BackendGoal> {
+	#desiredBackends(): ReadonlyMap<string, BackendGoal> {
 		return new Map([...this.#backends].flatMap(([name, { goal }]) => (goal === undefined ? [] : [[name, goal]])));
 	}
 
@@ -222,7 +222,7 @@ class BlockDriver implements Driver {
 	 * disco-template.
 	 */
 	async #fileText(): Promise<string> {
-		return this.config.file === undefined ? "" : readFile(this.config.file).then(textOfBytes, () => "");
+		return this.config.file === undefined ? "" : readFile(this.config.file).then(bytesToText, () => "");
 	}
 
 	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
@@ -351,7 +351,7 @@ class BlockDriver implements Driver {
 		return this.#backends.get(name)?.waitsFor();
 	}
 
-	rendered(text: string): void {
+	beforeConfigWrite(text: string): void {
 		this.#isRendered = true;
 		const others = findUnmanagedServers(text);
 		for (const [name, backend] of this.#backends) {
@@ -359,8 +359,8 @@ class BlockDriver implements Driver {
 		}
 	}
 
-	reloaded(): void {
-		this.#reloader.reloaded();
+	notifyReloaded(): void {
+		this.#reloader.notifyReloaded();
 	}
 
 	async settled(timeoutMs: number): Promise<void> {

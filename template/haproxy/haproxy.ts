@@ -22,7 +22,7 @@ export interface Haproxy {
 	waitsFor(id: string): string | undefined;
 	readonly files: ConfigFiles;
 	/** Called when the reload command for these files has succeeded. */
-	reloaded(destinations: readonly string[]): void;
+	notifyReloaded(destinations: readonly string[]): void;
 	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
 	settled(timeoutMs: number): Promise<void>;
 	status(): readonly HaproxyStatus[];
@@ -99,14 +99,14 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 		files: {
 			...files,
 			compare(destination, text, writeMarker) {
-				for (const driver of drivers) if (driver.config.file === destination) driver.rendered(text);
+				for (const driver of drivers) if (driver.config.file === destination) driver.beforeConfigWrite(text);
 				return files.compare(destination, text, writeMarker);
 			},
 		},
 
-		reloaded(destinations) {
+		notifyReloaded(destinations) {
 			for (const driver of drivers) {
-				if (driver.config.file !== undefined && destinations.includes(driver.config.file)) driver.reloaded();
+				if (driver.config.file !== undefined && destinations.includes(driver.config.file)) driver.notifyReloaded();
 			}
 		},
 

@@ -12,7 +12,7 @@ export interface Reloader {
 	/** Called when a process is missing backends or servers (`api`, `api/s1`). Reloads HAProxy if that can help. */
 	reloadIfNeeded(socket: string, names: readonly string[]): Promise<void>;
 	/** Called after the template's command has reloaded HAProxy. */
-	reloaded(): void;
+	notifyReloaded(): void;
 	/** Returns how many times HAProxy has been reloaded. */
 	count(): number;
 }
@@ -65,7 +65,7 @@ export function createReloader(options: {
 			}
 		},
 
-		reloaded() {
+		notifyReloaded() {
 			reloads++;
 			policy.reset();
 			options.onReloaded();

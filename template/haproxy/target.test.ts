@@ -126,7 +126,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		const { want, servers, model, pass, target } = startTestTarget();
 		await want([a]);
 		model.stopping = true;
-		target.reloaded();
+		target.notifyReloaded();
 		await pass(500);
 		await want([a, b]);
 		expect(servers()).toEqual(["a ready"]);

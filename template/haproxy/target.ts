@@ -77,9 +77,9 @@ export interface Target {
 	 * Called after a reload was requested. Checks the process immediately, and then frequently until a new process
 	 * replies.
 	 */
-	reloaded(): void;
+	notifyReloaded(): void;
 	/**
-	 * Whether `reloaded` has been called and the process has not been checked since. If so, the current pass may be
+	 * Whether `notifyReloaded` has been called and the process has not been checked since. If so, the current pass may be
 	 * working with outdated information about the previous process.
 	 */
 	readonly isCheckDue: boolean;
@@ -343,7 +343,7 @@ class PolledTarget implements Target {
 		return this.#isCheckDue;
 	}
 
-	reloaded(): void {
+	notifyReloaded(): void {
 		this.#isCheckDue = true;
 		this.#isAllDirty = true;
 		this.#nextPollAtMs = Number.NEGATIVE_INFINITY;

@@ -155,7 +155,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		log,
 		onPartialsChanged: () => session?.hotReload?.reloadAll(),
 		onLoaded(file) {
-			haproxy?.reloaded([file]);
+			haproxy?.notifyReloaded([file]);
 			options.onProxyLoaded?.();
 		},
 	});
@@ -276,7 +276,7 @@ function createHaproxyDriver(
 		waitMs: config.blockQueryWaitMs,
 		passive: config.dry || config.noCommands,
 		once: config.once,
-		...(times === undefined ? {} : { onApplied: (change) => times.applied(change) }),
+		...(times === undefined ? {} : { onApplied: (change) => times.recordApplied(change) }),
 		async reload({ reload, reloadTimeoutMs }) {
 			if (reload === undefined) return;
 			await runCommand(reload, { environment: variablesFor(passAllVariables), timeoutMs: reloadTimeoutMs });
@@ -487,11 +487,11 @@ function createSessionWatches(
 		},
 		onResponse({ id }) {
 			health.succeeded(id);
-			denials.answered(id);
+			denials.recordSuccess(id);
 			runner().readFinished(id, true);
 		},
 		onHang({ id }) {
-			health.restarted();
+			health.recordRestart();
 			log.warn(`${id}: the read hung without a response or an error; retrying`);
 		},
 		onRetry({ id }, error, attempt, retryInMs) {
@@ -572,7 +572,7 @@ async function run(session: PreparedSession): Promise<number> {
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("../render/hot-reload.ts");
 			const load = (template: TemplateConfig) => loadTemplate(template, session.renderingDeps);
-			session.hotReload = watchSources(session.replaceable, load, () => runner.reloaded(), log);
+			session.hotReload = watchSources(session.replaceable, load, () => runner.notifyReloaded(), log);
 		}
 
 		const runnerExit = runner.run().then((end) => resolveExitStatus(end, session));
@@ -641,7 +641,7 @@ function buildStatus({ client, secrets, haproxy, balancer, health, runner, units
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
-		Failing: health.failing(watches.has),
+		Failing: health.listFailing(watches.has),
 		Templates: reports.map((report, position) =>
 			templateStatus(report, describeDestination(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
 		),

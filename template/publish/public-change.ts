@@ -1,4 +1,4 @@
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 import { changeExcerpt } from "./diff.ts";
 import type { PreparedFile } from "./write-file.ts";
 
@@ -24,7 +24,7 @@ export function publicChange(
 		description ??= changed
 			.filter(({ worldReadable }) => worldReadable)
 			.flatMap(({ destination, previous }) => {
-				const before = previous === undefined ? undefined : textOfBytes(previous);
+				const before = previous === undefined ? undefined : bytesToText(previous);
 				const after = texts.find((file) => file.destination === destination)?.text ?? "";
 				// A file can be listed as changed with the same text, if only its owner or mode has changed.
 				return before === after ? [] : [changeExcerpt(destination, before, after, linesMax)];

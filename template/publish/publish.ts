@@ -75,7 +75,7 @@ export async function publishFiles(
 
 		// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new ones.
 		for (const { file } of prepared) {
-			await file.place();
+			await file.moveIntoPlace();
 			replaced.push(file);
 			if (replaced.length % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
 		}

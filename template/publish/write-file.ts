@@ -37,7 +37,8 @@ export interface PreparedFile {
 	/** Whether users other than the owner and the group can read it. */
 	readonly worldReadable: boolean;
 	/**
-	 * Replaces the destination atomically, by calling `backUp`, `place` and `settle`. Error: `DESTINATION_UNWRITABLE`.
+	 * Replaces the destination atomically, by calling `backUp`, `moveIntoPlace` and `settle`. Error:
+	 * `DESTINATION_UNWRITABLE`.
 	 */
 	swap(): Promise<void>;
 	/**
@@ -46,7 +47,7 @@ export interface PreparedFile {
 	 */
 	backUp(): Promise<void>;
 	/** Step 2 of `swap`: moves the new file to the destination. */
-	place(): Promise<void>;
+	moveIntoPlace(): Promise<void>;
 	/** Step 3 of `swap`: syncs the directory, so that the change survives a crash. */
 	settle(): Promise<void>;
 	/** Removes the new file and leaves the destination unchanged. */
@@ -119,7 +120,7 @@ export async function prepareFile(
 			withDestinationError(async () => {
 				if (settings.backup && existing !== undefined) await backUp(target.path, `${destination}.bak`, existing);
 			}),
-		place: () => withDestinationError(() => staged.place()),
+		moveIntoPlace: () => withDestinationError(() => staged.moveIntoPlace()),
 		settle: () => withDestinationError(staged.settle),
 	};
 
@@ -135,7 +136,7 @@ export async function prepareFile(
 		...steps,
 		async swap() {
 			await steps.backUp();
-			await steps.place();
+			await steps.moveIntoPlace();
 			await steps.settle();
 		},
 		restore: () =>

@@ -2,7 +2,7 @@ import { type Client, kvBytes } from "../../client/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 
 /** Maximum number of operations in one transaction (Consul's limit). */
 const operationsMax = 64;
@@ -41,7 +41,7 @@ export async function keySnapshot(
 		const result = await client.txn.kv(operations);
 		if (!result.committed) return undefined;
 
-		const byKey = new Map(result.pairs.map((pair) => [pair.Key, textOfBytes(kvBytes(pair))]));
+		const byKey = new Map(result.pairs.map((pair) => [pair.Key, bytesToText(kvBytes(pair))]));
 		return new Map(present.map(({ id, key = "" }) => [id, byKey.get(key)]));
 	} catch (error) {
 		log.warn(

@@ -9,7 +9,7 @@ export interface Candidate {
 	readonly destination: string;
 	/** The path of the temporary file that holds the new content. */
 	readonly temporary: string;
-	/** Its content as text (`textOfBytes`). */
+	/** Its content as text (`bytesToText`). */
 	readonly text: string;
 }
 

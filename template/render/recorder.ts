@@ -110,7 +110,7 @@ export function createRecorder(
 		recordedReads?.push({
 			dependency,
 			position: lastCallPosition,
-			received: received !== undefined,
+			hasData: received !== undefined,
 			value: received?.value,
 		});
 		return received?.value;
@@ -178,7 +178,7 @@ export function createRecorder(
 			end() {
 				const all = recordedReads;
 				recordedReads = undefined;
-				return all?.every(({ received }) => received) === true ? all : undefined;
+				return all?.every(({ hasData }) => hasData) === true ? all : undefined;
 			},
 			isUnchanged(reads) {
 				for (const { dependency, position, value } of reads as readonly RecordedRead[]) {
@@ -205,14 +205,14 @@ export function createRecorder(
 				used,
 				missing: [...missing.values()],
 				result,
-				positionOf(id) {
+				findUsePosition(id) {
 					const position = uses.get(id)?.position;
 					if (typeof position === "number") return positionAtOffset(options.text, position);
 					return position !== undefined && "source" in position
 						? positionAtOffset(position.source.text, position.offset)
 						: position;
 				},
-				sourceOf(id) {
+				findSourceFile(id) {
 					const position = uses.get(id)?.position;
 					return typeof position === "object" && "source" in position ? position.source.path : undefined;
 				},
@@ -232,7 +232,7 @@ interface RecordedRead {
 	readonly dependency: Dependency;
 	readonly position: CallPosition;
 	/** Whether the dependency's data had arrived. */
-	readonly received: boolean;
+	readonly hasData: boolean;
 	readonly value: unknown;
 }
 

@@ -1,6 +1,6 @@
 import { readBytesSync } from "../../lib/node/read-text.ts";
 import { decodeText, stripByteOrderMark, utf16Order } from "../../lib/text/index.ts";
-import { textOfBytes } from "../gotmpl/index.ts";
+import { bytesToText } from "../gotmpl/index.ts";
 
 /** The maximum size of a source. Larger files are probably logs or data that were specified by mistake. */
 const sourceBytesMax = 16 * 1024 * 1024;
@@ -13,10 +13,10 @@ const sourceBytesMax = 16 * 1024 * 1024;
 export function readSourceText(path: string): string {
 	const bytes = readBytesSync(path, { maxBytes: sourceBytesMax });
 	if (utf16Order(bytes) !== undefined) return decodeText(bytes, path, { lineEnds: "keep" });
-	return stripByteOrderMark(textOfBytes(bytes));
+	return stripByteOrderMark(bytesToText(bytes));
 }
 
 /** Returns the text of a template byte for byte, as consul-template does (`-compat`). */
 export function readExactSourceText(path: string): string {
-	return textOfBytes(readBytesSync(path, { maxBytes: sourceBytesMax }));
+	return bytesToText(readBytesSync(path, { maxBytes: sourceBytesMax }));
 }

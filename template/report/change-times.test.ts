@@ -87,7 +87,7 @@ it("measures changes that HAProxy gets without a reload", () => {
 	const receivedMs = clock.monotonicMs();
 	clock.advance(3);
 	const change = { dependency: "health.service(web|any)", backend: "api", index: 9, receivedMs };
-	times.applied({ ...change, since: 0 });
-	times.applied({ ...change, since: 8 });
+	times.recordApplied({ ...change, since: 0 });
+	times.recordApplied({ ...change, since: 8 });
 	expect(times.log.changes).toMatchObject([{ Service: "web", Target: "api", Since: 8, Steps: [{ Name: "runtime" }] }]);
 });

@@ -41,7 +41,7 @@ export class ChangeTimes {
 	}
 
 	/** Records that every HAProxy has received a backend's servers. Times come from the clock's `monotonicMs`. */
-	applied(change: {
+	recordApplied(change: {
 		readonly dependency: string;
 		readonly backend: string;
 		readonly since: number;

@@ -22,14 +22,14 @@ export interface WatchHealth {
 	/** Returns the reason why the data of a dependency is missing. */
 	reasonFor(id: string): Reason;
 	/** Records that a watch was restarted because it hung. */
-	restarted(): void;
+	recordRestart(): void;
 	// Returns how many times a watch has been restarted.
 	restarts(): number;
 	/**
 	 * Returns the failing watches in the order of their first failure. It also forgets the failures of dependencies that
 	 * are no longer watched, according to `isWatched`.
 	 */
-	failing(isWatched: (id: string) => boolean): readonly FailingWatch[];
+	listFailing(isWatched: (id: string) => boolean): readonly FailingWatch[];
 }
 
 export function createWatchHealth(nowMs: () => number): WatchHealth {
@@ -50,11 +50,11 @@ export function createWatchHealth(nowMs: () => number): WatchHealth {
 		received: (id) => void reasons.delete(id),
 		absent: (id) => void reasons.set(id, absentReason),
 		reasonFor: (id) => reasons.get(id) ?? noResponseReason,
-		restarted() {
+		recordRestart() {
 			restarts++;
 		},
 		restarts: () => restarts,
-		failing(isWatched) {
+		listFailing(isWatched) {
 			for (const id of [...failures.keys()]) if (!isWatched(id)) failures.delete(id);
 			return [...failures].map(([Dependency, { sinceMs, reason }]) => ({
 				Dependency,

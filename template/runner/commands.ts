@@ -164,7 +164,7 @@ export class TemplateCommands {
 			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
 
 			const hasCommandFailed = commandError !== undefined;
-			if (error === undefined) await this.#succeed(state);
+			if (error === undefined) await this.#handleSuccess(state);
 			else if (isRolledBack) await this.#rollBack(state, rollBack, error, hasCommandFailed);
 			else await this.#keepDespiteFailure(state, error, hasCommandFailed);
 
@@ -172,9 +172,9 @@ export class TemplateCommands {
 		}
 	}
 
-	async #succeed(state: TemplateState): Promise<void> {
-		await state.spec.settled?.();
-		state.applied();
+	async #handleSuccess(state: TemplateState): Promise<void> {
+		await state.spec.onChangeApplied?.();
+		state.recordApplied();
 	}
 
 	/** Keeps a new file although its command or `verify` failed, and schedules a retry if one is allowed. */

@@ -218,7 +218,7 @@ class PassRunner implements Runner {
 		try {
 			const { changed, silent = false, isPending = false, change } = await write(text);
 			const isFirstWrite = state.text === undefined;
-			state.written(text, changed, change);
+			state.recordWrite(text, changed, change);
 
 			if (isFirstWrite && isPending) {
 				state.commandRetry.retryNow(
@@ -414,7 +414,7 @@ class PassRunner implements Runner {
 		this.#requestPass();
 	}
 
-	reloaded(): void {
+	notifyReloaded(): void {
 		for (const state of this.#states) state.revive();
 		this.#requestPass();
 	}

@@ -258,7 +258,7 @@ export class TemplateState {
 	}
 
 	/** Records a successful write. `changed` is whether it changed a file, and `change` describes how. */
-	written(text: string, changed: boolean, change?: () => string): void {
+	recordWrite(text: string, changed: boolean, change?: () => string): void {
 		const isRetry = text === this.#rolledBackText;
 		if (!isRetry) {
 			this.#textRetry.reset();
@@ -292,7 +292,7 @@ export class TemplateState {
 	}
 
 	/** Records that the command and `verify` have succeeded. */
-	applied(): void {
+	recordApplied(): void {
 		this.commandRetry.reset();
 		this.#textRetry.reset();
 		this.#attempts = undefined;
@@ -387,7 +387,7 @@ function haveSameIds(left: readonly Dependency[], right: readonly Dependency[]):
  * Returns where a template uses a dependency, as `SOURCE:LINE:COLUMN`, or just the source if the position is unknown.
  */
 function formatPosition(template: Template, rendering: Rendering, id: string): string {
-	const source = rendering.sourceOf?.(id) ?? template.name;
-	const position = rendering.positionOf?.(id);
+	const source = rendering.findSourceFile?.(id) ?? template.name;
+	const position = rendering.findUsePosition?.(id);
 	return position === undefined ? source : `${source}:${position.line}:${position.column}`;
 }

@@ -13,12 +13,12 @@ export interface Rendering {
 	 * Returns the position at which the source uses this dependency, or undefined if it is unknown. Lines and columns
 	 * start at 1.
 	 */
-	readonly positionOf?: (id: string) => { readonly line: number; readonly column: number } | undefined;
+	readonly findUsePosition?: (id: string) => { readonly line: number; readonly column: number } | undefined;
 	/**
 	 * Returns the name of the file that uses this dependency, if the template consists of several files (partials or
 	 * group members).
 	 */
-	readonly sourceOf?: (id: string) => string | undefined;
+	readonly findSourceFile?: (id: string) => string | undefined;
 	/** The text, or the error that aborted the execution. */
 	readonly result: { readonly text: string } | { readonly failed: Error };
 }

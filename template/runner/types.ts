@@ -54,7 +54,7 @@ export interface RunnerTemplate {
 	/** Checks after the command whether the new file works. Throws a DiscoError if not. */
 	readonly verify?: () => Promise<void>;
 	/** Called when the command and `verify` have succeeded after a change. */
-	readonly settled?: () => Promise<void>;
+	readonly onChangeApplied?: () => Promise<void>;
 	/**
 	 * Undoes the last `write` after the command or `verify` has failed. If undefined, the new text is kept. Throws a
 	 * DiscoError.
@@ -198,7 +198,7 @@ export interface Runner {
 	/** Returns the status of every template, in order. */
 	report(): readonly TemplateReport[];
 	/** Executes all templates again after their texts were replaced (hot reload), including those that had failed. */
-	reloaded(): void;
+	notifyReloaded(): void;
 	/** Makes `run` return after the current pass. */
 	stop(): void;
 }

@@ -125,7 +125,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 	}
 
 	const kv: Client["kv"] = {
-		...unsupported<Client["kv"]>("this KV operation"),
+		...createUnsupportedStub<Client["kv"]>("this KV operation"),
 		async get(key, options) {
 			const response = await readPairs(keyRanges(key, /* isPrefix */ false), options);
 			return { ...response, value: response.value[0] };
@@ -134,7 +134,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 	};
 
 	const txn: TxnClient = {
-		...unsupported<TxnClient>("this kind of transaction"),
+		...createUnsupportedStub<TxnClient>("this kind of transaction"),
 		// Supports only the read-only transactions of `keySnapshot`: a `get` requires its key to exist, and any other
 		// operation requires it not to exist.
 		async kv(operations) {
@@ -150,17 +150,17 @@ export function createEtcdClient(options: ClientOptions): Client {
 
 	return {
 		...httpClient,
-		acl: unsupported("permissions"),
-		agent: unsupported("agent information"),
-		catalog: unsupported("services and nodes"),
-		health: unsupported("services"),
-		coordinate: unsupported("coordinates"),
-		event: unsupported("events"),
-		operator: unsupported("servers"),
-		preparedQuery: unsupported("prepared queries"),
-		session: unsupported("sessions"),
-		snapshot: unsupported("snapshots"),
-		status: unsupported("cluster status"),
+		acl: createUnsupportedStub("permissions"),
+		agent: createUnsupportedStub("agent information"),
+		catalog: createUnsupportedStub("services and nodes"),
+		health: createUnsupportedStub("services"),
+		coordinate: createUnsupportedStub("coordinates"),
+		event: createUnsupportedStub("events"),
+		operator: createUnsupportedStub("servers"),
+		preparedQuery: createUnsupportedStub("prepared queries"),
+		session: createUnsupportedStub("sessions"),
+		snapshot: createUnsupportedStub("snapshots"),
+		status: createUnsupportedStub("cluster status"),
 		kv,
 		txn,
 	};
@@ -196,7 +196,7 @@ function keysOnlyError(what: string): DiscoError {
 /**
  * Returns a stand-in for a group of client methods, such as `catalog`. Every call fails, because etcd has only keys.
  */
-function unsupported<Family extends object>(what: string): Family {
+function createUnsupportedStub<Family extends object>(what: string): Family {
 	return new Proxy({} as Family, { get: () => () => Promise.reject(keysOnlyError(what)) });
 }
 

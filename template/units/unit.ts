@@ -7,7 +7,7 @@ import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import type { ActionsConfig, TemplateConfig, WaitConfig } from "../config/index.ts";
-import { bytesOfText, textOfBytes } from "../gotmpl/index.ts";
+import { bytesOfText, bytesToText } from "../gotmpl/index.ts";
 import type { Haproxy } from "../haproxy/index.ts";
 import { changeExcerpt, unifiedDiff } from "../publish/diff.ts";
 import type { Leftovers } from "../publish/leftovers.ts";
@@ -69,7 +69,7 @@ export interface UnitDependencies {
 	 */
 	readonly snapshot: NonNullable<RunnerTemplate["snapshot"]>;
 	/** Decides whether HAProxy must reload a file, and is notified when it has done so. */
-	readonly haproxy?: Pick<Haproxy, "files" | "reloaded"> | undefined;
+	readonly haproxy?: Pick<Haproxy, "files" | "notifyReloaded"> | undefined;
 }
 
 /**
@@ -215,12 +215,12 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	};
 
 	/** Records that the files of the last write are active, so the command is no longer due. */
-	async function settled(): Promise<void> {
+	async function onChangeApplied(): Promise<void> {
 		if (!runsCommands) return;
 		const files = lastWrite?.files ?? [];
 
 		await haproxy?.files.loaded(files);
-		if (command !== undefined) haproxy?.reloaded(files);
+		if (command !== undefined) haproxy?.notifyReloaded(files);
 		await pendingMark?.clear();
 	}
 
@@ -260,7 +260,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			recordFor: (text: string) => attemptRecord(pendingMark, actions, text),
 		}),
 		runCommand: () => runAction("", command, actions.commandTimeoutMs),
-		settled,
+		onChangeApplied,
 		...(verifies && { verify: () => runAction("verify: ", verify, actions.verifyTimeoutMs) }),
 		...(rollsBack && { rollBack }),
 	};
@@ -349,12 +349,12 @@ function bundleTemplates({ group, members }: Unit): Template {
 				used: uniqueDependencies("used"),
 				missing: uniqueDependencies("missing"),
 				result: firstFailure ?? { text: bundleText(files) },
-				sourceOf(id) {
+				findSourceFile(id) {
 					const part = parts.find(({ rendering }) => rendering.used.some((dependency) => dependency.id === id));
-					return part?.rendering.sourceOf?.(id) ?? part?.template.name;
+					return part?.rendering.findSourceFile?.(id) ?? part?.template.name;
 				},
-				positionOf: (id) =>
-					parts.map(({ rendering }) => rendering.positionOf?.(id)).find((position) => position !== undefined),
+				findUsePosition: (id) =>
+					parts.map(({ rendering }) => rendering.findUsePosition?.(id)).find((position) => position !== undefined),
 			};
 		},
 	};
@@ -430,7 +430,7 @@ async function printDryRun(
 
 async function currentText(path: string): Promise<string | undefined> {
 	if (path === "") return undefined;
-	return readFile(path).then(textOfBytes, () => undefined);
+	return readFile(path).then(bytesToText, () => undefined);
 }
 
 /**
@@ -439,7 +439,7 @@ async function currentText(path: string): Promise<string | undefined> {
  */
 function logRejectedChange({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
 	if (!worldReadable) return;
-	const before = previous === undefined ? undefined : textOfBytes(previous);
+	const before = previous === undefined ? undefined : bytesToText(previous);
 	log.warn(`${destination}: this change was rejected:`);
 	for (const line of changeExcerpt(destination, before, text, excerptLines).split("\n")) log.warn(`  ${line}`);
 }

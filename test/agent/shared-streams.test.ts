@@ -123,12 +123,12 @@ describe("shared event streams", () => {
 
 	it("end with an error when their token is deleted, and refuse it afterwards", async () => {
 		let isDeleted = false;
-		const permissionsOf = () => {
+		const getPermissions = () => {
 			if (isDeleted) throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 			return { accessorId: "a", permissions: allowAll };
 		};
 
-		const { base, port, store } = await agent({}, { permissions: { permissionsOf } as never });
+		const { base, port, store } = await agent({}, { permissions: { getPermissions } as never });
 		await put(`${base}/v1/kv/a`, "1");
 		const clients = await many(4, `${base}/v1/kv/a?stream`);
 		await reached(clients, store.kvGet("a").index);

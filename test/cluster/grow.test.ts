@@ -44,7 +44,7 @@ async function soon(agent: ClusterAgent, what: string, check: () => Promise<bool
 	});
 }
 
-async function leads(agent: ClusterAgent): Promise<void> {
+async function waitUntilLeader(agent: ClusterAgent): Promise<void> {
 	await soon(agent, "it leads", async () => {
 		return (await agent.client.status.leader().catch(() => "")) === agent.serverAddress;
 	});
@@ -63,7 +63,7 @@ async function waitForVoters(agent: ClusterAgent, voters: readonly ClusterAgent[
 describe("one server", () => {
 	it("grows to three under load, loses the first one and gets it back, and shrinks to one without losing a write", async () => {
 		const first = server("s1", `${network}.1`, ["-bootstrap", `-retry-join=${network}.2`]);
-		await leads(first);
+		await waitUntilLeader(first);
 		await waitForVoters(first, [first]);
 		// A session needs the node and its check, which the leader registers after its election.
 		await soon(first, "it is in the catalog", async () => {
@@ -102,18 +102,18 @@ describe("one server", () => {
 		await waitForVoters(first, [first, second]);
 		await second.client.agent.leave();
 		await waitForVoters(first, [first]);
-		await leads(first);
+		await waitUntilLeader(first);
 		await first.client.kv.put("alone", "again");
 		for (const each of [load, rest]) expect(await each.missingAt(first, "consistent")).toEqual([]);
 	}, 120_000);
 
 	it("refuses a server with its own state, and two such servers do not merge", async () => {
 		const ours = server("s1", `${network}.11`, ["-bootstrap"]);
-		await leads(ours);
+		await waitUntilLeader(ours);
 		await ours.client.kv.put("whose", "ours");
 
 		const other = server("s2", `${network}.12`, ["-bootstrap"]);
-		await leads(other);
+		await waitUntilLeader(other);
 		await other.client.kv.put("whose", "theirs");
 		await other.client.agent.join(ours.host);
 
@@ -140,7 +140,7 @@ describe("servers of the real Consul", () => {
 
 	it("cannot join our servers, and do not affect their leader", async () => {
 		const ours = server("s1", `${network}.21`, ["-bootstrap"]);
-		await leads(ours);
+		await waitUntilLeader(ours);
 		startConsul("c1", `${network}.22`, [`-retry-join=${network}.21`, "-retry-interval=500ms"]);
 		startConsul("c2", `${network}.23`, ["-bootstrap", "-node-meta=alone:yes"]);
 

@@ -49,7 +49,7 @@ async function managementClient(name: Name): Promise<Client> {
 	return client;
 }
 
-const textOf = async (client: Client, key: string) =>
+const readValue = async (client: Client, key: string) =>
 	Buffer.from((await client.kv.get(key)).value?.Value ?? "", "base64").toString();
 
 async function add(name: Name, kind: "server" | "client") {
@@ -93,7 +93,7 @@ describe("a cluster that has lost its servers", () => {
 		const client = await managementClient("s1");
 		await eventually("s1 alone", async () => client.kv.put("b", "2"));
 		expect((await readdir(join(dir, "s1"))).filter((name) => name.startsWith("raft-before-recovery"))).toHaveLength(1);
-		expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
+		expect([await readValue(client, "a"), await readValue(client, "b")]).toEqual(["1", "2"]);
 	}, 240_000);
 
 	longIt(
@@ -113,7 +113,7 @@ describe("a cluster that has lost its servers", () => {
 				const { Servers: servers } = await client.operator.autopilotHealth();
 				return servers.some(({ Name: name }) => name === "s4");
 			});
-			expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
+			expect([await readValue(client, "a"), await readValue(client, "b")]).toEqual(["1", "2"]);
 
 			const { Servers: servers } = await client.operator.autopilotHealth();
 			expect(servers.map(({ Name: name }) => name).toSorted()).toEqual(["s1", "s4"]);
@@ -141,7 +141,7 @@ describe("a cluster that has lost its servers", () => {
 		start("s1", "init", `-restore=${join(dir, "backup.snap")}`, `-restore-identity=${join(dir, "identity.json")}`);
 
 		const client = await eventually("the new management token", () => managementClient("c1"));
-		await eventually("c1 has a server", async () => (await textOf(client, "b")) === "2");
+		await eventually("c1 has a server", async () => (await readValue(client, "b")) === "2");
 		await eventually("c1 in the pool", async () =>
 			(await client.agent.members()).some(({ Name: name, Status: status }) => name === "s1" && status === 1),
 		);
@@ -177,10 +177,10 @@ describe("a cluster that has lost its servers", () => {
 		await eventually("s5 sees both, too", async () => (await status("s5")).includes("TWO_INCARNATIONS"));
 		expect((await client.agent.self()).Stats?.["consul"]?.["known_servers"]).toBe("1");
 		const restored = await managementClient("s5");
-		expect([await textOf(restored, "after"), await textOf(original, "after"), await textOf(client, "old")]).toEqual([
-			"1",
-			"",
-			"",
-		]);
+		expect([
+			await readValue(restored, "after"),
+			await readValue(original, "after"),
+			await readValue(client, "old"),
+		]).toEqual(["1", "", ""]);
 	}, 240_000);
 });

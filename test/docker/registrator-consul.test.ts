@@ -77,10 +77,10 @@ describe("Consul with ACLs and TLS", () => {
 	it.each(Object.entries(ways))("%s writes, lists and removes", async (_, way) => {
 		const backend = way();
 		await backend.ping();
-		const entry = backend.entryOf(service);
+		const entry = backend.toRegistryEntry(service);
 		await backend.register(service);
 		await backend.register({ ...service, tags: ["changed"], port: 81 });
-		expect(await backend.list()).toEqual([backend.entryOf({ ...service, tags: ["changed"], port: 81 })]);
+		expect(await backend.list()).toEqual([backend.toRegistryEntry({ ...service, tags: ["changed"], port: 81 })]);
 
 		await backend.register(service);
 		expect(await backend.list()).toEqual([entry]);
@@ -101,9 +101,9 @@ describe("Consul with ACLs and TLS", () => {
 		const backend = open(`consul://${address}:8500`);
 		const yielding = { ...service, tagOverride: true as const };
 		await backend.register({ ...yielding, tags: ["theirs"] });
-		expect(await backend.list()).toEqual([backend.entryOf(yielding)]);
-		expect(backend.entryOf(yielding).fingerprint).not.toBe(backend.entryOf(service).fingerprint);
-		await backend.deregister(backend.entryOf(service));
+		expect(await backend.list()).toEqual([backend.toRegistryEntry(yielding)]);
+		expect(backend.toRegistryEntry(yielding).fingerprint).not.toBe(backend.toRegistryEntry(service).fingerprint);
+		await backend.deregister(backend.toRegistryEntry(service));
 	});
 
 	it("a wrong token is a permanent error, whose message does not contain the token", async () => {

@@ -44,7 +44,7 @@ describe.each([
 
 	it.each(schemes)("%s:// writes, lists and removes", async (scheme) => {
 		const backend = await open(scheme);
-		const entry = backend.entryOf(service);
+		const entry = backend.toRegistryEntry(service);
 		expect(entry).toMatchObject({ key: "/services/api/host:web:80", fingerprint: "[2001:db8::1]:80" });
 		await backend.register(service);
 		expect(await backend.list()).toEqual([entry]);
@@ -92,7 +92,7 @@ describe.each([
 		await expiring.register({ ...service, id: "web-1" });
 		await eventually("it expires", async () => (await skyDns.list()).length === 0);
 		await skyDns.register(service);
-		await skyDns.deregister(skyDns.entryOf(service));
+		await skyDns.deregister(skyDns.toRegistryEntry(service));
 		expect(await skyDns.list()).toEqual([]);
 	});
 
@@ -100,7 +100,7 @@ describe.each([
 		await (await open("etcd")).register(service);
 		const other = await open(enableV2 ? "etcd2" : "etcd3");
 		expect((await other.list()).map(({ id }) => id)).toEqual(["host:web:80"]);
-		await other.deregister(other.entryOf(service));
+		await other.deregister(other.toRegistryEntry(service));
 	});
 
 	it("etcd2:// reports whether the server supports what it needs", async () => {

@@ -50,7 +50,7 @@ describe("zookeeper://", () => {
 	it("writes, lists, changes and removes entries; the node of a name is removed with its last service", async () => {
 		const backend = await open("/pre/fix");
 		const service = { ...plainService, tags: ["a"], meta: { region: "eu" } };
-		const entry = backend.entryOf(service);
+		const entry = backend.toRegistryEntry(service);
 		expect(entry.key).toBe("/pre/fix/api/[2001:db8::1]:80");
 		expect(JSON.parse(entry.fingerprint)).toEqual({
 			Name: "api",
@@ -66,17 +66,17 @@ describe("zookeeper://", () => {
 		await Promise.all([backend.register(service), backend.register(second)]);
 		const listed = async () => (await backend.list()).map(({ key, fingerprint }) => ({ key, fingerprint })).sort(byKey);
 		const shown = ({ key, fingerprint }: typeof entry) => ({ key, fingerprint });
-		expect(await listed()).toEqual([shown(entry), shown(backend.entryOf(second))]);
+		expect(await listed()).toEqual([shown(entry), shown(backend.toRegistryEntry(second))]);
 
 		const changed = { ...service, tags: ["b"] };
 		await backend.register(changed);
-		expect(await listed()).toEqual([shown(backend.entryOf(changed)), shown(backend.entryOf(second))]);
+		expect(await listed()).toEqual([shown(backend.toRegistryEntry(changed)), shown(backend.toRegistryEntry(second))]);
 
 		await backend.deregister(entry);
 		await backend.deregister(entry);
-		expect(await listed()).toEqual([shown(backend.entryOf(second))]);
+		expect(await listed()).toEqual([shown(backend.toRegistryEntry(second))]);
 
-		await backend.deregister(backend.entryOf(second));
+		await backend.deregister(backend.toRegistryEntry(second));
 		expect(await backend.list()).toEqual([]);
 	});
 
@@ -87,9 +87,12 @@ describe("zookeeper://", () => {
 			const [first, ...rest] = turn % 2 === 0 ? services : [...services].reverse();
 			if (first === undefined) return;
 			await backend.register(first);
-			await Promise.all([backend.deregister(backend.entryOf(first)), ...rest.map((each) => backend.register(each))]);
+			await Promise.all([
+				backend.deregister(backend.toRegistryEntry(first)),
+				...rest.map((each) => backend.register(each)),
+			]);
 			expect((await backend.list()).length).toBe(rest.length);
-			await Promise.all(rest.map((each) => backend.deregister(backend.entryOf(each))));
+			await Promise.all(rest.map((each) => backend.deregister(backend.toRegistryEntry(each))));
 			expect(await backend.list()).toEqual([]);
 		}
 	});
@@ -105,7 +108,7 @@ describe("zookeeper://", () => {
 			const entries = await after.list();
 			return entries.length === 1 && entries;
 		});
-		expect(left[0]?.key).toBe(after.entryOf(plainService).key);
+		expect(left[0]?.key).toBe(after.toRegistryEntry(plainService).key);
 	});
 
 	it("errors while the server is away can be retried, and the session continues afterwards", async () => {
@@ -125,7 +128,7 @@ describe("zookeeper://", () => {
 			await backend.ping();
 			return true;
 		});
-		expect((await backend.list()).map(({ key }) => key)).toEqual([backend.entryOf(plainService).key]);
+		expect((await backend.list()).map(({ key }) => key)).toEqual([backend.toRegistryEntry(plainService).key]);
 	});
 
 	it("reconnects if the server accepts a connection and never replies, as it does while it starts", async () => {

@@ -38,14 +38,14 @@ describe("a log in etcd", () => {
 		await made.log.start();
 		return made;
 	}
-	const leads = ({ log }: TestServer) => eventually("this server leads", () => log.state().role === "leader");
+	const waitUntilLeader = ({ log }: TestServer) => eventually("this server leads", () => log.state().role === "leader");
 	/** Retries a write until it succeeds. Only a rejected write is safe to retry. */
 	const writes = ({ write }: TestServer, text: string) => eventually(`the write of ${text}`, () => write(text));
 
 	test("refuses writes while etcd is out of space, and continues when it has space again", async () => {
 		const etcd = await etcdWith({ flags: ["--quota-backend-bytes=16777216"] });
 		const first = await server(etcd, { leaseMs: 60_000 });
-		await leads(first);
+		await waitUntilLeader(first);
 		await first.write("a");
 		await first.client.grantLease(7, 60, patient);
 
@@ -104,7 +104,7 @@ describe("a log in etcd", () => {
 
 		const login = (password: string) => ({ login: { user: "disco", password: () => password } });
 		const first = await server(etcd, login("secret-1"));
-		await leads(first);
+		await waitUntilLeader(first);
 		await etcd.post("auth/enable", {});
 
 		const second = await server(etcd, { id: "s2", ...login("secret-1") });
@@ -171,7 +171,7 @@ describe("a log in etcd", () => {
 		const ca = authority.certificate;
 		const first = await server(etcd, { leaseMs: 60_000, tls: () => ({ ca, ...issue("disco") }) });
 
-		await leads(first);
+		await waitUntilLeader(first);
 		expect(await first.write("a")).toBe(2);
 		const stranger = createCa({ commonName: "stranger" }, { days: 2, nowMs }).certificate;
 		const refused = [{ ca: stranger, ...issue("disco") }, { ca, serverName: "other", ...issue("disco") }, { ca }];

@@ -25,7 +25,7 @@ describe("a log in a real etcd", () => {
 		await made.log.start();
 		return made;
 	}
-	const leads = ({ log }: TestServer) => eventually("this server leads", () => log.state().role === "leader");
+	const waitUntilLeader = ({ log }: TestServer) => eventually("this server leads", () => log.state().role === "leader");
 	const same = (...servers: TestServer[]) =>
 		eventually("all servers have the same state", () => {
 			const states = servers.map(({ machine }) => JSON.stringify(machine.items));
@@ -34,7 +34,7 @@ describe("a log in a real etcd", () => {
 
 	test("is applied by every server, and continues after the leader's end", async () => {
 		const first = await server({ id: "s1", leaseMs: 2_000 });
-		await leads(first);
+		await waitUntilLeader(first);
 		const second = await server({ id: "s2" });
 		expect(await first.write("a")).toBe(2);
 		await expect(second.write("b")).rejects.toMatchObject({ code: "NO_LEADER" });
@@ -42,7 +42,7 @@ describe("a log in a real etcd", () => {
 		await same(first, second);
 		expect(second.log.leader()).toMatchObject({ id: "s1", address: "s1:8300" });
 		first.cut();
-		await leads(second);
+		await waitUntilLeader(second);
 
 		// The previous leader stepped down before another one could take over.
 		expect(first.log.state().role).toBe("follower");
@@ -53,17 +53,17 @@ describe("a log in a real etcd", () => {
 		expect(first.machine.items).toEqual(["a", "b"]);
 
 		await second.log.transferLeadership("s1");
-		await leads(first);
+		await waitUntilLeader(first);
 		expect(await first.write("c")).toBe(4);
 
 		await first.log.close();
-		await leads(second);
+		await waitUntilLeader(second);
 		expect(second.machine.items).toEqual(["a", "b", "c"]);
 	});
 
 	test("is trimmed after a snapshot, with which a new server begins", async () => {
 		const first = await server({ snapshotAfterEntries: 50, trailingEntries: 10 });
-		await leads(first);
+		await waitUntilLeader(first);
 		// Values of 100 KB make a snapshot of several parts.
 		const value = () => randomBytes(50_000).toString("hex");
 		for (let at = 0; at < 60; at++) await first.write(value());
@@ -95,7 +95,7 @@ describe("a log in a real etcd", () => {
 
 	test("continues after etcd has compacted the revisions that a watch needs", async () => {
 		const first = await server({ id: "s1" });
-		await leads(first);
+		await waitUntilLeader(first);
 		const second = await server({ id: "s2" });
 		second.cut();
 		for (const text of ["a", "b", "c"]) await first.write(text);

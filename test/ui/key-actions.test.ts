@@ -22,7 +22,7 @@ let ui: UiBrowser;
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const dialog = (page: Page, name: string | RegExp) => page.getByRole("dialog", { name });
 const editor = (page: Page) => page.getByRole("textbox", { name: /^Value of/ });
-const textOf = async (key: string) => (await agent.client.kv.raw(key)).value?.toString();
+const readValue = async (key: string) => (await agent.client.kv.raw(key)).value?.toString();
 const flagsOf = async (key: string) => (await agent.client.kv.get(key)).value?.Flags;
 
 /** Chooses an action from the menu. */
@@ -69,7 +69,7 @@ describe("actions for keys in Chromium", () => {
 			await button(page, "Save…").click();
 			await submit(page, "Save app/web.json", "Save");
 
-			expect(await textOf("app/web.json")).toBe('{\r\n  "id": 12345678901234567890,\r\n  "staff": 4\r\n}');
+			expect(await readValue("app/web.json")).toBe('{\r\n  "id": 12345678901234567890,\r\n  "staff": 4\r\n}');
 			await page.getByText("app/web.json was saved.").waitFor();
 		},
 	);
@@ -87,11 +87,11 @@ describe("actions for keys in Chromium", () => {
 		await page.getByText("1 key created, 1 key deleted.").waitFor();
 		await button(page, "Edit").waitFor();
 
-		expect([await textOf("archive/web.json"), await textOf("app/web.json")]).toEqual([original, undefined]);
+		expect([await readValue("archive/web.json"), await readValue("app/web.json")]).toEqual([original, undefined]);
 		expect(await flagsOf("archive/web.json")).toBe(flags);
 		await button(page, "Undo").click();
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
-		expect([await textOf("archive/web.json"), await textOf("app/web.json")]).toEqual([undefined, original]);
+		expect([await readValue("archive/web.json"), await readValue("app/web.json")]).toEqual([undefined, original]);
 
 		await ui.leave("404");
 	});
@@ -126,7 +126,7 @@ describe("actions for keys in Chromium", () => {
 			await page.keyboard.press(key);
 		await dialog(page, "Save app/worker.yaml").getByRole("button", { name: /^Save/ }).click();
 		await page.getByText("app/worker.yaml was saved.").waitFor();
-		expect(await textOf("app/worker.yaml")).toBe("queue: mail\n  a: {\n  b\nc\n  }");
+		expect(await readValue("app/worker.yaml")).toBe("queue: mail\n  a: {\n  b\nc\n  }");
 		await ui.leave();
 	});
 
@@ -179,7 +179,7 @@ describe("actions for keys in Chromium", () => {
 		await page.getByRole("heading", { name: /^Change at/ }).waitFor({ state: "detached" });
 		await page.getByText(/^app\/web.json was restored\.$/).waitFor();
 
-		expect([await textOf("app/web.json"), await flagsOf("app/web.json")]).toEqual([original, flags]);
+		expect([await readValue("app/web.json"), await flagsOf("app/web.json")]).toEqual([original, flags]);
 		expect((await agent.client.kv.history("app/web.json")).value.at(-1)?.Note).toBe("it was right");
 		await ui.leave();
 	});
@@ -192,7 +192,7 @@ describe("actions for keys in Chromium", () => {
 		await submit(page, "Undo the last change to app/web.json", "Undo");
 		await page.getByText("The last change to app/web.json was undone.").waitFor();
 
-		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, "new"]);
+		expect([await readValue("app/web.json"), await readValue("app/new")]).toEqual([original, "new"]);
 		expect(await flagsOf("app/web.json")).toBe(flags);
 		await page.goto(`${ui.root}ui/dc1/kv/app/new`);
 		await button(page, "Undo last change…").click();
@@ -200,7 +200,7 @@ describe("actions for keys in Chromium", () => {
 		await submit(page, "Undo the last change to app/new", "Undo");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
 
-		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, undefined]);
+		expect([await readValue("app/web.json"), await readValue("app/new")]).toEqual([original, undefined]);
 		await ui.leave("404");
 	});
 
@@ -251,7 +251,7 @@ describe("actions for keys in Chromium", () => {
 		await button(page, "Save…").click();
 		await submit(page, "Save app/worker.yaml", "Save");
 		await page.getByText("app/worker.yaml was saved.").waitFor();
-		expect(await textOf("app/worker.yaml")).toBe("# queue: mail\n");
+		expect(await readValue("app/worker.yaml")).toBe("# queue: mail\n");
 		expect((await agent.client.kv.get("app/worker.yaml")).value?.Session).toBe(session);
 		await ui.leave();
 	});

@@ -64,17 +64,17 @@ export class MemberTable {
 	}
 
 	get(name: string): Member | undefined {
-		const number = this.#numberOf(name);
+		const number = this.#getNodeNumber(name);
 		return number === undefined ? undefined : this.#member(number);
 	}
 
 	statusOf(name: string): MemberStatus | undefined {
-		const number = this.#directory.numberOf(name);
+		const number = this.#directory.getNodeNumber(name);
 		return number === undefined ? undefined : statuses[this.#statuses[number] ?? 0];
 	}
 
 	all(): readonly Member[] {
-		return this.#numbers().map((number) => this.#member(number));
+		return this.#listNodeNumbers().map((number) => this.#member(number));
 	}
 
 	count(status: MemberStatus): number {
@@ -90,21 +90,21 @@ export class MemberTable {
 	 * has the same time, and finally report them as failed.
 	 */
 	statusTimes(): ReadonlyMap<string, number> {
-		const included = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
-		return new Map(included.map((number) => [this.#nameOf(number), this.#statusTimes[number] as number]));
+		const included = this.#listNodeNumbers().filter((number) => this.#statusAt(number) !== "leaving");
+		return new Map(included.map((number) => [this.#getNodeName(number), this.#statusTimes[number] as number]));
 	}
 
 	/** Returns the names of the members with that status. */
 	withStatus(status: MemberStatus): readonly string[] {
-		return this.#numbers()
+		return this.#listNodeNumbers()
 			.filter((number) => this.#statusAt(number) === status)
-			.map((number) => this.#nameOf(number));
+			.map((number) => this.#getNodeName(number));
 	}
 
 	/** Replaces this table's content with that of another table that shares its directory. Used in simulations. */
 	adopt(other: MemberTable): void {
-		for (const number of other.#numbers()) this.#directory.retain(number);
-		for (const number of this.#numbers()) this.#directory.release(number);
+		for (const number of other.#listNodeNumbers()) this.#directory.retain(number);
+		for (const number of this.#listNodeNumbers()) this.#directory.release(number);
 
 		this.#announcements = other.#announcements.slice();
 		this.#statuses = other.#statuses.slice();
@@ -116,7 +116,7 @@ export class MemberTable {
 	/** Applies the intent and returns whether it is new and must be rebroadcast. */
 	joinIntent({ LTime, Node }: JoinIntent): boolean {
 		this.#lamport.witness(LTime);
-		const number = this.#numberOf(Node);
+		const number = this.#getNodeNumber(Node);
 		if (number === undefined) return this.#rememberIntent(Node, "join", LTime);
 
 		if (LTime <= (this.#statusTimes[number] as number)) return false;
@@ -131,7 +131,7 @@ export class MemberTable {
 	 */
 	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isSelfLeaving: boolean): boolean {
 		this.#lamport.witness(LTime);
-		const number = this.#numberOf(Node);
+		const number = this.#getNodeNumber(Node);
 		if (number === undefined) return this.#rememberIntent(Node, "leave", LTime);
 
 		// Ignore outdated intents, except for one that prunes a member that has left. Each push/pull advances such a
@@ -157,7 +157,7 @@ export class MemberTable {
 
 	onJoin(announcement: Announcement): void {
 		const { name } = announcement;
-		const existingNumber = this.#numberOf(name);
+		const existingNumber = this.#getNodeNumber(name);
 		const number = existingNumber ?? this.#directory.acquire(name);
 
 		if (existingNumber === undefined) {
@@ -180,7 +180,7 @@ export class MemberTable {
 	 * membership layer, so it counts as left even if its leave intent never arrived.
 	 */
 	onLeave(name: string, isVoluntary = false): void {
-		const number = this.#numberOf(name);
+		const number = this.#getNodeNumber(name);
 		if (number === undefined) return;
 		const status = this.#statusAt(number);
 		if (status !== "alive" && status !== "leaving") return;
@@ -192,7 +192,7 @@ export class MemberTable {
 	}
 
 	onUpdate(announcement: Announcement): void {
-		const number = this.#numberOf(announcement.name);
+		const number = this.#getNodeNumber(announcement.name);
 		if (number === undefined) return;
 		this.#announcements[number] = announcement;
 		this.#emit({ kind: "update", member: this.#member(number) });
@@ -227,9 +227,9 @@ export class MemberTable {
 			return;
 		}
 
-		const name = this.#nameOf(number);
+		const name = this.#getNodeName(number);
 		this.#clock.after(broadcastTimeoutMs + leavePropagateDelayMs, () => {
-			const currentNumber = this.#numberOf(name);
+			const currentNumber = this.#getNodeNumber(name);
 			if (currentNumber !== undefined && this.#statusAt(currentNumber) !== "alive") this.#erase(currentNumber);
 		});
 	}
@@ -257,19 +257,19 @@ export class MemberTable {
 	}
 
 	/** Returns a member's node number, or undefined if the node is not in this table. */
-	#numberOf(name: string): number | undefined {
-		const number = this.#directory.numberOf(name);
+	#getNodeNumber(name: string): number | undefined {
+		const number = this.#directory.getNodeNumber(name);
 		return number === undefined || (this.#statuses[number] ?? 0) === 0 ? undefined : number;
 	}
 
-	#numbers(): readonly number[] {
+	#listNodeNumbers(): readonly number[] {
 		const numbers: number[] = [];
 		for (let number = 0; number < this.#statuses.length; number++)
 			if (this.#statuses[number] !== 0) numbers.push(number);
 		return numbers;
 	}
 
-	#nameOf(number: number): string {
+	#getNodeName(number: number): string {
 		return (this.#announcements[number] as Announcement).name;
 	}
 

@@ -34,7 +34,7 @@ export class NodeDirectory {
 	/** The most recently stored versions, shared because they are identical for nearly all nodes. */
 	#versions = new Uint8Array();
 
-	numberOf(name: string): number | undefined {
+	getNodeNumber(name: string): number | undefined {
 		return this.#numbers.get(name);
 	}
 

@@ -33,13 +33,13 @@ it("every node's turn to be probed comes once in a round, and who is gone is for
 it("a forgotten node's number is another's, and nothing of the old one is left in it", () => {
 	const directory = new NodeDirectory();
 	const list = createNodeList(directory, "a", "b");
-	const number = directory.numberOf("a");
+	const number = directory.getNodeNumber("a");
 	list.get("a")?.setIncarnation(9);
 	list.get("a")?.setStatus("dead", 5);
 	for (let turn = 0; turn < 3; turn++) list.nextToProbe((node) => !isGone(node), isGone);
-	expect(directory.numberOf("a")).toBeUndefined();
+	expect(directory.getNodeNumber("a")).toBeUndefined();
 	const node = list.add(told("c"), 7);
-	expect(directory.numberOf("c")).toBe(number);
+	expect(directory.getNodeNumber("c")).toBe(number);
 	expect([node.name, node.incarnation, node.status, node.goneSinceMs]).toEqual(["c", 0, "dead", 7]);
 	expect(namesOf(list)).toEqual(["b", "c"]);
 });

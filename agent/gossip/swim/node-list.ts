@@ -88,7 +88,7 @@ export class NodeList {
 	}
 
 	get(name: string): MutableNode | undefined {
-		const number = this.directory.numberOf(name);
+		const number = this.directory.getNodeNumber(name);
 		if (number === undefined) return undefined;
 
 		const isInList = (this.#columns.states[number] ?? 0) !== 0;
@@ -126,7 +126,7 @@ export class NodeList {
 
 	/** Returns the shared announcement with this content, for a node that is in the list. */
 	announcement(announced: Announcement): Announcement {
-		return this.directory.announcement(this.directory.numberOf(announced.name) ?? -1, announced);
+		return this.directory.announcement(this.directory.getNodeNumber(announced.name) ?? -1, announced);
 	}
 
 	/**

@@ -37,6 +37,6 @@ export async function checkVisitor(
 	if (permissions === undefined) return aclsRequiredReply;
 	if (explicitToken === "") return tokenRequiredReply;
 
-	const { accessorId } = await permissions.permissionsOf(explicitToken);
+	const { accessorId } = await permissions.getPermissions(explicitToken);
 	return accessorId === anonymousToken.accessorId ? tokenRequiredReply : undefined;
 }

@@ -42,12 +42,12 @@ it("leaves out what the token may not read, and says where", async () => {
 		"deny",
 	);
 	const all = compilePermissions([], "allow");
-	const permissionsOf = (token: string) => ({
+	const getPermissions = (token: string) => ({
 		accessorId: token || "anonymous",
 		permissions: token === "t" ? some : all,
 	});
 
-	({ base } = await agent({}, { permissions: { permissionsOf } }));
+	({ base } = await agent({}, { permissions: { getPermissions } }));
 	await register("n1", "api");
 	await register("n1", "web");
 

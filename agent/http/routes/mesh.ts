@@ -72,7 +72,7 @@ const unsupportedEndpoints: Readonly<Record<string, readonly Method[]>> = {
  * expects, instead of the 404 for `unsupportedEndpoints`.
  */
 const meshDetectionOperations: Readonly<Record<string, Route["methods"]>> = {
-	"/v1/connect/intentions": { GET: { permission: "guarded", calls: ["catalog.service"], handle: intentions } },
+	"/v1/connect/intentions": { GET: { permission: "guarded", calls: ["catalog.service"], handle: handleIntentions } },
 	"/v1/discovery-chain/": {
 		GET: { permission: "open", handle: discoveryChain },
 		POST: { permission: "open", handle: discoveryChain },
@@ -127,7 +127,7 @@ export const meshRoutes: readonly Route[] = [
 	),
 ];
 
-function intentions(request: ApiRequest, context: Context): Promise<Reply> {
+function handleIntentions(request: ApiRequest, context: Context): Promise<Reply> {
 	return constantReply([], request, context);
 }
 

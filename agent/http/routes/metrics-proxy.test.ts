@@ -45,7 +45,7 @@ async function start(rules = 'node_prefix "" { policy = "read" } service_prefix 
 		{
 			ui: { dir: "", contentPath: "/ui/", metrics },
 			permissions: {
-				permissionsOf: (secret) => ({
+				getPermissions: (secret) => ({
 					accessorId: secret || "anonymous",
 					permissions: secret === "t" ? permissions : none,
 				}),

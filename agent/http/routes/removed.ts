@@ -18,10 +18,10 @@ const legacyAclPaths: Readonly<Record<string, Method>> = {
  */
 export const removedRoutes: readonly Route[] = Object.entries(legacyAclPaths).map(([path, method]) => ({
 	path,
-	methods: { [method]: goneOperation(path) },
+	methods: { [method]: createRemovedOperation(path) },
 }));
 
-function goneOperation(path: string): Operation {
+function createRemovedOperation(path: string): Operation {
 	return {
 		permission: "open",
 		handle: () =>

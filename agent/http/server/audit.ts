@@ -55,7 +55,7 @@ export function startAudit(
  */
 async function lookUpAccessorId(token: string, permissions: PermissionsSource | undefined): Promise<string> {
 	try {
-		return permissions === undefined ? "" : (await permissions.permissionsOf(token)).accessorId;
+		return permissions === undefined ? "" : (await permissions.getPermissions(token)).accessorId;
 	} catch {
 		// The request itself fails with the same error, but it must still be recorded, so do not rethrow.
 		return "";

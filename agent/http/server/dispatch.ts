@@ -215,7 +215,7 @@ function resolveCaller(
 	{ permissions }: HttpServerOptions,
 ): TokenPermissions | undefined | Promise<TokenPermissions> {
 	if (permissions === undefined) return unrestrictedCaller;
-	return permission === "open" || permission === "guarded" ? undefined : permissions.permissionsOf(token);
+	return permission === "open" || permission === "guarded" ? undefined : permissions.getPermissions(token);
 }
 
 /**

@@ -94,7 +94,7 @@ describe("permissions", () => {
 	it("are asked for on every route, the token from parameter, header or bearer", async () => {
 		const { base } = await agent(
 			{},
-			{ permissions: { permissionsOf: (token) => ({ accessorId: "a", permissions: permissions(token) }) } },
+			{ permissions: { getPermissions: (token) => ({ accessorId: "a", permissions: permissions(token) }) } },
 		);
 		expect((await put(`${base}/v1/kv/closed/a`, "1")).status).toBe(403);
 		expect((await put(`${base}/v1/kv/closed/a?token=root`, "1")).status).toBe(200);
@@ -111,7 +111,7 @@ describe("permissions", () => {
 		let rights: PermissionsSource | undefined;
 		const { base } = await agent({}, { tokens: noAgentTokens, currentPermissions: () => rights });
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(200);
-		rights = { permissionsOf: (token) => ({ accessorId: "a", permissions: permissions(token) }) };
+		rights = { getPermissions: (token) => ({ accessorId: "a", permissions: permissions(token) }) };
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(403);
 		expect((await fetch(`${base}/v1/agent/self?token=root`)).status).toBe(200);
 	});

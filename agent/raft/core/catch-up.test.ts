@@ -88,7 +88,7 @@ it("does not let a stalled leader commit with a wiped voter that had elected its
 	cluster.crash("b");
 	cluster.wipe("c", "c");
 	cluster.heal();
-	cluster.node("a").raft.stalled(cluster.node("a").nowMs + 2_000);
+	cluster.node("a").raft.onProcessStalled(cluster.node("a").nowMs + 2_000);
 	cluster.tick("a", 2_000);
 	write(cluster, "a", "rival");
 	expect(cluster.node("a").applied).toEqual([]);

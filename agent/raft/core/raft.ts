@@ -192,7 +192,7 @@ export class Raft {
 	 * been read yet, so a follower waits a little longer before it asks for votes, and a leader waits longer before it
 	 * steps down.
 	 */
-	stalled(nowMs: number): void {
+	onProcessStalled(nowMs: number): void {
 		const state = this.#state;
 		state.stalledAtMs = nowMs;
 		// Only a follower with a known leader postpones its election, and only once per timeout.
@@ -352,7 +352,7 @@ export class Raft {
 	}
 
 	/** Reports that the snapshot of an `install` output is durable and that the state machine has restored it. */
-	installed(token: unknown, { snapshot }: SnapshotRequest): void {
+	onSnapshotInstalled(token: unknown, { snapshot }: SnapshotRequest): void {
 		snapshotInstalled(this.#state, snapshot);
 		reply(this.#state, token, buildResponse(this.#state, true));
 	}

@@ -83,7 +83,7 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 		const added = aliveServers.filter((each) => !retained.includes(each));
 		order = [...retained, ...shuffle(added, random)];
 
-		connections.keepOnly(order);
+		connections.closeAllExcept(order);
 		for (const each of lastWarningAtMs.keys()) if (!order.includes(each)) lastWarningAtMs.delete(each);
 		return order;
 	}

@@ -27,7 +27,7 @@ export interface ForwardingOptions {
 	 */
 	readonly ownEndpoints: GuardedEndpoints | undefined;
 	/** Returns whether this server is the leader and its state is up to date. If so, `ownEndpoints` handle every call. */
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 	/**
 	 * Returns the `host:port` of the leader's server port, or an empty string if it is unknown. Called only on a server.
 	 */
@@ -88,7 +88,7 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 	const hold = createHold({ ...options, holdTimeoutMs });
 
 	return {
-		...routeToLeader({ ownEndpoints, leader: leaderEndpoints, leads: options.leads, hold, clock: options.clock }),
+		...routeToLeader({ ownEndpoints, leader: leaderEndpoints, isLeader: options.isLeader, hold, clock: options.clock }),
 		...(event === undefined ? {} : { event }),
 		close: () => connections.close(),
 	};

@@ -15,7 +15,7 @@ const connectTimeoutMs = 3_000;
 /** Gives a server access to other datacenters. */
 export interface DatacenterEndpoints extends Datacenters {
 	/** Returns the endpoints that send calls to a datacenter. Fails with `DATACENTER_UNKNOWN`. */
-	endpointsOf(datacenter: string): RemoteEndpoints;
+	getEndpoints(datacenter: string): RemoteEndpoints;
 	/** Sends a user event to the agents of a datacenter. */
 	broadcastEvent(datacenter: string, event: EncodedEvent): Promise<void>;
 	/**
@@ -80,14 +80,14 @@ export function createDatacenterEndpoints(deps: {
 			const readOptions: ReadOptions = { datacenter, token, consistency: "default", minIndex: 0, maxWaitMs: 0 };
 			return (await getOrCreateRemote(datacenter).endpoints.query.instances(query, limit, readOptions)).value;
 		},
-		endpointsOf: (datacenter) => getOrCreateRemote(datacenter).endpoints,
+		getEndpoints: (datacenter) => getOrCreateRemote(datacenter).endpoints,
 		broadcastEvent: (datacenter, event) =>
 			broadcastEventViaServer(getOrCreateRemote(datacenter).caller, datacenter, event),
 		serversChanged() {
 			const known = servers();
 			for (const [datacenter, { connections }] of remotes) {
 				const remoteServers = known.filter((server) => server.datacenter === datacenter);
-				connections.keepOnly(remoteServers.filter(({ isAlive }) => isAlive).map(({ address }) => address));
+				connections.closeAllExcept(remoteServers.filter(({ isAlive }) => isAlive).map(({ address }) => address));
 				if (remoteServers.length === 0) remotes.delete(datacenter);
 			}
 		},

@@ -50,7 +50,7 @@ async function startDatacenters() {
 		const endpoints = routeToDatacenters({
 			ownEndpoints,
 			datacenter,
-			endpointsOf: (name) => datacenters.endpointsOf(name),
+			getEndpoints: (name) => datacenters.getEndpoints(name),
 		}) as Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
 
 		await serve(endpoints, {

@@ -178,8 +178,8 @@ describe("a client", () => {
 	});
 
 	it("waits for a leader for seven seconds, in reads and writes", async () => {
-		const view = { leads: false };
-		const leadership = { leads: () => view.leads, observe: () => undefined };
+		const view = { isLeader: false };
+		const leadership = { isLeader: () => view.isLeader, observe: () => undefined };
 		const { client, endpoints, clock, during: settle } = await startPair({ leadership });
 		const failed = watch(client.kv.get("a", read));
 		await clock.advanceAsync(6_500);
@@ -200,7 +200,7 @@ describe("a client", () => {
 
 		await clock.advanceAsync(2_000);
 		expect(written.outcome).toBeUndefined();
-		view.leads = true;
+		view.isLeader = true;
 		await clock.advanceAsync(500);
 		expect(written.outcome).toMatchObject({ errors: [] });
 		expect((await settle(endpoints.kv.get("a", read))).value?.value).toEqual(bytes("1"));
@@ -248,11 +248,14 @@ describe("a client", () => {
 async function startLeaderAndFollower() {
 	const leader = await startPair();
 	const { clock, network } = leader;
-	const view = { leads: false };
-	const ownEndpoints = await startServer({ clock, leadership: { leads: () => view.leads, observe: () => undefined } });
+	const view = { isLeader: false };
+	const ownEndpoints = await startServer({
+		clock,
+		leadership: { isLeader: () => view.isLeader, observe: () => undefined },
+	});
 	const routed = createClientEndpoints(
 		{ network: network.host("10.0.0.6"), clock, servers: [serverAddress] },
-		{ ownEndpoints: ownEndpoints.endpoints, leads: () => view.leads, leaderAddress: () => serverAddress },
+		{ ownEndpoints: ownEndpoints.endpoints, isLeader: () => view.isLeader, leaderAddress: () => serverAddress },
 	);
 	return { leader, clock, ownEndpoints, routed, view };
 }
@@ -294,7 +297,7 @@ describe("a follower", () => {
 
 	it("that was elected in the meantime handles the call itself", async () => {
 		const { clock, ownEndpoints, routed, view } = await startLeaderAndFollower();
-		view.leads = true;
+		view.isLeader = true;
 		await advanceUntilSettled(clock, routed.kv.write(set("a"), write));
 		expect(ownEndpoints.store.kvGet("a").value).toBeDefined();
 	});

@@ -50,7 +50,7 @@ it.each(["a client", "a follower", "the previous leader"])(
 		const { clock, changed, parts, follower } = await startTwo(steppingDown);
 		const leader = {
 			ownEndpoints: changed,
-			leads: () => clock.monotonicMs() < 40_000,
+			isLeader: () => clock.monotonicMs() < 40_000,
 			leaderAddress: () => `${next}:8300`,
 		};
 		const { kv } = who === "a follower" ? follower : createClientEndpoints(parts, who === "a client" ? {} : leader);

@@ -22,7 +22,7 @@ export function createLeaderCaller(deps: {
 	/** Returns `host:port`, or an empty string if the leader is unknown. */
 	readonly leaderAddress: () => string;
 	/** Returns whether this server is the leader. */
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 }): Caller {
 	const { connections, clock } = deps;
 	let blockingQueryCount = 0;
@@ -40,7 +40,7 @@ export function createLeaderCaller(deps: {
 	// then retries.
 	function requireLeader(): string {
 		const address = deps.leaderAddress();
-		if (address !== "" && !deps.leads()) return address;
+		if (address !== "" && !deps.isLeader()) return address;
 		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again", { retryable: true });
 	}
 

@@ -62,7 +62,7 @@ async function start(keyringPool?: () => KeyringPool | undefined) {
 		nodeName: "s1",
 		pool: () => keyringPool?.(),
 		datacenters: () => ["dc1"],
-		operatorOf: () => endpoints.operator,
+		getOperatorEndpoints: () => endpoints.operator,
 	});
 	const withKeys = { ...endpoints, operator: { ...endpoints.operator, keyring } };
 	const served = { methods: createServedMethods(withKeys, options), onRaft: async () => undefined };

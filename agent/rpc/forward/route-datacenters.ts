@@ -9,9 +9,9 @@ export function routeToDatacenters<Own extends Endpoints>(deps: {
 	/** This server's datacenter. */
 	readonly datacenter: string;
 	/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
-	readonly endpointsOf: (datacenter: string) => Endpoints;
+	readonly getEndpoints: (datacenter: string) => Endpoints;
 }): Own {
-	const { ownEndpoints, datacenter, endpointsOf } = deps;
+	const { ownEndpoints, datacenter, getEndpoints } = deps;
 	const isRemote = (name: string) => name !== "" && name !== datacenter;
 	const { status } = ownEndpoints;
 
@@ -20,7 +20,7 @@ export function routeToDatacenters<Own extends Endpoints>(deps: {
 			// This function is async so that an unknown datacenter rejects the promise like any other error, instead of
 			// throwing.
 			const callRemote = async (target: string, parameters: unknown[]) =>
-				findSameMethod(endpointsOf(target))?.(...parameters);
+				findSameMethod(getEndpoints(target))?.(...parameters);
 			return (...parameters) => {
 				// The last parameter of every routed method is its options object.
 				const target = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";
@@ -31,9 +31,9 @@ export function routeToDatacenters<Own extends Endpoints>(deps: {
 		// routing here: `EventEndpoints.fire` sends them to other datacenters, and each agent keeps its own event list.
 		status: {
 			leader: async (target = "") =>
-				isRemote(target) ? endpointsOf(target).status.leader(target) : status.leader(target),
+				isRemote(target) ? getEndpoints(target).status.leader(target) : status.leader(target),
 			peers: async (target = "") =>
-				isRemote(target) ? endpointsOf(target).status.peers(target) : status.peers(target),
+				isRemote(target) ? getEndpoints(target).status.peers(target) : status.peers(target),
 		},
 	};
 }

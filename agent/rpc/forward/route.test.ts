@@ -13,7 +13,7 @@ it.each([true, false])("a server sorts by distance itself, without delay (leader
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
 	const { coordinate } = createClientEndpoints(
 		{ network, clock, servers: [] },
-		{ ownEndpoints, leads: () => isLeader },
+		{ ownEndpoints, isLeader: () => isLeader },
 	);
 	const list = ["n2", "n1"];
 	expect(coordinate.sortNear("unknown", list, (node) => node, "")).toBe(list);
@@ -35,7 +35,7 @@ it.each([
 	} as unknown as Endpoints;
 	const clock = new FakeClock();
 	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { txn } = routeToLeader({ ownEndpoints: leader, leader, leads: () => false, hold, clock });
+	const { txn } = routeToLeader({ ownEndpoints: leader, leader, isLeader: () => false, hold, clock });
 	const operation = { kind: "kv", verb, key: "a", value: new Uint8Array() } as TxnOperation;
 	const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const outcome = txn?.run([operation], options).catch((error: DiscoError) => error.code);
@@ -56,7 +56,7 @@ it.each([
 	const leader = answering(async () => "from the leader");
 	const clock = new FakeClock();
 	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { kv } = routeToLeader({ ownEndpoints, leader, leads: () => false, hold, clock });
+	const { kv } = routeToLeader({ ownEndpoints, leader, isLeader: () => false, hold, clock });
 	const options = { datacenter: "", token: "new", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 	expect(await kv.get("a", options).catch((error: DiscoError) => error.code)).toBe(expected);
 });

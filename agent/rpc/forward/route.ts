@@ -18,7 +18,7 @@ export interface RouteDependencies<Own extends Endpoints> {
 	/** The endpoints that send calls to the leader. */
 	readonly leader: Endpoints;
 	/** Returns whether this server is the leader and its state is up to date. */
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 	/** Retries a call while there is no leader. */
 	readonly hold: Hold;
 	readonly clock: Clock;
@@ -50,11 +50,11 @@ function routeMethod(
 	own: AnyMethod,
 	leader: AnyMethod,
 	kind: MethodKind,
-	{ leads, hold, clock }: Pick<RouteDependencies<Endpoints>, "leads" | "hold" | "clock">,
+	{ isLeader, hold, clock }: Pick<RouteDependencies<Endpoints>, "isLeader" | "hold" | "clock">,
 ): AnyMethod {
 	/** Makes one attempt: locally on the leader, and on a follower locally only for a stale read. */
 	async function attempt(parameters: unknown[], options: Partial<ReadOptions>): Promise<unknown> {
-		if (leads()) return own(...parameters);
+		if (isLeader()) return own(...parameters);
 		if (options.consistency !== "stale") return leader(...parameters);
 
 		let { minIndex } = options;
@@ -102,7 +102,7 @@ function routeMethod(
 		if (kind === "write once") return attempt(parameters, options);
 
 		const startedAtMs = blockingWaitMs(options) === 0 ? 0 : clock.monotonicMs();
-		if (!leads()) return callWithRetries(parameters, options, startedAtMs);
+		if (!isLeader()) return callWithRetries(parameters, options, startedAtMs);
 
 		// Fast path for most calls: the leader calls its own method directly, and sets up retries only after a failure,
 		// because doing so costs as much CPU time as a small read.

@@ -148,9 +148,9 @@ const change = fc.oneof(
 	),
 	key.map((at) => (to: Both) => to.kv.write({ operation: "delete", key: at }, write)),
 	fc.constant((to: Both) => to.kv.keepHistory([{ prefix: "", revisionsMax: 3 }], write)),
-	fc.tuple(keyChange, fc.boolean()).map(([given, isDry]) => (to: Both) => {
+	fc.tuple(keyChange, fc.boolean()).map(([given, isDryRun]) => (to: Both) => {
 		const origin = { author: { name: "anna", isVerified: false }, note: "why" };
-		return to.kv.change(given, { ...write, ...origin, isDry });
+		return to.kv.change(given, { ...write, ...origin, isDryRun });
 	}),
 	fc
 		.tuple(key, value, flags, fc.constantFrom("set", "cas", "delete-cas", "odd"))

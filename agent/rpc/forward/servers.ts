@@ -20,7 +20,7 @@ export interface ServerConnections {
 	 */
 	abortBlockingQueriesExcept(leader: string): void;
 	/** Closes the connections to all servers that are not listed. */
-	keepOnly(addresses: readonly string[]): void;
+	closeAllExcept(addresses: readonly string[]): void;
 	close(): Promise<void>;
 }
 
@@ -49,7 +49,7 @@ export function createServerConnections(deps: {
 		abortBlockingQueriesExcept(leader) {
 			for (const [address, client] of clients) if (address !== leader) client.abortBlockingQueries();
 		},
-		keepOnly(addresses) {
+		closeAllExcept(addresses) {
 			for (const [address, client] of clients) {
 				if (addresses.includes(address)) continue;
 				clients.delete(address);

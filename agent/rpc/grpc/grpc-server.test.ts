@@ -24,7 +24,7 @@ async function start() {
 	const server = await startServer();
 	const { endpoints, clock, store } = server;
 	const grpc = createGrpcService(endpoints);
-	store.observe({ restored: () => grpc.restored() });
+	store.observe({ onRestored: () => grpc.onRestored() });
 
 	const listener = await listenOnServerPort({
 		network: nodeNetwork,

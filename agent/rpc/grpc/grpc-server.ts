@@ -53,7 +53,7 @@ export interface GrpcServer {
 	 * Ends all subscriptions. Called after a snapshot has been restored, because the subscribers' data comes from the
 	 * previous state.
 	 */
-	restored(): void;
+	onRestored(): void;
 	close(): void;
 }
 
@@ -144,7 +144,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 			connections.injectConnection(duplex);
 			await closed;
 		},
-		restored: () => abortAll("the state was restored; subscribe again"),
+		onRestored: () => abortAll("the state was restored; subscribe again"),
 		close() {
 			// First tell clients that this server accepts no new calls, so that they resubscribe on another server.
 			connections.drain(drainMs);

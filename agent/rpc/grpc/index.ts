@@ -8,7 +8,7 @@ export interface GrpcService {
 	/** Serves a connection whose first byte has been read, and resolves when it has closed. Never throws. */
 	serve(connection: Connection): Promise<void>;
 	/** Makes subscribers start over. Called when a snapshot has replaced the whole state. */
-	restored(): void;
+	onRestored(): void;
 	/** Closes all open connections. Connections that arrive later are closed immediately. */
 	close(): void;
 }
@@ -35,7 +35,7 @@ export function createGrpcService(endpoints: GuardedEndpoints): GrpcService {
 			const loaded = await load();
 			if (!isClosed) await loaded.serve(connection);
 		},
-		restored: () => void server?.then((loaded) => loaded.restored()),
+		onRestored: () => void server?.then((loaded) => loaded.onRestored()),
 		close() {
 			isClosed = true;
 			void server?.then((loaded) => loaded.close());

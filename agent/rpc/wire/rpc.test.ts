@@ -23,7 +23,7 @@ import { empty } from "./common.ts";
 import { listenOnServerPort } from "./first-byte.ts";
 import { readReply } from "./message-parser.ts";
 import { methods } from "./methods.ts";
-import { requestHeader, responseHeader, served } from "./rpc.ts";
+import { bindHandler, requestHeader, responseHeader } from "./rpc.ts";
 import { RpcClient } from "./rpc-client.ts";
 import { indexedKeyList } from "./structs.ts";
 
@@ -104,13 +104,13 @@ it("there are no others", () => {
 const echo = { name: "Test.Echo", argument: list(string), reply: list(string) };
 const table = new Map(
 	[
-		served(methods.ping, async () => ({})),
-		served(methods.leader, async ({ Datacenter }) => `${Datacenter}:8300`),
-		served(echo, async (texts) => texts),
-		served(methods.peers, async () => {
+		bindHandler(methods.ping, async () => ({})),
+		bindHandler(methods.leader, async ({ Datacenter }) => `${Datacenter}:8300`),
+		bindHandler(echo, async (texts) => texts),
+		bindHandler(methods.peers, async () => {
 			throw new Error("No cluster leader");
 		}),
-		served(methods.kvListKeys, async () => ({
+		bindHandler(methods.kvListKeys, async () => ({
 			...indexedKeyList.zero,
 			Keys: Array.from({ length: 60_000 }, (_, at) => `key/number/${at}`),
 		})),
@@ -277,12 +277,12 @@ describe("the server port", () => {
 			finish = resolve;
 		});
 
-		const write = served(methods.kvApply, async () => {
+		const write = bindHandler(methods.kvApply, async () => {
 			await written;
 			return true;
 		});
 
-		const read = { ...served(methods.leader, () => new Promise<string>(() => {})), isRead: true } as const;
+		const read = { ...bindHandler(methods.leader, () => new Promise<string>(() => {})), isRead: true } as const;
 		const listener = await listenOnServerPort({
 			network: here,
 			clock,

@@ -55,7 +55,7 @@ export interface ServedMethod<Argument = unknown> {
 }
 
 /** Pairs a method with the handler that implements it. */
-export function served<Argument, Reply>(
+export function bindHandler<Argument, Reply>(
 	method: Method<Argument, Reply>,
 	handler: (argument: Argument, call: ServedCall) => Promise<Reply>,
 ): ServedMethod<Argument> {

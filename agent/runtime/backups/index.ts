@@ -38,7 +38,7 @@ export function startBackups(
 	opened.push(
 		scheduleBackups({
 			config: () => active.current().config.backup,
-			leads: () => leadership?.leads() !== false,
+			isLeader: () => leadership?.isLeader() !== false,
 			otherServersBackupTimes,
 			list: (settings) => openBackupDir(settings).list(),
 			async save(settings) {

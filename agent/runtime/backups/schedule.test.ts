@@ -12,7 +12,7 @@ function start() {
 	const clock = new FakeClock();
 	const world = {
 		isOn: true,
-		leads: true,
+		isLeader: true,
 		otherServersBackupTimes: [] as number[],
 		broken: "",
 		files: [] as Backup[],
@@ -22,7 +22,7 @@ function start() {
 
 	scheduleBackups({
 		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
-		leads: () => world.leads,
+		isLeader: () => world.isLeader,
 		otherServersBackupTimes: () => world.otherServersBackupTimes,
 		list: async () => world.files,
 		async save() {
@@ -50,9 +50,9 @@ it("saves and sends a backup in each interval, only while it leads and backups a
 	await pass(25);
 	expect(world.sent).toHaveLength(3);
 	expect(world.state).toMatchObject({ newestMs: world.files.at(-1)?.timeMs, failed: "" });
-	world.leads = false;
+	world.isLeader = false;
 	await pass(20);
-	Object.assign(world, { leads: true, isOn: false });
+	Object.assign(world, { isLeader: true, isOn: false });
 	await pass(20);
 	expect([world.files.length, world.state]).toEqual([3, undefined]);
 });

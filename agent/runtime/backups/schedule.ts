@@ -13,7 +13,7 @@ const retryMs = 60_000;
 export interface ScheduleDependencies {
 	/** Returns the active settings; undefined while backups are off. */
 	readonly config: () => BackupConfig | undefined;
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 	/** Returns the time of the newest backup on each of the other live servers. */
 	readonly otherServersBackupTimes: () => readonly number[];
 	readonly list: (config: BackupConfig) => Promise<readonly Backup[]>;
@@ -31,7 +31,7 @@ export interface ScheduleDependencies {
  * a result, restarts and elections neither add nor skip backups. Returns a function that stops the schedule.
  */
 export function scheduleBackups(deps: ScheduleDependencies): () => void {
-	const { leads, clock, logger } = deps;
+	const { isLeader, clock, logger } = deps;
 	let newestMs = 0;
 	let failedStep: BackupState["failed"] = "";
 	/** The latest backup, until `backup.command` has succeeded for it. */
@@ -47,7 +47,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 		// saving the next backup then fails too and reports the reason.
 		newestMs = latestTime((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
 
-		if (!leads()) {
+		if (!isLeader()) {
 			// Only the leader makes backups, so discard any pending retry.
 			failedStep = "";
 			unsent = undefined;

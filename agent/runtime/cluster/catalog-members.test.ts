@@ -31,7 +31,7 @@ async function setUp(alive: readonly string[] = []) {
 		datacenter: "dc1",
 		selfName: "s1",
 		isRetainedServer: (node) => node === "voter",
-		expelled: () => ["lost", "running", "reused"].map((node) => ({ node, nodeId: `id-${node}` })),
+		listRemovedAgents: () => ["lost", "running", "reused"].map((node) => ({ node, nodeId: `id-${node}` })),
 		isAlive: (id) => alive.includes(id),
 		clock: new FakeClock(),
 	});

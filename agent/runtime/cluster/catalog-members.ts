@@ -45,10 +45,10 @@ export function createCatalogMembers(parts: {
 	/** Returns whether a node is a server that remains a cluster member even though gossip has forgotten it. */
 	readonly isRetainedServer: (node: string) => boolean;
 	/** Returns the IDs and names of the agents whose certificates the cluster rejects. */
-	readonly expelled: () => readonly { readonly nodeId: string; readonly node: string }[];
+	readonly listRemovedAgents: () => readonly { readonly nodeId: string; readonly node: string }[];
 	readonly clock: Clock;
 }): CatalogMembers {
-	const { endpoints, datacenter, selfName, isAlive, isRetainedServer, expelled, clock } = parts;
+	const { endpoints, datacenter, selfName, isAlive, isRetainedServer, listRemovedAgents, clock } = parts;
 
 	/**
 	 * Marks a node as failed. This is needed, for example, when an agent's data directory was deleted and the name now
@@ -137,7 +137,7 @@ export function createCatalogMembers(parts: {
 
 		async removeExpelled(members) {
 			const memberNames = new Set(members.map(({ name }) => name));
-			for (const { nodeId, node } of expelled().filter((each) => !memberNames.has(each.node))) {
+			for (const { nodeId, node } of listRemovedAgents().filter((each) => !memberNames.has(each.node))) {
 				const { value: existing } = await endpoints.catalog.node(node, readOptions);
 				if (existing?.node.id === nodeId) await endpoints.catalog.deregister({ node }, writeOptions);
 			}

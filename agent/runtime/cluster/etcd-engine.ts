@@ -46,8 +46,8 @@ export async function createEtcdEngine(parts: {
 	const { EtcdLog, openEtcdClient } = await import("../../etcd/index.ts");
 
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
-	const observers: ((leads: boolean) => void)[] = [];
-	let leads = false;
+	const observers: ((hasLeadership: boolean) => void)[] = [];
+	let hasLeadership = false;
 
 	const log = new EtcdLog<CommandResult>({
 		self,
@@ -62,7 +62,7 @@ export async function createEtcdEngine(parts: {
 		machine: createStateMachine(store),
 		onNewerData: parts.onNewerData,
 		onLeading: (isLeader) => {
-			leads = isLeader;
+			hasLeadership = isLeader;
 			logger.info(isLeader ? "this server is now the leader" : "this server is no longer the leader");
 			for (const observer of observers) observer(isLeader);
 		},
@@ -73,7 +73,7 @@ export async function createEtcdEngine(parts: {
 		log,
 		leadership: {
 			// When a suspended machine wakes up, the lease may have expired before its timer fires.
-			leads: () => leads && log.state().role === "leader",
+			isLeader: () => hasLeadership && log.state().role === "leader",
 			observe: (observer) => void observers.push(observer),
 		},
 	};

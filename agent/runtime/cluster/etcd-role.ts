@@ -104,15 +104,15 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		leadership,
 		serverPool: pool,
 		duties,
-		managesHealthOf: () => true,
+		isHealthManaged: () => true,
 		leaderAddress: () => log.leader()?.address ?? "",
 		peerAddresses: () => pool.servers().map(({ address }) => address),
 		leaderChangeCount: () => leaderChanges.count(),
-		standsAlone: () => leadership.leads() && othersAlive().length === 0,
+		standsAlone: () => leadership.isLeader() && othersAlive().length === 0,
 		begin: () => undefined,
 		poolChanged: () => logForeignServers(servers()),
 		async stepDown() {
-			if (!leadership.leads() || othersAlive().length === 0) return;
+			if (!leadership.isLeader() || othersAlive().length === 0) return;
 
 			try {
 				await log.transferLeadership();

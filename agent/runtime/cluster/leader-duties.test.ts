@@ -7,9 +7,9 @@ it("registers the members again immediately after a snapshot was restored, and r
 	const clock = new FakeClock();
 	const calls: string[] = [];
 	const duties = startLeaderDuties({
-		leadership: { leads: () => true, observe: () => undefined },
+		leadership: { isLeader: () => true, observe: () => undefined },
 		members: () => [{ name: "s1", address: "10.0.0.1", port: 8301, tags: {}, status: "alive" }],
-		managesHealthOf: () => true,
+		isHealthManaged: () => true,
 		catalog: {
 			reconcile: async ({ name }) => void calls.push(name),
 			removeExpelled: async () => {},
@@ -21,7 +21,7 @@ it("registers the members again immediately after a snapshot was restored, and r
 
 	await clock.advanceAsync(59_000);
 	expect(calls).toEqual(["s1"]);
-	duties.restored();
+	duties.onRestored();
 	await clock.advanceAsync(10);
 	expect(calls).toEqual(["s1", "s1"]);
 

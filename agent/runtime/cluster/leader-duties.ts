@@ -17,7 +17,7 @@ const fullSyncMs = 60_000;
 /** The additional duties of a leader whose log is replicated, whether with Raft or in etcd. */
 export interface ReplicationDuties {
 	/** Called when this server becomes the leader or stops leading. */
-	leadershipChanged(leads: boolean): void;
+	leadershipChanged(isLeader: boolean): void;
 	/** Called once when leadership begins. Fails if a write fails, and is then retried. */
 	begin(): Promise<void>;
 	/** Called when a member has left. The member is passed in because gossip may already have forgotten it. */
@@ -43,7 +43,7 @@ export interface LeaderDuties {
 	 * snapshot, such as the servers. Nodes that are only in the snapshot have a minute to appear in the pool before they
 	 * are removed.
 	 */
-	restored(): void;
+	onRestored(): void;
 	/** Resolves once this server has become the leader for the first time and the catalog matches the pool. */
 	readonly firstSync: Promise<void>;
 	close(): void;
@@ -53,14 +53,14 @@ export function startLeaderDuties(parts: {
 	readonly leadership: Leadership;
 	readonly members: () => readonly AgentMemberRecord[];
 	/** Returns whether the leader updates this member's health in the catalog. */
-	readonly managesHealthOf: (member: AgentMemberRecord) => boolean;
+	readonly isHealthManaged: (member: AgentMemberRecord) => boolean;
 	readonly catalog: CatalogMembers;
 	/** The duties that concern the other servers (Raft or etcd). Absent on a server that keeps its state in memory. */
 	readonly raft?: ReplicationDuties | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): LeaderDuties {
-	const { leadership, members, managesHealthOf, catalog, raft, clock, logger } = parts;
+	const { leadership, members, isHealthManaged, catalog, raft, clock, logger } = parts;
 	const changedMembers = new Map<string, AgentMemberRecord>();
 	/** The last registration error for each member, so that it is logged only once. */
 	const lastErrors = new Map<string, string>();
@@ -78,11 +78,11 @@ export function startLeaderDuties(parts: {
 		resolveFirstSync = resolve;
 	});
 
-	function onLeadershipChanged(leads: boolean): void {
+	function onLeadershipChanged(isLeader: boolean): void {
 		isInitialized = false;
 		changedMembers.clear();
-		raft?.leadershipChanged(leads);
-		if (!leads || isClosed) return;
+		raft?.leadershipChanged(isLeader);
+		if (!isLeader || isClosed) return;
 
 		leaderSinceMs = clock.monotonicMs();
 		cleanedUpAtMs = leaderSinceMs;
@@ -96,7 +96,7 @@ export function startLeaderDuties(parts: {
 	}
 
 	async function run(): Promise<void> {
-		if (isRunning || isClosed || !leadership.leads()) return;
+		if (isRunning || isClosed || !leadership.isLeader()) return;
 
 		isRunning = true;
 		let failed = false;
@@ -106,14 +106,14 @@ export function startLeaderDuties(parts: {
 			failed = true;
 			// The failed pass may have lost changes, so the next one compares everything again.
 			isInitialized = false;
-			if (leadership.leads())
+			if (leadership.isLeader())
 				logger.warn("the leader failed to update the catalog or the list of servers; trying again", {
 					error: errorMessage(error),
 				});
 		}
 
 		isRunning = false;
-		if (isClosed || !leadership.leads()) return;
+		if (isClosed || !leadership.isLeader()) return;
 
 		if (failed) scheduleRun(checkServersMs);
 		else scheduleRun(changedMembers.size > 0 ? 0 : untilNextTickMs(checkServersMs, clock));
@@ -161,7 +161,7 @@ export function startLeaderDuties(parts: {
 	}
 
 	async function reconcile(member: AgentMemberRecord): Promise<void> {
-		if (!managesHealthOf(member)) return;
+		if (!isHealthManaged(member)) return;
 		try {
 			await catalog.reconcile(member);
 			lastErrors.delete(member.name);
@@ -176,20 +176,20 @@ export function startLeaderDuties(parts: {
 	}
 
 	leadership.observe(onLeadershipChanged);
-	if (leadership.leads()) onLeadershipChanged(true);
+	if (leadership.isLeader()) onLeadershipChanged(true);
 
 	return {
 		firstSync,
 		changed(member) {
-			if (isClosed || !leadership.leads()) return;
+			if (isClosed || !leadership.isLeader()) return;
 			if (member.status === "left") raft?.left(member);
 			changedMembers.set(member.name, member);
 			if (!isRunning) scheduleRun(0);
 		},
-		restored() {
+		onRestored() {
 			fullSyncAtMs = clock.monotonicMs();
 			isInitialized = false;
-			if (!isClosed && !isRunning && leadership.leads()) scheduleRun(0);
+			if (!isClosed && !isRunning && leadership.isLeader()) scheduleRun(0);
 		},
 		close() {
 			isClosed = true;

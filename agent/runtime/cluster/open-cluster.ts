@@ -19,7 +19,7 @@ import type { ServerRole } from "./server-role.ts";
 import { createStandaloneRole } from "./standalone-role.ts";
 
 /** This server's role in the cluster, as exposed to the rest of the agent. */
-export interface Cluster extends Omit<ServerRole, "duties" | "managesHealthOf" | "poolChanged"> {
+export interface Cluster extends Omit<ServerRole, "duties" | "isHealthManaged" | "poolChanged"> {
 	/** Returns the servers in the gossip pool, including this one. */
 	servers(): readonly ServerMember[];
 	/**
@@ -28,7 +28,7 @@ export interface Cluster extends Omit<ServerRole, "duties" | "managesHealthOf" |
 	 */
 	memberChanged(member: AgentMemberRecord, hasExpired?: boolean): void;
 	/** Called after a snapshot replaced the state. */
-	restored(): void;
+	onRestored(): void;
 	/**
 	 * On a server that is the only voter, resolves once it has become the leader and the catalog matches the pool. On all
 	 * other servers, resolves immediately.
@@ -85,12 +85,12 @@ export function openCluster(parts: {
 
 	/** Returns whether a node is a server that remains a cluster member even though gossip has dropped it. */
 	function isRetainedServer(node: string): boolean {
-		if (engine.raft === undefined || !keepsFailedServers(config) || !role.leadership.leads()) return false;
+		if (engine.raft === undefined || !keepsFailedServers(config) || !role.leadership.isLeader()) return false;
 		return role.serverPool.servers().some((server) => server.node === node);
 	}
 
 	/** Returns the agents that were removed from the cluster, and whose certificates are therefore rejected. */
-	function expelled() {
+	function listRemovedAgents() {
 		const admissions = (engine.raft ?? engine.etcd)?.store.enrollment.admissions() ?? [];
 		return admissions.filter(({ isRemoved }) => isRemoved);
 	}
@@ -104,14 +104,14 @@ export function openCluster(parts: {
 			duties = startLeaderDuties({
 				leadership: role.leadership,
 				members,
-				managesHealthOf: (member) => role.managesHealthOf(member),
+				isHealthManaged: (member) => role.isHealthManaged(member),
 				catalog: createCatalogMembers({
 					endpoints: endpoints(),
 					datacenter: config.datacenter,
 					selfName: config.nodeName,
 					isAlive: (id) => members().some(({ status, tags }) => status === "alive" && tags["id"]?.toLowerCase() === id),
 					isRetainedServer,
-					expelled,
+					listRemovedAgents,
 					clock,
 				}),
 				raft: role.duties,
@@ -128,7 +128,7 @@ export function openCluster(parts: {
 			if (hasExpired && isRetainedServer(member.name)) return;
 			duties?.changed(member);
 		},
-		restored: () => duties?.restored(),
+		onRestored: () => duties?.onRestored(),
 		settled: async () => {
 			if (role.standsAlone()) await duties?.firstSync;
 		},

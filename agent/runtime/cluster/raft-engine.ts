@@ -83,9 +83,9 @@ export function createRaftEngine(parts: {
 	const transport = new StreamTransport({ network, clock, addressOf: (server) => resolveAddress(server) });
 
 	const { snapshotAfterEntries, trailingEntries } = config;
-	const observers: ((leads: boolean) => void)[] = [];
+	const observers: ((hasLeadership: boolean) => void)[] = [];
 	const timings = scaledTimings(config);
-	let leads = false;
+	let hasLeadership = false;
 	/** The reason that was last logged for each address, so that it is not repeated. */
 	const loggedReasons = new Map<string, string>();
 	let findRejectionReason: (from: Peer) => string | undefined = () => "this server is still starting";
@@ -126,7 +126,7 @@ export function createRaftEngine(parts: {
 			}),
 		onElected: (term) => logger.info("won the election", { term }),
 		onLeading: (isLeader) => {
-			leads = isLeader;
+			hasLeadership = isLeader;
 			logger.info(isLeader ? "this server is now the leader" : "this server is no longer the leader");
 			for (const observer of observers) observer(isLeader);
 		},
@@ -136,7 +136,7 @@ export function createRaftEngine(parts: {
 		store,
 		log,
 		heartbeatPauseMs: timings.heartbeatTimeoutMs / 5,
-		leadership: { leads: () => leads, observe: (observer) => void observers.push(observer) },
+		leadership: { isLeader: () => hasLeadership, observe: (observer) => void observers.push(observer) },
 		serve: (connection) => {
 			let admitted = { id: "", untilMs: 0 };
 			return serveRaftStream(connection, {

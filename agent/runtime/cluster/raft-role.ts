@@ -86,7 +86,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 		leadership,
 		serverPool: pool,
 		duties: createDuties(deps, view, { pool, configured, autopilot }),
-		managesHealthOf: () => true,
+		isHealthManaged: () => true,
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
 		leaderChangeCount: () => leaderChanges.count(),
@@ -104,7 +104,7 @@ export function createRaftRole(deps: Dependencies): ServerRole {
 			formation?.poolChanged();
 		},
 		async stepDown() {
-			if (!leadership.leads() || voters().length <= 1) return;
+			if (!leadership.isLeader() || voters().length <= 1) return;
 
 			try {
 				await log.transferLeadership();

@@ -15,7 +15,7 @@ export interface ServerRole {
 	/** Present only with a replicated log. */
 	readonly duties?: ReplicationDuties;
 	/** Returns whether the leader updates this member's health in the catalog. */
-	managesHealthOf(member: AgentMemberRecord): boolean;
+	isHealthManaged(member: AgentMemberRecord): boolean;
 	/** Returns `host:port` of the leader, or an empty string if no leader is known. */
 	leaderAddress(): string;
 	peerAddresses(): readonly string[];

@@ -25,9 +25,9 @@ export function createStandaloneRole(parts: {
 	let hasWarned = false;
 
 	return {
-		leadership: { leads: () => true, observe: () => undefined },
+		leadership: { isLeader: () => true, observe: () => undefined },
 		serverPool: createSingleServerPool({ ...self, node: nodeName, version: apiVersion, log, clock }),
-		managesHealthOf: ({ name }) => managesOwnHealth || name !== nodeName,
+		isHealthManaged: ({ name }) => managesOwnHealth || name !== nodeName,
 		leaderAddress: () => (log.state().role === "leader" ? self.address : ""),
 		peerAddresses: () => [self.address],
 		leaderChangeCount: () => 0,

@@ -63,7 +63,7 @@ function setUp(
 	/** Returns what the token may do with the keys `a` and `b`, or the error. */
 	const ask = async (secret = "s") => {
 		try {
-			const found = await permissions.permissionsOf(secret);
+			const found = await permissions.getPermissions(secret);
 			return ["a", "b"].filter((key) => found.permissions.allows({ resource: "key", access: "read" }, key)).join();
 		} catch (error) {
 			return errorMessage(error);
@@ -166,7 +166,7 @@ describe("without a server", () => {
 		const { permissions, server } = setUp("deny");
 		server.error = down;
 		const source = withRecoveryToken(permissions, { isRecovery: (secret) => secret === "r" }, "n1");
-		const { accessorId, permissions: found } = await source.permissionsOf("r");
+		const { accessorId, permissions: found } = await source.getPermissions("r");
 		expect(accessorId).toBe("agent-recovery:n1");
 		expect(found.allows({ resource: "agent", access: "write" }, "n1")).toBe(true);
 		expect(found.allows({ resource: "agent", access: "write" }, "n2")).toBe(false);

@@ -65,7 +65,7 @@ export function createClientPermissions(options: ClientPermissionsOptions): Remo
 }
 
 export interface RemotePermissionsSource extends PermissionsSource {
-	permissionsOf(secret: string): MaybePromise<RemotePermissions>;
+	getPermissions(secret: string): MaybePromise<RemotePermissions>;
 }
 
 class ClientPermissions implements RemotePermissionsSource {
@@ -89,10 +89,10 @@ class ClientPermissions implements RemotePermissionsSource {
 			defaultPolicy: isFixedPolicy ? downPolicy : defaultPolicy,
 			countMax: 1,
 		});
-		this.#downPermissions = { accessorId: unknownAccessorId, permissions: whenDown.permissionsOf(noGrants) };
+		this.#downPermissions = { accessorId: unknownAccessorId, permissions: whenDown.getPermissions(noGrants) };
 	}
 
-	permissionsOf(secret: string): MaybePromise<RemotePermissions> {
+	getPermissions(secret: string): MaybePromise<RemotePermissions> {
 		const { clock, config } = this.#options;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#aclOffUntilMs) return this.#withShortValidity({ accessorId: "", permissions: allowAll });
@@ -104,7 +104,7 @@ class ClientPermissions implements RemotePermissionsSource {
 
 		if (nowMs - cached.fetchedAtMs < cached.ttlMs) {
 			const current = this.#applyReplicas(cached);
-			if (current instanceof Promise) return current.then(() => this.permissionsOf(secret));
+			if (current instanceof Promise) return current.then(() => this.getPermissions(secret));
 			if (current !== undefined) return this.#store(key, current);
 		}
 

@@ -33,7 +33,7 @@ export function enrollmentSettings(
 		readonly wanMembers: () => readonly AgentMemberRecord[];
 		readonly replicationToken: () => string;
 		/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
-		readonly enrollmentOf: (datacenter: string) => EnrollmentEndpoints;
+		readonly getEnrollmentEndpoints: (datacenter: string) => EnrollmentEndpoints;
 	},
 ): EnrollmentSettings | undefined {
 	const { identity, gossip, dataDir } = config;
@@ -101,7 +101,7 @@ export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: Stat
  */
 function createDatacenterLinks(
 	{ identity, datacenter }: RuntimeConfig,
-	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
+	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "getEnrollmentEndpoints">,
 ): DatacenterLinks {
 	return {
 		wanAddresses: () => wanAddresses(parts.wanMembers(), datacenter),
@@ -117,7 +117,7 @@ function createDatacenterLinks(
 			return {
 				datacenter: { ...primary, ...addresses },
 				token,
-				enrollment: () => parts.enrollmentOf(primary.datacenter),
+				enrollment: () => parts.getEnrollmentEndpoints(primary.datacenter),
 				renew: (ca, authorities) =>
 					askToRenew({ authorities, datacenter: primary.datacenter, domain }, addresses.servers, ca, token),
 			};

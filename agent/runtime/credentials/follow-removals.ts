@@ -45,7 +45,7 @@ export async function followRemovals(deps: ServerDependencies, store: StateStore
 		closeRejectedConnections();
 		announce();
 	};
-	store.observe({ enrollmentChanged: changed, restored: changed });
+	store.observe({ enrollmentChanged: changed, onRestored: changed });
 
 	return (pool) => {
 		pool.onServersChanged(otherDatacenters.poolChanged);

@@ -132,7 +132,7 @@ export function initializeClusterState(
 	}
 
 	const attempt = (): void => {
-		if (leadership?.leads() === false) return;
+		if (leadership?.isLeader() === false) return;
 		initializeState().catch((error: unknown) => {
 			logger.debug("the cluster is not fully initialized yet; trying again", { error: errorMessage(error) });
 			clock.after(retryMs, attempt);

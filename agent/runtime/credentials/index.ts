@@ -9,7 +9,7 @@ export { followCa } from "./follow-ca.ts";
 export { followRemovals } from "./follow-removals.ts";
 export { addManagementToken, initializeClusterState } from "./found-cluster.ts";
 export { cacheHashes } from "./hash-cache.ts";
-export { keepIdentity } from "./keep-identity.ts";
+export { maintainIdentity } from "./keep-identity.ts";
 export { keepIncarnation } from "./keep-incarnation.ts";
 export { primaryPermissions } from "./primary-permissions.ts";
 export { recordRegistrationUses } from "./record-registration-uses.ts";

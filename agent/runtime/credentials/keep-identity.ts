@@ -13,7 +13,7 @@ type FollowDependencies = Parameters<typeof followCluster>[1];
  * Keeps an agent's identity file up to date: its certificate, the CAs that it trusts and, on a server, the key that
  * signs certificates. Returns a function that stops the updates.
  */
-export function keepIdentity(
+export function maintainIdentity(
 	config: RuntimeConfig,
 	deps: Omit<RenewalDependencies, "onRenewed" | "isClusterInitialized"> &
 		Pick<FollowDependencies, "enrollment" | "token"> & {
@@ -21,7 +21,7 @@ export function keepIdentity(
 			readonly store: StateStore | undefined;
 			/** Makes the agent use the changed identity. */
 			readonly onChanged: () => Promise<void>;
-			readonly connections: Pick<RpcTls, "replaced" | "plainPeers">;
+			readonly connections: Pick<RpcTls, "whenOldConnectionsClosed" | "plainPeers">;
 		},
 ): () => void {
 	if (config.identity === undefined) return () => {};

@@ -34,7 +34,7 @@ export function primaryPermissions({
 		readToken: async (token) => (await acl.expandedToken(undefined, { ...fromThisServer, token })).value,
 		replicatedGrants: (response) => resolveFromReplicas(tables(), response),
 	});
-	return (secret) => source.permissionsOf(secret);
+	return (secret) => source.getPermissions(secret);
 }
 
 /**

@@ -7,7 +7,7 @@ it("notes registrations that their tokens may not write", async () => {
 	const uses = new UseLog();
 	const observe = createPermissionsObserver(uses, true);
 	const rules = new Map([["web-token", 'service "web" { policy = "write" }']]);
-	const permissionsOf = (secret: string) =>
+	const getPermissions = (secret: string) =>
 		observe({
 			accessorId: secret,
 			permissions: compilePermissions([parsePolicy(rules.get(secret) ?? "", "")], "deny"),
@@ -25,7 +25,7 @@ it("notes registrations that their tokens may not write", async () => {
 	} as unknown as LocalAgent;
 	const tokens = { forRequests: () => "anonymous", forFileRegistrations: () => "files" };
 
-	await recordRegistrationUses(local, { permissions: { permissionsOf }, tokens, nodeName: "n1" });
+	await recordRegistrationUses(local, { permissions: { getPermissions }, tokens, nodeName: "n1" });
 	expect(uses.list()).toMatchObject([
 		{
 			accessorId: "anonymous",

@@ -32,7 +32,7 @@ export async function recordRegistrationUses(
 	}
 
 	for (const [secret, needed] of neededBySecret) {
-		const { permissions: granted } = await permissions.permissionsOf(secret);
+		const { permissions: granted } = await permissions.getPermissions(secret);
 		for (const [key, permission] of needed) {
 			const name = key.slice(key.indexOf(" ") + 1);
 			granted.allows(permission, name);

@@ -19,7 +19,7 @@ export function withRecoveryToken(
 	nodeName: string,
 ): PermissionsSource {
 	const recovery = recoveryPermissions(nodeName);
-	return { permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)) };
+	return { getPermissions: (secret) => (tokens.isRecovery(secret) ? recovery : source.getPermissions(secret)) };
 }
 
 /** Works like `withRecoveryToken`, but for the permissions that a server resolves from its own state. */
@@ -31,7 +31,7 @@ export function withServerRecoveryToken(
 	const recovery = { ...recoveryPermissions(nodeName), expiresMs: Number.POSITIVE_INFINITY, generation: 0 };
 	return {
 		countsOnly: source.countsOnly === true,
-		permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)),
+		getPermissions: (secret) => (tokens.isRecovery(secret) ? recovery : source.getPermissions(secret)),
 		isCurrent: (resolved) => resolved === recovery || source.isCurrent(resolved),
 		whenChanged: (secret, resolved, onChange) =>
 			resolved === recovery ? () => undefined : source.whenChanged(secret, resolved, onChange),

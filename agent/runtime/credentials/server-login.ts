@@ -24,17 +24,17 @@ export async function serverLogin(
 ): Promise<string> {
 	const acl = server?.endpoints.acl;
 	if (server === undefined || acl === undefined || config.dataDir === "")
-		throw denied("this agent is not a server of a secure cluster");
+		throw deniedError("this agent is not a server of a secure cluster");
 
 	await unlink(loginProofPath(config.dataDir, proof)).catch((error: unknown) => {
-		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
+		throw errorCode(error) === "ENOENT" ? deniedError("the proof is not in this server's data directory") : error;
 	});
 
 	// Authorize the following requests with an existing management token. The leader can then check them like any other
 	// request, even if it runs an older release.
 	const localTokens = () => server.engine.store.acl.tokens;
 	const existingToken = await waitForToken(() => localTokens().list().value.find(isPermanentManagementToken), clock);
-	if (existingToken === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
+	if (existingToken === undefined) throw deniedError("this server has no management token; see disco acl bootstrap -h");
 
 	const token = await findOrCreateToken(acl, loginTokenDescription(config.nodeName), existingToken.secretId);
 	logger.warn("issued a management token to disco login", { accessor: token.accessorId });
@@ -76,6 +76,6 @@ async function waitForToken(
 	return find();
 }
 
-function denied(reason: string): DiscoError {
+function deniedError(reason: string): DiscoError {
 	return new DiscoError("PERMISSION_DENIED", `Permission denied: ${reason}`);
 }

@@ -12,7 +12,7 @@ import type { AgentMetricName } from "./table.ts";
 interface GaugeSources {
 	readonly local: LocalAgent;
 	/** Undefined on an agent without a gossip pool. */
-	readonly pool: Pick<LanPool, "figures" | "takeLatenessMaxMs"> | undefined;
+	readonly pool: Pick<LanPool, "getGossipStats" | "takeLatenessMaxMs"> | undefined;
 	readonly clock: Clock;
 }
 
@@ -47,10 +47,10 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 	metrics.gauge("members.failed", () => local.members().filter(({ status }) => status === "failed").length);
 
 	if (pool !== undefined) {
-		metrics.gauge("memberlist.health.score", () => pool.figures().healthScore);
-		metrics.gauge("memberlist.probes", () => pool.figures().probes);
-		metrics.gauge("memberlist.probes_failed", () => pool.figures().failedProbes);
-		metrics.gauge("memberlist.refutations", () => pool.figures().refutations);
+		metrics.gauge("memberlist.health.score", () => pool.getGossipStats().healthScore);
+		metrics.gauge("memberlist.probes", () => pool.getGossipStats().probes);
+		metrics.gauge("memberlist.probes_failed", () => pool.getGossipStats().failedProbes);
+		metrics.gauge("memberlist.refutations", () => pool.getGossipStats().refutations);
 		metrics.gauge(
 			"memberlist.lateness_max_ms",
 			trackRecentPeak(() => pool.takeLatenessMaxMs(), clock),

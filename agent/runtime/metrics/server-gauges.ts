@@ -31,10 +31,10 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 	metrics.gauge("raft.leader_changes", cluster.leaderChangeCount);
 	metrics.gauge("raft.peers", () => cluster.serverPool.servers().length);
 
-	const leads = () => log.state().role === "leader";
-	metrics.gauge("server.isLeader", () => Number(leads()));
+	const isLeader = () => log.state().role === "leader";
+	metrics.gauge("server.isLeader", () => Number(isLeader()));
 	// Only the leader knows the other servers' health. A gauge that returns NaN is omitted.
-	const health = () => (leads() ? cluster.serverPool.health() : undefined);
+	const health = () => (isLeader() ? cluster.serverPool.health() : undefined);
 	metrics.gauge("autopilot.healthy", () => Number(health()?.every(({ healthy }) => healthy)));
 	metrics.gauge("autopilot.failure_tolerance", () => {
 		const voters = health()?.filter(({ voter }) => voter);

@@ -38,7 +38,7 @@ it("measures each change of the leader once, when the tools had time to report",
 				return { value: [trace], index: 1, knownLeader: true, lastContactMs: 0 };
 			},
 		},
-		leads: () => leads,
+		isLeader: () => leads,
 		metrics,
 		send: async ({ length }) => void sent.push(length),
 		clock,

@@ -18,19 +18,19 @@ const changesMax = 1_000;
  */
 export function traceChanges(parts: {
 	readonly consumers: Pick<ConsumerEndpoints, "traces">;
-	readonly leads: () => boolean;
+	readonly isLeader: () => boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly send: (traces: readonly Trace[]) => Promise<void>;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): () => void {
-	const { consumers, leads, metrics, send, clock, logger } = parts;
+	const { consumers, isLeader, metrics, send, clock, logger } = parts;
 	let isStopped = false;
 	let measuredUntilMs = clock.nowMs();
 	let timer = clock.after(intervalMs, next);
 
 	function next(): void {
-		void (leads() ? measure() : Promise.resolve())
+		void (isLeader() ? measure() : Promise.resolve())
 			.catch((error: unknown) => logger.debug("failed to trace changes", { error: errorMessage(error) }))
 			.finally(() => {
 				if (!isStopped) timer = clock.after(intervalMs, next);

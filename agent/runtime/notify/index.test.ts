@@ -25,7 +25,7 @@ const tags: string[] = [];
 const pool = { setTag: (_: string, value: string) => tags.push(value) };
 const datacenter = {
 	pool,
-	server: { engine: {}, unguarded: () => ({}) },
+	server: { engine: {}, unguardedEndpoints: () => ({}) },
 	members: () => [],
 } as unknown as OwnDatacenter;
 
@@ -50,12 +50,12 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 	async function run(topic: string, Problems: readonly Problem[], isDone: () => boolean): Promise<void> {
 		const notify = parseReceivers(`ntfy+http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${topic}`);
 		const clock = new FakeClock();
-		const opened: AgentContext["opened"] = [];
-		const context = { config: { notify, nodeName: "m1", dataDir }, clock, logger: silentLogger, opened };
+		const closers: AgentContext["opened"] = [];
+		const context = { config: { notify, nodeName: "m1", dataDir }, clock, logger: silentLogger, opened: closers };
 		const verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
 		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict, failures);
 		await expect.poll(() => clock.advanceAsync(5_000).then(isDone), { interval: 5, timeout: 20_000 }).toBe(true);
-		for (const close of opened) await close();
+		for (const close of closers) await close();
 	}
 	const accepted = () => received.filter((line) => line.startsWith("200"));
 

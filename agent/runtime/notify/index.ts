@@ -159,8 +159,8 @@ export async function startNotifying(
  */
 function chooseReader({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
 	if (server !== undefined) {
-		const isLeader = server.engine.leadership?.leads() !== false;
-		if (isLeader || server.cluster.leaderAddress() === "") return { endpoints: server.unguarded(), token: "" };
+		const isLeader = server.engine.leadership?.isLeader() !== false;
+		if (isLeader || server.cluster.leaderAddress() === "") return { endpoints: server.unguardedEndpoints(), token: "" };
 	}
 
 	const token = active.current().config.identity?.tokens.dns || tokens.forAgent() || anonymousToken.secretId;

@@ -106,7 +106,7 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 	/** Removes a failed member, like `MemberPool.forceLeave`. */
 	forceLeave: MemberPool["forceLeave"];
 	/** Returns the values for the metrics. */
-	figures(): GossipStats;
+	getGossipStats(): GossipStats;
 	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
 	/** Announces to the other members that this agent is leaving. The pool must be closed afterwards. */
@@ -245,7 +245,7 @@ export async function openGossipPool(deps: PoolDependencies, poolOptions: PoolOp
 			await serf.forceLeave(member, prune);
 		},
 		keyring: (operation, { key, ...options }) => serf.keys(operation, key, options),
-		figures: () => ({
+		getGossipStats: () => ({
 			healthScore: serf.swim.awareness.score,
 			probes: serf.swim.prober.probes,
 			failedProbes: serf.swim.prober.failedProbes,

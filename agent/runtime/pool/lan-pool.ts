@@ -96,7 +96,7 @@ export interface LanPool extends MemberPool {
 	/** Notifies an agent, which may be this one, that the leader has actions for it. The message may get lost. */
 	notifyOfActions(name: string): void;
 	readonly coordinate: Coordinate;
-	figures(): GossipStats;
+	getGossipStats(): GossipStats;
 	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
 	/**
@@ -215,7 +215,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		keyring: (operation, options) => pool.keyring(operation, options),
 		createKey: () => pool.createKey(),
 		keyWithReference: (reference) => pool.keyWithReference(reference),
-		figures: () => pool.figures(),
+		getGossipStats: () => pool.getGossipStats(),
 		nameConflicts: () => pool.nameConflicts(),
 		joinFailure: () => failure,
 		takeLatenessMaxMs: () => serf.swim.takeLatenessMaxMs(),

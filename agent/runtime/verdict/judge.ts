@@ -71,8 +71,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	let startedMs = clock.monotonicMs();
 	// A new leader does not know about any tools until the agents have reported again, so treat an election like a
 	// restart.
-	deps.leadership?.observe((leads) => {
-		if (leads) startedMs = clock.monotonicMs();
+	deps.leadership?.observe((isLeader) => {
+		if (isLeader) startedMs = clock.monotonicMs();
 	});
 
 	// Cache the merged routes, because the leader computes a verdict every few seconds, and idle balancers keep the same
@@ -167,7 +167,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			startedAgoMs,
 			clocks: clockAheadMs === undefined || !isAgentShown ? [] : [{ name: node, aheadMs: clockAheadMs }],
 			isOnEtcd: isOnEtcd(pool),
-			services: isAgentShown ? ownServices(local, permissions) : [],
+			services: isAgentShown ? listLocalServices(local, permissions) : [],
 			tools,
 			balancers,
 			routes: withIncidents(reportedRoutes, incidents, { balancers, isBalancerExpected, nowMs: clock.nowMs() }),
@@ -220,7 +220,7 @@ function mayRead(permissions: Authorizer, resource: "node" | "service", name: st
 	return permissions === allowAll || permissions.allows({ resource, access: "read" }, name);
 }
 
-function ownServices(local: LocalAgent, permissions: Authorizer): Facts["services"] {
+function listLocalServices(local: LocalAgent, permissions: Authorizer): Facts["services"] {
 	return [...local.services()]
 		.filter(([, { content }]) => mayRead(permissions, "service", content.service))
 		.map(([id, { content }]) => ({

@@ -174,7 +174,7 @@ export function followPrimary(
 	// Stops any running loop, and starts a new one if this server leads a secondary datacenter.
 	function restart(): void {
 		cancellation?.abort();
-		if (leadership?.leads() === false || primary() === undefined) return;
+		if (leadership?.isLeader() === false || primary() === undefined) return;
 		cancellation = new AbortController();
 		void run(cancellation.signal);
 	}

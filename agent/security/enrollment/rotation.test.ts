@@ -79,7 +79,7 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 
 it("does not remove agents that have not reached a new leader yet", async () => {
 	const observers: ((leads: boolean) => void)[] = [];
-	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
+	const leadership = { isLeader: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
 	const { enrollment, clock, first } = await startCluster({}, leadership);
 	const late = await join(enrollment, clock, { number: 2, kind: "client" });
 	await advanceWithAgents(clock, 60_000, [first, late]);
@@ -136,7 +136,7 @@ it("lets a server that joined before the new CA became active sign with it", asy
 
 it("continues with the next leader, which first waits for the reports of the agents", async () => {
 	let observers: ((leads: boolean) => void)[] = [];
-	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
+	const leadership = { isLeader: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
 	const { enrollment, clock, first } = await startCluster({}, leadership);
 	await advanceWithAgents(clock, 20_000, [first]);
 	await enrollment.rotateAuthority(false, write);

@@ -139,7 +139,7 @@ interface RotationDependencies {
 export function caRotation(server: Server, deps: RotationDependencies) {
 	const { leadership, clock, logger } = deps;
 	const table = () => server.store.enrollment;
-	const isLeader = () => leadership?.leads() !== false;
+	const isLeader = () => leadership?.isLeader() !== false;
 	let leaderSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
 
@@ -165,7 +165,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 		leaderSinceMs = clock.monotonicMs();
 		if (isLeading) scheduleCheck();
 	});
-	server.store.observe({ restored: scheduleCheck });
+	server.store.observe({ onRestored: scheduleCheck });
 	scheduleCheck();
 
 	return {

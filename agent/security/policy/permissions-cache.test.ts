@@ -14,9 +14,9 @@ const readB = ["b", 'key "b" { policy = "read" }'] as const;
 describe("PermissionsCache", () => {
 	it("returns the same permissions for the same policies in any order", () => {
 		const cache = newCache();
-		const permissions = cache.permissionsOf(withPolicies(readA, readB));
-		expect(cache.permissionsOf(withPolicies(readB, readA, readA))).toBe(permissions);
-		expect(cache.permissionsOf(withPolicies(readA))).not.toBe(permissions);
+		const permissions = cache.getPermissions(withPolicies(readA, readB));
+		expect(cache.getPermissions(withPolicies(readB, readA, readA))).toBe(permissions);
+		expect(cache.getPermissions(withPolicies(readA))).not.toBe(permissions);
 		expect(["a", "b", "c"].map((name) => permissions.allows({ resource: "key", access: "read" }, name))).toEqual([
 			true,
 			true,
@@ -26,8 +26,8 @@ describe("PermissionsCache", () => {
 
 	it("follows a policy that changes", () => {
 		const cache = newCache();
-		const before = cache.permissionsOf(withPolicies(readA));
-		const after = cache.permissionsOf(withPolicies(["a", 'key "a" { policy = "deny" }']));
+		const before = cache.getPermissions(withPolicies(readA));
+		const after = cache.getPermissions(withPolicies(["a", 'key "a" { policy = "deny" }']));
 		expect([before, after].map((permissions) => permissions.allows({ resource: "key", access: "read" }, "a"))).toEqual([
 			true,
 			false,
@@ -35,7 +35,7 @@ describe("PermissionsCache", () => {
 	});
 
 	it("includes identities, and leaves out what is valid elsewhere", () => {
-		const permissions = newCache().permissionsOf({
+		const permissions = newCache().getPermissions({
 			...nothing,
 			serviceIdentities: [{ service: "web", datacenters: [] }],
 			nodeIdentities: [{ node: "n1", datacenter: "dc2" }],
@@ -47,16 +47,16 @@ describe("PermissionsCache", () => {
 	it("fails every time if a policy cannot be parsed", () => {
 		const cache = newCache();
 		const broken = withPolicies(readA, ["broken", "key {"]);
-		expect(() => cache.permissionsOf(broken)).toThrow("broken:1:5: ");
-		expect(() => cache.permissionsOf(broken)).toThrow("broken:1:5: ");
+		expect(() => cache.getPermissions(broken)).toThrow("broken:1:5: ");
+		expect(() => cache.getPermissions(broken)).toThrow("broken:1:5: ");
 	});
 
 	it("forgets what was used least recently", () => {
 		const cache = newCache(2);
-		const [a, b] = [cache.permissionsOf(withPolicies(readA)), cache.permissionsOf(withPolicies(readB))];
-		expect(cache.permissionsOf(withPolicies(readA))).toBe(a);
-		cache.permissionsOf(nothing);
-		expect(cache.permissionsOf(withPolicies(readA))).toBe(a);
-		expect(cache.permissionsOf(withPolicies(readB))).not.toBe(b);
+		const [a, b] = [cache.getPermissions(withPolicies(readA)), cache.getPermissions(withPolicies(readB))];
+		expect(cache.getPermissions(withPolicies(readA))).toBe(a);
+		cache.getPermissions(nothing);
+		expect(cache.getPermissions(withPolicies(readA))).toBe(a);
+		expect(cache.getPermissions(withPolicies(readB))).not.toBe(b);
 	});
 });

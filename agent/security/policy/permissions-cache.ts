@@ -32,12 +32,12 @@ export class PermissionsCache {
 	 * Returns the compiled permissions for a token's grants. Throws the error from `parsePolicy` if a stored policy
 	 * cannot be parsed, because skipping that policy could drop a `deny` rule.
 	 */
-	permissionsOf(granted: Granted): Permissions {
+	getPermissions(granted: Granted): Permissions {
 		return withoutPause(this.permissionsInSteps(granted));
 	}
 
 	/**
-	 * Works like `permissionsOf`, but yields regularly so that other work can run. Concurrent callers that need the same
+	 * Works like `getPermissions`, but yields regularly so that other work can run. Concurrent callers that need the same
 	 * policy parse it only once.
 	 */
 	permissionsInSteps(granted: Granted): Steps<Permissions> {

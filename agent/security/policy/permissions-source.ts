@@ -14,5 +14,5 @@ export interface TokenPermissions {
  * for an unknown or expired secret.
  */
 export interface PermissionsSource {
-	permissionsOf(secret: string): TokenPermissions | Promise<TokenPermissions>;
+	getPermissions(secret: string): TokenPermissions | Promise<TokenPermissions>;
 }

@@ -156,7 +156,7 @@ class AccessWorkload implements Workload {
 		// others.
 		const leaderEndpoints = () => {
 			const servesTooEarly = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
-			if (!(servesTooEarly || leadership.leads())) throw notLeaderError();
+			if (!(servesTooEarly || leadership.isLeader())) throw notLeaderError();
 			return guarded;
 		};
 

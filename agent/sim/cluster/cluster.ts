@@ -16,6 +16,6 @@ export class Cluster extends World {
 	}
 
 	get leader(): SimulatedServer | undefined {
-		return this.servers.find(({ leads }) => leads);
+		return this.servers.find(({ isLeader }) => isLeader);
 	}
 }

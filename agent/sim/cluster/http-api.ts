@@ -161,7 +161,7 @@ function buildServerOptions({
 		leave: async () => undefined,
 		cache: {
 			store,
-			mayServeReads: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.leads(),
+			mayServeReads: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.isLeader(),
 			onLeadership: (changed) => leadership.observe(changed),
 			hasLastingPermissions: (token) => permissions === undefined || neverExpires(permissions, token),
 		},
@@ -175,7 +175,7 @@ function buildServerOptions({
  */
 function neverExpires(permissions: ServerPermissions, token: string): boolean {
 	try {
-		const found = permissions.permissionsOf(token);
+		const found = permissions.getPermissions(token);
 		return !(found instanceof Promise) && found.expiresMs === Number.POSITIVE_INFINITY;
 	} catch {
 		return false;

@@ -51,7 +51,7 @@ async function runRound(world: Cluster, shouldStop: () => boolean): Promise<void
 
 	await changeAtLeader(world, { kind: "remove", id: added.peer.id });
 	await world.sleep(100);
-	if (!first.leads) return;
+	if (!first.isLeader) return;
 
 	// The first leader adds the server back while the two are cut off from the others.
 	world.weather.cutOff(first.id, added.id);

@@ -3,7 +3,7 @@ import { crc32 } from "../../../lib/checksum/index.ts";
 import type { AppendFile, Clock, Disk } from "../../../lib/env/index.ts";
 import { raftRules, writeHardState } from "../../raft/index.ts";
 import { runCluster } from "./run.ts";
-import { damagedLastWrites, figure8, jumpingClocks, lostData, restartedVoters } from "./schedules.ts";
+import { damagedLastWrites, figure8, injectDataLoss, jumpingClocks, restartedVoters } from "./schedules.ts";
 import type { Sabotage } from "./world.ts";
 
 /**
@@ -63,13 +63,13 @@ const bugs: readonly {
 		name: "deleted data: a server without data votes for the one whose address it has",
 		sabotage: { trustsAddresses: true, hidesCatchingUp: true },
 		found: /state machine safety|linearizability|log matching|invariant broken/,
-		run: { faults: lostData },
+		run: { faults: injectDataLoss },
 	},
 	{
 		name: "deleted data: a server that has kept its ID votes before it has caught up",
 		sabotage: { hidesCatchingUp: true },
 		found: /state machine safety|linearizability|log matching|invariant broken/,
-		run: { faults: lostData },
+		run: { faults: injectDataLoss },
 		firstSeed: 2,
 	},
 	{
@@ -208,11 +208,11 @@ function wallClock(clock: Clock): Clock {
 		after: (delayMs, callback) => {
 			if (delayMs < 5_000) return clock.after(delayMs, callback);
 			const dueMs = clock.nowMs() + delayMs;
-			const look = () => {
+			const poll = () => {
 				if (clock.nowMs() >= dueMs) callback();
-				else timer = clock.after(500, look);
+				else timer = clock.after(500, poll);
 			};
-			let timer = clock.after(500, look);
+			let timer = clock.after(500, poll);
 			return { cancel: () => timer.cancel() };
 		},
 	};

@@ -98,15 +98,15 @@ describe("the simulator finds that", () => {
 function rememberPermissions(permissions: ServerPermissions, { clock }: StartedServer): ServerPermissions {
 	const known = new Map<
 		string,
-		{ readonly untilMs: number; readonly found: ReturnType<ServerPermissions["permissionsOf"]> }
+		{ readonly untilMs: number; readonly found: ReturnType<ServerPermissions["getPermissions"]> }
 	>();
 	return {
 		...permissions,
 		isCurrent: () => true,
-		permissionsOf(secret) {
+		getPermissions(secret) {
 			const before = known.get(secret);
 			if (before !== undefined && before.untilMs > clock.monotonicMs()) return before.found;
-			const found = permissions.permissionsOf(secret);
+			const found = permissions.getPermissions(secret);
 			known.set(secret, { untilMs: clock.monotonicMs() + 2_000, found });
 			return found;
 		},

@@ -2,11 +2,11 @@ import { expect, it } from "vitest";
 import { seedsTimeoutMs } from "../timeout.ts";
 import { competingMemberChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
-import { crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters } from "./schedules.ts";
+import { crashesOnSlowDisks, damagedLastWrites, figure8, injectDataLoss, restartedVoters } from "./schedules.ts";
 
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? 1 : 500;
 
-it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters, competingMemberChanges])(
+it.each([crashesOnSlowDisks, damagedLastWrites, figure8, injectDataLoss, restartedVoters, competingMemberChanges])(
 	"nothing is lost when %o repeats",
 	{ timeout: seedsTimeoutMs },
 	async (faults) => {
@@ -18,6 +18,6 @@ it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVote
 );
 
 it("nothing is lost when servers lose their data and keep their IDs", { timeout: seedsTimeoutMs }, async () => {
-	const { violation } = await runCluster({ seed: 2, faults: lostData, appendEntriesMax: 1 });
+	const { violation } = await runCluster({ seed: 2, faults: injectDataLoss, appendEntriesMax: 1 });
 	expect(violation).toBeUndefined();
 });

@@ -73,7 +73,7 @@ export async function waitForLeader(
 	onElected: (leader: SimulatedServer) => void = () => undefined,
 ): Promise<SimulatedServer | undefined> {
 	for (let waitedMs = 0; waitedMs < 10_000 && !shouldStop(); waitedMs++) {
-		const leader = candidates.find(({ leads }) => leads);
+		const leader = candidates.find(({ isLeader }) => isLeader);
 		if (leader !== undefined) {
 			onElected(leader);
 			return leader;
@@ -156,7 +156,7 @@ export async function damagedLastWrites(world: Cluster, shouldStop: () => boolea
  * empty server restarts at the same address, together with the two that never received the writes. If its vote counted
  * as that of the server it replaces, they would elect a leader that lacks the writes.
  */
-export async function lostData(world: Cluster, shouldStop: () => boolean): Promise<void> {
+export async function injectDataLoss(world: Cluster, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop()) {
 		await world.sleep(world.between(500, 1_500));
 		const first = await waitForLeader(world, shouldStop);

@@ -85,7 +85,7 @@ export class SimulatedServer implements NetworkNode {
 		return this.#machine.isPaused;
 	}
 
-	get leads(): boolean {
+	get isLeader(): boolean {
 		return this.isUp && this.log?.state().role === "leader";
 	}
 
@@ -279,7 +279,7 @@ export class SimulatedServer implements NetworkNode {
 			log: sabotage?.unverifiedReads === true ? withUnverifiedReads(log) : log,
 			clock,
 			leaderAddress: () => log.cluster().leader?.address ?? "",
-			leadership: { leads: () => leads, observe: (observer) => void observers.push(observer) },
+			leadership: { isLeader: () => leads, observe: (observer) => void observers.push(observer) },
 		});
 
 		store.observe({
@@ -287,7 +287,7 @@ export class SimulatedServer implements NetworkNode {
 				// A session that ends without holding a lock causes no lock-delay.
 				if (keys.length > 0) world.invariants.sessionEnded(session.id, world.clock.monotonicMs());
 			},
-			restored: () => {
+			onRestored: () => {
 				this.stateSinceMs = world.clock.monotonicMs();
 			},
 		});

@@ -11,7 +11,7 @@ const untilMs = 40_000;
  * start rather than skip the batch. It can start again after the leader's next snapshot, which makes the batch
  * unnecessary.
  */
-export async function lostBatches(world: EtcdWorld, shouldStop: () => boolean): Promise<void> {
+export async function injectLostBatches(world: EtcdWorld, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop() && world.clock.monotonicMs() < untilMs) {
 		await world.sleep(world.between(1_000, 5_000));
 

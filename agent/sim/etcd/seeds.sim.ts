@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { pickEtcdWorkloads } from "../cluster/seed-workloads.ts";
 import { seedsTimeoutMs } from "../timeout.ts";
-import { lostBatches } from "./lost-batches.ts";
+import { injectLostBatches } from "./lost-batches.ts";
 import { runOnEtcd } from "./run.ts";
 
 /** Number of seeds in CI. DISCO_EXPLORE runs many more. */
@@ -45,7 +45,7 @@ it("a server refuses to start without a batch that etcd has lost, and nothing is
 	timeout: seedsTimeoutMs,
 }, async () => {
 	for (let seed = 1; seed <= Math.ceil(seedCount / 10); seed++) {
-		const { violation } = await runOnEtcd({ seed, faults: lostBatches });
+		const { violation } = await runOnEtcd({ seed, faults: injectLostBatches });
 		expect(violation, `seed ${seed}`).toBeUndefined();
 	}
 });

@@ -57,7 +57,7 @@ export class EtcdServer implements TargetServer {
 		return this.#machine.isPaused;
 	}
 
-	get leads(): boolean {
+	get isLeader(): boolean {
 		return this.isUp && this.log?.state().role === "leader";
 	}
 
@@ -148,14 +148,17 @@ export class EtcdServer implements TargetServer {
 			log,
 			clock,
 			leaderAddress: () => log.leader()?.address ?? "",
-			leadership: { leads: () => log.state().role === "leader", observe: (observer) => void observers.push(observer) },
+			leadership: {
+				isLeader: () => log.state().role === "leader",
+				observe: (observer) => void observers.push(observer),
+			},
 		});
 
 		store.observe({
 			sessionEnded: ({ session, keys }) => {
 				if (keys.length > 0) this.#sessionEnds.set(session.id, world.clock.monotonicMs());
 			},
-			restored: () => {
+			onRestored: () => {
 				this.stateSinceMs = world.clock.monotonicMs();
 			},
 		});

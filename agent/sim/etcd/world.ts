@@ -38,6 +38,6 @@ export class EtcdWorld extends World implements ClientWorld {
 	}
 
 	get leader(): EtcdServer | undefined {
-		return this.servers.find(({ leads }) => leads);
+		return this.servers.find(({ isLeader }) => isLeader);
 	}
 }

@@ -194,7 +194,7 @@ it("a token's grants compile into its permissions", () => {
 	tables.tokens.set(1, token("a", { roles: ["r"] }), 0);
 	const found = tables.tokens.withSecret("secret of a").value;
 	if (found === undefined) throw new Error("no token");
-	const permissions = new PermissionsCache({ datacenter: "dc1", defaultPolicy: "deny", countMax: 10 }).permissionsOf(
+	const permissions = new PermissionsCache({ datacenter: "dc1", defaultPolicy: "deny", countMax: 10 }).getPermissions(
 		tables.resolve(found),
 	);
 	expect(permissions.allows({ resource: "key", access: "write" }, "app/a")).toBe(true);

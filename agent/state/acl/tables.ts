@@ -195,7 +195,7 @@ export class AclTables {
 	 * Otherwise, restoring a snapshot from before the bootstrap would let anyone bootstrap again and obtain a management
 	 * token.
 	 */
-	keepBootstrap(index: number): void {
+	inheritBootstrapIndex(index: number): void {
 		if (this.#bootstrapIndex === 0) this.#bootstrapIndex = index;
 	}
 

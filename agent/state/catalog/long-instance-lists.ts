@@ -31,8 +31,8 @@ export function buildInstance(
 	if (node === undefined)
 		throw new Error(`invariant broken: service ${service.id} refers to the missing node ${service.node}`);
 
-	const checksOnNode = nodeChecks.prefixed(nodeKey);
-	const checksOnService = serviceChecks.prefixed(compositeKey(name, foldCase(service.id)));
+	const checksOnNode = nodeChecks.listByPrefix(nodeKey);
+	const checksOnService = serviceChecks.listByPrefix(compositeKey(name, foldCase(service.id)));
 	return Object.freeze({ node, service, checks: Object.freeze(checksOnNode.concat(checksOnService)) });
 }
 

@@ -100,7 +100,7 @@ export class CatalogReads {
 
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
-		return this.#cached(`services ${metaKey(meta)}`, index, () => {
+		return this.#getOrCompute(`services ${metaKey(meta)}`, index, () => {
 			const serviceTags = this.#tagsFor(meta);
 			const value = serviceTags.read();
 			// Store the tags again, so that their weight in the cache matches their current size.
@@ -209,7 +209,7 @@ export class CatalogReads {
 		}
 
 		const index = this.#tables.nodeIndexes(name)?.services ?? node.modifyIndex;
-		return this.#cached(`node-services ${foldCase(name)}`, index, () => {
+		return this.#getOrCompute(`node-services ${foldCase(name)}`, index, () => {
 			const found = Object.freeze(this.#tables.servicesOfNode(name));
 			return { value: Object.freeze({ node, services: found }), recordCount: found.length };
 		});
@@ -237,7 +237,7 @@ export class CatalogReads {
 
 		const { node, services } = found.value;
 		const index = Math.max(found.index, this.#tables.nodeIndexes(name)?.checks ?? 0);
-		return this.#cached(`node-info ${foldCase(name)}`, index, () => {
+		return this.#getOrCompute(`node-info ${foldCase(name)}`, index, () => {
 			const checks = this.nodeChecks(name).value;
 			return { value: Object.freeze({ node, services, checks }), recordCount: services.length + checks.length };
 		});
@@ -454,7 +454,7 @@ export class CatalogReads {
 	}
 
 	#cachedList<Item>(cacheKey: string, index: number, compute: () => Item[]): QueryResult<readonly Item[]> {
-		return this.#cached<readonly Item[]>(cacheKey, index, () => {
+		return this.#getOrCompute<readonly Item[]>(cacheKey, index, () => {
 			const found = compute();
 			return { value: found.length === 0 ? emptyList : Object.freeze(found), recordCount: found.length };
 		});
@@ -467,7 +467,7 @@ export class CatalogReads {
 	}
 
 	/** Returns the result that is cached for this index, or computes and caches it. */
-	#cached<Value>(
+	#getOrCompute<Value>(
 		cacheKey: string,
 		index: number,
 		compute: () => { readonly value: Value; readonly recordCount: number },

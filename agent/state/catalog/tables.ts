@@ -160,12 +160,12 @@ export class CatalogTables {
 
 	/** Returns the services of a node, ordered by ID. */
 	servicesOfNode(node: string): ServiceRecord[] {
-		return this.#services.prefixed(compositeKey(foldCase(node)));
+		return this.#services.listByPrefix(compositeKey(foldCase(node)));
 	}
 
 	/** Returns the instances of a service, ordered by node, then service ID. */
 	instances(serviceName: string): ServiceRecord[] {
-		return this.#instances.prefixed(compositeKey(foldCase(serviceName)));
+		return this.#instances.listByPrefix(compositeKey(foldCase(serviceName)));
 	}
 
 	/**
@@ -173,7 +173,7 @@ export class CatalogTables {
 	 * the address of its node is used.
 	 */
 	instancesAt(address: string): ServiceRecord[] {
-		const withOwnAddress = address === "" ? [] : this.#instancesByAddress.prefixed(compositeKey(address));
+		const withOwnAddress = address === "" ? [] : this.#instancesByAddress.listByPrefix(compositeKey(address));
 		const nodes = [...this.#nodes.values()].filter((node) => node.address === address);
 		const withNodeAddress = nodes.flatMap(({ node }) =>
 			this.servicesOfNode(node).filter((service) => service.address === ""),
@@ -212,19 +212,19 @@ export class CatalogTables {
 
 	/** Returns the checks of a node, including those of its services, ordered by check ID. */
 	checksOfNode(node: string): CheckRecord[] {
-		return this.#checks.prefixed(compositeKey(foldCase(node)));
+		return this.#checks.listByPrefix(compositeKey(foldCase(node)));
 	}
 
 	/**
 	 * Returns the checks of one service instance, or the node's own checks if `serviceId` is empty, ordered by check ID.
 	 */
 	checksOfInstance(node: string, serviceId: string): CheckRecord[] {
-		return this.#checksFor(serviceId).prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
+		return this.#checksFor(serviceId).listByPrefix(compositeKey(foldCase(node), foldCase(serviceId)));
 	}
 
 	/** Returns the node checks whose `serviceName` is this service, ordered by node, then check ID. */
 	namedChecks(serviceName: string): CheckRecord[] {
-		return this.#namedChecks.prefixed(compositeKey(foldCase(serviceName)));
+		return this.#namedChecks.listByPrefix(compositeKey(foldCase(serviceName)));
 	}
 
 	get instanceTables(): InstanceTables {

@@ -54,7 +54,7 @@ export class KvHistory {
 	}
 
 	/** Drops the oldest revisions until at most `countMax` are left. */
-	keepNewest(countMax: number): void {
+	trimToNewest(countMax: number): void {
 		this.catchUp();
 		this.#enforceLimits(countMax);
 		this.#ages.compact();
@@ -79,13 +79,13 @@ export class KvHistory {
 	}
 
 	/** Returns the revisions of a key, oldest first, including those that are still queued. */
-	revisionsOf(key: string): readonly KvRevision[] {
+	listRevisions(key: string): readonly KvRevision[] {
 		let revisions = this.#storedRevisions(key);
 		if (this.#pending.isEmpty) return revisions;
 
 		const keepCount = this.revisionsMaxFor(key);
 		if (keepCount === 0) return revisions;
-		for (const { revision, before } of this.#pending.revisionsOf(key))
+		for (const { revision, before } of this.#pending.listRevisions(key))
 			revisions = addRevision(revisions, keepCount, revision, before).kept;
 		return revisions;
 	}
@@ -186,7 +186,7 @@ export class KvHistory {
 
 	/** Loads a revision from a snapshot into a new history. The revisions of each key must arrive in order. */
 	load(revision: KvRevision): void {
-		this.#revisions.set(byteOrderKey(revision.key), [...this.revisionsOf(revision.key), Object.freeze(revision)]);
+		this.#revisions.set(byteOrderKey(revision.key), [...this.listRevisions(revision.key), Object.freeze(revision)]);
 		this.#ages.load(revision);
 		this.#updateTotals(revision.key, 1, payloadBytes(revision));
 	}
@@ -206,11 +206,11 @@ export class KvHistory {
 	#dropRevisions(key: string, count: number): void {
 		if (count <= 0) return;
 		for (const revision of this.#storedRevisions(key).slice(0, count)) this.#ages.forget(revision);
-		this.#shorten(key, count);
+		this.#dropOldestRevisions(key, count);
 	}
 
 	/** Removes the oldest revisions from a key's list, without updating `#ages`. */
-	#shorten(key: string, count: number): void {
+	#dropOldestRevisions(key: string, count: number): void {
 		const revisions = this.#storedRevisions(key);
 		const forgottenCount = Math.min(count, revisions.length);
 		let forgottenBytes = 0;
@@ -226,7 +226,7 @@ export class KvHistory {
 		while (this.#count > countMax || this.#sizeBytes > historyBytesMax) {
 			const oldest = this.#ages.takeOldest();
 			if (oldest === undefined) return;
-			this.#shorten(oldest.key, 1);
+			this.#dropOldestRevisions(oldest.key, 1);
 		}
 	}
 

@@ -78,7 +78,7 @@ export class PendingRevisions {
 	}
 
 	/** Returns the queued revisions of a key, oldest first. */
-	revisionsOf(key: string): readonly PendingRevision[] {
+	listRevisions(key: string): readonly PendingRevision[] {
 		const found: PendingRevision[] = [];
 		for (const part of this.#queue) {
 			if ("revision" in part) {

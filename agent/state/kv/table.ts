@@ -90,7 +90,7 @@ export class KvTable {
 		return this.#records.sizeBytes;
 	}
 
-	get tombstones(): Pick<Tombstones, "count" | "sizeBytes" | "keepNewest"> {
+	get tombstones(): Pick<Tombstones, "count" | "sizeBytes" | "trimToNewest"> {
 		return this.#tombstones;
 	}
 
@@ -136,14 +136,14 @@ export class KvTable {
 	 * be rolled back.
 	 */
 	scan(prefix: string): readonly KvRecord[] {
-		return this.#records.prefixed(byteOrderKey(prefix));
+		return this.#records.listByPrefix(byteOrderKey(prefix));
 	}
 
 	/** Returns the stored revisions of a key, oldest first. */
 	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
 		watchSet?.add(this.#watches, "key", key);
 		markIndexAsShared(watchSet);
-		const revisions = this.#history.revisionsOf(key);
+		const revisions = this.#history.listRevisions(key);
 		return { index: revisions.at(-1)?.index ?? this.tableIndex(), value: revisions };
 	}
 
@@ -183,7 +183,7 @@ export class KvTable {
 	 * its `modifyIndex` advances.
 	 */
 	sessionEnded(index: number, session: string, behavior: "release" | "delete"): readonly string[] {
-		const keys = this.#lockedKeys.prefixed(compositeKey(session));
+		const keys = this.#lockedKeys.listByPrefix(compositeKey(session));
 		this.#origin = unknownOrigin;
 		for (const key of keys) {
 			const record = this.#records.get(byteOrderKey(key));
@@ -318,7 +318,7 @@ export class KvTable {
 		this.#history.add(deletionRevision(key, { index, origin: this.#origin }), existing);
 		// In the timeline, null means that the key had a value, which is looked up in the history when needed.
 		this.#timeline.add({ kind: "key", key, before: null });
-		this.#changed(index, key);
+		this.#recordChange(index, key);
 	}
 
 	/**
@@ -333,7 +333,7 @@ export class KvTable {
 		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => firstKeys.push(key)) === undefined;
 
 		if (isSmall || this.#journal.recording) {
-			const keys = isSmall ? firstKeys : this.#records.prefixed(orderKey).map(({ key }) => key);
+			const keys = isSmall ? firstKeys : this.#records.listByPrefix(orderKey).map(({ key }) => key);
 			for (const key of keys) this.#delete(index, key);
 			return;
 		}
@@ -392,7 +392,7 @@ export class KvTable {
 			);
 		}
 
-		this.#changed(index, key);
+		this.#recordChange(index, key);
 	}
 
 	#addLock(session: string | undefined, key: string): void {
@@ -404,7 +404,7 @@ export class KvTable {
 	}
 
 	/** Advances the table's index, drops the cached results that include the key, and wakes the blocking queries. */
-	#changed(index: number, key: string): void {
+	#recordChange(index: number, key: string): void {
 		assert(
 			index >= this.#index,
 			() => `log index ${index} must not be lower than the index of the key-value table (${this.#index})`,

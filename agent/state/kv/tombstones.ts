@@ -66,7 +66,7 @@ export class Tombstones {
 	}
 
 	/** Forgets the oldest deletes until at most `countMax` are left, and frees their memory. */
-	keepNewest(countMax: number): void {
+	trimToNewest(countMax: number): void {
 		this.#forgetOldest(countMax);
 		this.#scanPosition = undefined;
 		if (this.#count === 0) this.#clear();

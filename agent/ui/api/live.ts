@@ -96,7 +96,7 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 			state.value = { ...state.peek(), failure, readAt };
 		};
 
-		void keepFollowing(follow, { show, fail }, controller.signal);
+		void followWithRetries(follow, { show, fail }, controller.signal);
 		return () => {
 			controller.abort();
 			// A hidden tab receives no changes, so its data is current only up to this moment.
@@ -133,7 +133,7 @@ interface FollowCallbacks<T> {
 }
 
 /** Calls `follow` until the signal is aborted, retrying after each failure. */
-async function keepFollowing<T>(
+async function followWithRetries<T>(
 	follow: Follow<T>,
 	{ show, fail }: FollowCallbacks<T>,
 	signal: AbortSignal,

@@ -48,7 +48,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 				<Button
 					isDanger
 					denial={denial ?? (agent === "failed" ? forceLeaveDenial : undefined)}
-					onClick={() => askToRemove(node, agent)}
+					onClick={() => confirmRemoveNode(node, agent)}
 				>
 					Remove…
 				</Button>
@@ -123,7 +123,7 @@ async function endMaintenance(names: readonly string[]): Promise<void> {
 	}
 }
 
-function askToRemove(node: Node, agent: "failed" | "none"): void {
+function confirmRemoveNode(node: Node, agent: "failed" | "none"): void {
 	const { Node: name, Services: services, Checks: checks } = node;
 	const explanation =
 		agent === "failed"

@@ -167,7 +167,7 @@ export function InstanceActions({
 						>
 							Maintenance…
 						</Button>
-						<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
+						<Button isSmall denial={denial} label={`Drain ${name}`} onClick={() => confirmDrain(instance)}>
 							Drain…
 						</Button>
 					</>
@@ -203,7 +203,7 @@ function askForInstanceMaintenance(instance: Instance): void {
 	});
 }
 
-function askToDrain(instance: Instance): void {
+function confirmDrain(instance: Instance): void {
 	const { ID: id } = instance.Service;
 	const { Node: node } = instance.Node;
 	const name = instanceName(instance);

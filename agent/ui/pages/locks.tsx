@@ -103,7 +103,13 @@ function Locks({ locks }: { readonly locks: readonly Lock[] }) {
 function ReleaseButton({ name, session }: Lock) {
 	const denial = denialFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
-		<Button isSmall denial={denial} shortcut="r" label={`Release ${name}`} onClick={() => askToRelease(name, session)}>
+		<Button
+			isSmall
+			denial={denial}
+			shortcut="r"
+			label={`Release ${name}`}
+			onClick={() => confirmRelease(name, session)}
+		>
 			Release…
 		</Button>
 	);
@@ -170,7 +176,7 @@ function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[]
 	);
 }
 
-function askToRelease(name: string, session: SessionLocks): void {
+function confirmRelease(name: string, session: SessionLocks): void {
 	const { ID: id, Node: node } = session;
 	confirmAction({
 		title: `Release ${name}`,

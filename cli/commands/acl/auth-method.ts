@@ -7,7 +7,7 @@ import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
 import { aclNotFoundError, requireOption } from "./find.ts";
-import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
+import { aclOutputFlags, fieldLines, indentLines, metaFields, printAclObject } from "./print.ts";
 
 const configBytesMax = 1024 * 1024;
 
@@ -211,7 +211,7 @@ function formatMethods(methods: readonly AclAuthMethod[], showsMeta: boolean): s
 				["Description", method.Description ?? ""],
 				...metaFields(method, showsMeta),
 			] as const;
-			return `${method.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
+			return `${method.Name}:\n${indentLines(fieldLines(fields, 14), "   ")}`;
 		})
 		.join("");
 }

@@ -4,7 +4,7 @@ import { commandGroup, requireArguments, simpleCommand } from "../../command.ts"
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { aclNotFoundError, requireOption, resolveBindingRuleId } from "./find.ts";
 import { parseTemplateVariables } from "./grants-options.ts";
-import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
+import { aclOutputFlags, fieldLines, indentLines, metaFields, printAclObject } from "./print.ts";
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
 
@@ -172,7 +172,9 @@ function formatRule(rule: AclBindingRule, showsMeta: boolean): string {
 }
 
 function formatRules(rules: readonly AclBindingRule[], showsMeta: boolean): string {
-	return rules.map((rule) => `${rule.ID}:\n${indented(fieldLines(ruleFields(rule, showsMeta), 14), "   ")}`).join("");
+	return rules
+		.map((rule) => `${rule.ID}:\n${indentLines(fieldLines(ruleFields(rule, showsMeta), 14), "   ")}`)
+		.join("");
 }
 
 function ruleFields(rule: AclBindingRule, showsMeta: boolean): readonly (readonly [string, string])[] {

@@ -2,7 +2,7 @@ import { isNamedPermission, permissionNames } from "../../../agent/security/poli
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
 import { wrapText } from "../../output/wrap.ts";
-import { indented } from "./print.ts";
+import { indentLines } from "./print.ts";
 
 const partialResponseText = `The request is not denied, but the response omits the entries that the anonymous token may not read.
 To see which ones, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
@@ -103,5 +103,5 @@ function formatNeed(need: AclExplainedNeed, defaultPolicy: string, width: number
 }
 
 function indentRules(rules: string): string {
-	return indented(`${rules}\n`, "  ");
+	return indentLines(`${rules}\n`, "  ");
 }

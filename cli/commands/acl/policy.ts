@@ -5,7 +5,7 @@ import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCom
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { readOrFail, requireOption, resolvePolicyId } from "./find.ts";
-import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
+import { aclOutputFlags, fieldLines, indentLines, metaFields, printAclObject } from "./print.ts";
 
 const rulesBytesMax = 1024 * 1024;
 
@@ -203,7 +203,7 @@ function formatPolicies(policies: readonly AclPolicy[], showsMeta: boolean): str
 				["Datacenters", (policy.Datacenters ?? []).join(", ")],
 				...metaFields(policy, showsMeta),
 			] as const;
-			return `${policy.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
+			return `${policy.Name}:\n${indentLines(fieldLines(fields, 14), "   ")}`;
 		})
 		.join("");
 }

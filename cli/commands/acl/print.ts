@@ -52,7 +52,7 @@ export function metaFields(value: Meta, meta: boolean): readonly (readonly [stri
 }
 
 /** Indents every line that is not empty. */
-export function indented(text: string, prefix: string): string {
+export function indentLines(text: string, prefix: string): string {
 	return text.replace(/^(?=.)/gm, prefix);
 }
 

@@ -6,7 +6,7 @@ import { aclNotFoundError, requireOption, resolveRoleId } from "./find.ts";
 import { grantsFlags, requireGrants, resolveGrants } from "./grants-options.ts";
 import { formatGrants } from "./grants-text.ts";
 import { mergeGrants } from "./merge-grants.ts";
-import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
+import { aclOutputFlags, fieldLines, indentLines, metaFields, printAclObject } from "./print.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 
@@ -148,7 +148,7 @@ function formatRoles(roles: readonly AclRole[], showsMeta: boolean): string {
 	return roles
 		.map((role) => {
 			const fields = [["ID", role.ID], ["Description", role.Description], ...metaFields(role, showsMeta)] as const;
-			return `${role.Name}:\n${indented(fieldLines(fields, 14) + formatGrants(role), "   ")}`;
+			return `${role.Name}:\n${indentLines(fieldLines(fields, 14) + formatGrants(role), "   ")}`;
 		})
 		.join("");
 }

@@ -2,7 +2,7 @@ import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../
 import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
 import { formatDatacenters, formatGrants } from "./grants-text.ts";
 import { policyFormats } from "./policy.ts";
-import { fieldLines, formatGoTime, indented, metaFields } from "./print.ts";
+import { fieldLines, formatGoTime, indentLines, metaFields } from "./print.ts";
 
 const labelWidth = 18;
 
@@ -56,7 +56,7 @@ function formatExpandedToken(token: AclToken, showsMeta: boolean): string {
 	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
 	const roles = (token.ExpandedRoles ?? []).map(
 		(role) =>
-			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indented(formatGrantRules(role, policies), "\t\t")}`,
+			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indentLines(formatGrantRules(role, policies), "\t\t")}`,
 	);
 
 	return [
@@ -110,11 +110,11 @@ function formatGrantRules(grants: AclToken | AclRole, policies: ReadonlyMap<stri
 
 function formatSection<Item>(title: string, items: readonly Item[] | undefined, text: (item: Item) => string): string {
 	if (items === undefined || items.length === 0) return "";
-	return `${title}:\n${items.map((item) => indented(text(item), "\t")).join("\n")}\n`;
+	return `${title}:\n${items.map((item) => indentLines(text(item), "\t")).join("\n")}\n`;
 }
 
 function formatRules(rules: string): string {
-	return `\tRules:\n${indented(rules.trim(), "\t\t")}\n`;
+	return `\tRules:\n${indentLines(rules.trim(), "\t\t")}\n`;
 }
 
 function expandedJson(token: AclToken): object {

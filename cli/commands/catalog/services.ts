@@ -2,7 +2,7 @@ import type { Client, ReadOptions } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { parseKeyValues } from "../../input/key-values.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const catalogServices = simpleCommand({
@@ -44,7 +44,7 @@ export const catalogServices = simpleCommand({
 		}
 
 		const rows = sorted.map(([name, tags]) => (values.tags === true ? [name, tags.toSorted().join(",")] : [name]));
-		io.stdout(columns(rows));
+		io.stdout(formatColumns(rows));
 		return 0;
 	},
 });

@@ -1,5 +1,5 @@
 import type { ClusterAuthority } from "../../../client/index.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 
 /** Describes the progress of a CA rotation. Returns an empty string if none is in progress. */
 export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthority): string {
@@ -22,7 +22,7 @@ export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthor
 		lines.push(
 			"",
 			"These agents are not connected. Start them, or remove them with disco cluster remove NODE:",
-			columns([["Node", "Certificate until"], ...rows]).trimEnd(),
+			formatColumns([["Node", "Certificate until"], ...rows]).trimEnd(),
 		);
 	}
 

@@ -8,7 +8,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
 import { describeRecentDenials } from "./recent-denials.ts";
@@ -154,7 +154,7 @@ function formatReport({ Stage: stage, Agents: agents }: ClusterStageReport): str
 
 	if (unready.length > 0) {
 		const rows = unready.map(({ Node: node, Lacks: reason }) => [node, reason]);
-		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;
+		return `${head}\nNot ready for the next stage:\n${formatColumns([["Node", "Reason"], ...rows])}`;
 	}
 	if (stage === "counted")
 		return `${head}Wait at least 6 minutes while requests are counted, then run: disco cluster secure -next\n`;

@@ -1,7 +1,7 @@
 import { type AdmittedAgent, type Client, isHttpStatus } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { formatCaProgress } from "./ca-progress.ts";
 
@@ -49,7 +49,7 @@ export const status = simpleCommand({
 			each.CertificateExpires.slice(0, 10),
 			each.JoinToken || "-",
 		]);
-		io.stdout(columns([["Node", "Kind", "State", "Certificate until", "Join token"], ...rows]));
+		io.stdout(formatColumns([["Node", "Kind", "State", "Certificate until", "Join token"], ...rows]));
 
 		if (stage !== undefined)
 			io.stdout(

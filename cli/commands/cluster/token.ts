@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { createConsulClient } from "./consul-client.ts";
 
@@ -91,7 +91,9 @@ export const tokenList = simpleCommand({
 			each.Expires,
 		]);
 		io.stdout(
-			wantsJson(values.format) ? jsonText(tokens) : columns([["ID", "Kind", "Node", "Uses left", "Expires"], ...rows]),
+			wantsJson(values.format)
+				? jsonText(tokens)
+				: formatColumns([["ID", "Kind", "Node", "Uses left", "Expires"], ...rows]),
 		);
 		return 0;
 	},

@@ -42,7 +42,7 @@ test("connections are in proportion to the weights", () => {
 			const sum = all.reduce((a, b) => a + b, 0);
 			for (let at = 0; at < 3 * sum; at++) {
 				const id = balancer.choose(new Set())?.id ?? "";
-				balancer.opened(id);
+				balancer.recordOpened(id);
 				counts[Number(id)] = (counts[Number(id)] ?? 0) + 1;
 			}
 			expect(counts).toEqual(all.map((weight) => 3 * weight));
@@ -58,7 +58,7 @@ test("what failed comes last for a while, what was tried never", () => {
 	);
 	balancer.update([target("a"), target("b")]);
 	balancer.failed("a");
-	balancer.opened("b");
+	balancer.recordOpened("b");
 
 	expect(balancer.choose(new Set())?.id).toBe("b");
 	expect(balancer.choose(new Set(["b"]))?.id).toBe("a");

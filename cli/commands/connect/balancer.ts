@@ -20,7 +20,7 @@ export interface Balancer {
 	 */
 	choose(tried: ReadonlySet<string>): Target | undefined;
 	/** Counts a new connection to an instance. */
-	opened(id: string): void;
+	recordOpened(id: string): void;
 	/** Stops counting a connection that has closed. */
 	closed(id: string): void;
 	/** Marks an instance that could not be reached; it is avoided for a while. */
@@ -82,7 +82,7 @@ export function createBalancer(nowMs: () => number, random: () => number): Balan
 			return leastLoaded[Math.floor(random() * leastLoaded.length)];
 		},
 
-		opened: (id) => void openCounts.set(id, (openCounts.get(id) ?? 0) + 1),
+		recordOpened: (id) => void openCounts.set(id, (openCounts.get(id) ?? 0) + 1),
 
 		closed(id) {
 			const remaining = (openCounts.get(id) ?? 0) - 1;

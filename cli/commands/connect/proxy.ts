@@ -92,7 +92,7 @@ async function forwardConnection(client: Socket, options: ProxyOptions): Promise
 		tried.add(target.id);
 
 		// Count the connection before it is established, because other connections may choose an instance in the meantime.
-		balancer.opened(target.id);
+		balancer.recordOpened(target.id);
 		try {
 			const upstream = await connectToTarget(target, connectTimeoutMs);
 			upstream.on("close", () => balancer.closed(target.id));

@@ -6,7 +6,7 @@ import type { Output } from "./output.ts";
 export interface Context {
 	readonly clock: Clock;
 	readonly output: Output;
-	/** Aborted by Ctrl-C. The rollback that follows uses a separate signal (see `uninterrupted`). */
+	/** Aborted by Ctrl-C. The rollback that follows uses a separate signal (see `withoutAbortSignal`). */
 	readonly signal: AbortSignal;
 	/** How long a container may take to listen and to pass the agent's checks. */
 	readonly readyMs: number;
@@ -17,7 +17,7 @@ export interface Context {
  * leaves the loop. Throws if Ctrl-C is pressed. The pauses start short and double up to `maxMs`, because most waits,
  * such as for draining, end almost immediately.
  */
-export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGenerator<number, never> {
+export async function* pollTicks({ clock, signal }: Context, maxMs = 200): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();
 	const backoff = new Backoff({ firstMs: 25, maxMs });
 	for (;;) {
@@ -28,6 +28,6 @@ export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGene
 }
 
 /** Returns a copy of the context whose signal is never aborted, for steps that Ctrl-C must not cut short. */
-export function uninterrupted<AnyContext extends Context>(context: AnyContext): AnyContext {
+export function withoutAbortSignal<AnyContext extends Context>(context: AnyContext): AnyContext {
 	return { ...context, signal: new AbortController().signal };
 }

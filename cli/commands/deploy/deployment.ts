@@ -1,6 +1,6 @@
 import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { uninterrupted } from "./context.ts";
+import { withoutAbortSignal } from "./context.ts";
 import {
 	createServiceReport,
 	describeContainers,
@@ -40,7 +40,7 @@ export class Deployment {
 	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
 		this.#plan = plan;
 		this.#sequence = new Sequence(plan, run);
-		this.#run = uninterrupted(this.#sequence.run);
+		this.#run = withoutAbortSignal(this.#sequence.run);
 		this.#recovery = new Recovery(this.#sequence.startedRollouts, this.#run);
 		this.#selectionFlags = selection;
 	}
@@ -56,14 +56,14 @@ export class Deployment {
 			await sequence.apply();
 			await sequence.retire();
 			await sequence.commit();
-			return await this.#succeed(startMs);
+			return await this.#finishSuccessfully(startMs);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			return this.#fail(error);
 		}
 	}
 
-	async #succeed(startMs: number): Promise<Report> {
+	async #finishSuccessfully(startMs: number): Promise<Report> {
 		const { routes, output, clock } = this.#run;
 		const toleratedFailure = this.#sequence.startedRollouts.find(
 			({ ignoredFailure }) => ignoredFailure,

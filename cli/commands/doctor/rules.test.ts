@@ -279,7 +279,7 @@ it.each<[string, Partial<Facts>]>([
 	});
 });
 
-const textOf = (change: Partial<Facts>) => {
+const renderReport = (change: Partial<Facts>) => {
 	const facts = { ...healthy, ...change };
 	return formatClusterStatus(buildVerdict(facts, nowMs), { width: 80, nowMs });
 };
@@ -300,7 +300,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 	};
 
 	const Removed = new Date(nowMs - 240_000).toISOString();
-	const text = textOf({
+	const text = renderReport({
 		...check({}),
 		lostServers: [
 			{ ID: "3", Name: "s3", Address: "", Removed, Services: ["api", "mailer", "scheduler"], Instances: 3 },
@@ -348,7 +348,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 });
 
 it("does not count the missing spare server as a warning of its own", () => {
-	const text = textOf({
+	const text = renderReport({
 		members: [serverMember("n1"), serverMember("n2")],
 		servers: [server("n1"), server("n2")],
 		lostServers: [
@@ -359,11 +359,11 @@ it("does not count the missing spare server as a warning of its own", () => {
 });
 
 it("says that everything is healthy only if everything is known", () => {
-	expect(textOf({})).toMatch(/^OK {2}Everything is healthy/);
-	expect(textOf({})).not.toContain("Codes:");
-	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
+	expect(renderReport({})).toMatch(/^OK {2}Everything is healthy/);
+	expect(renderReport({})).not.toContain("Codes:");
+	expect(renderReport({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
 	const unanswered = [{ code: "services-unknown", subject: "the services", error: "time-out" }] as const;
-	expect(textOf({ summaries: undefined, unanswered })).toMatch(
+	expect(renderReport({ summaries: undefined, unanswered })).toMatch(
 		/^UNKNOWN {2}Some health information is missing.*Unknown: services/s,
 	);
 });

@@ -2,7 +2,7 @@ import { kvBytes } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const kvGet = simpleCommand({
@@ -84,7 +84,7 @@ function printValue(stdout: (text: string | Uint8Array) => void, label: string, 
  * value's bytes. The `|` is a placeholder that marks this position.
  */
 function formatDetails(pair: KvPair): string {
-	const rows = columns([
+	const rows = formatColumns([
 		["CreateIndex", String(pair.CreateIndex)],
 		["Flags", String(pair.Flags)],
 		["Key", pair.Key],

@@ -1,6 +1,6 @@
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** The counts of one datacenter in `/v1/operator/usage`. */
@@ -61,7 +61,7 @@ function formatBillableUsage(rows: Rows): string {
 		`Billable Service Instances Total: ${instances}\n`,
 		...rows.map(([name, usage]) => `${name} Billable Service Instances: ${usage.BillableServiceInstances}\n`),
 		"\n",
-		columns([
+		formatColumns([
 			["Datacenter", "Nodes", "Services", "Service instances"],
 			...rows.map(([name, usage]) => [
 				name,
@@ -78,5 +78,5 @@ function formatMeshUsage(rows: Rows): string {
 	const meshRows = rows.flatMap(([name, usage]) =>
 		Object.entries(usage.ConnectServiceInstances).map(([kind, count]) => [name, kind, String(count)]),
 	);
-	return `Connect Services\n${columns([["Datacenter", "Type", "Service instances"], ...meshRows])}`;
+	return `Connect Services\n${formatColumns([["Datacenter", "Type", "Service instances"], ...meshRows])}`;
 }

@@ -5,7 +5,7 @@ import { networksOverlap, parseBannedNetwork, parseCidr } from "../../../lib/rou
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { columns, oneLine } from "../../output/columns.ts";
+import { formatColumns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { addBans, readBans, removeBans } from "./ban-store.ts";
 
@@ -94,7 +94,7 @@ export const routesBans = simpleCommand({
 		else if (bans.length === 0) io.stdout("No client is banned.\n");
 		else
 			io.stdout(
-				columns([
+				formatColumns([
 					["NETWORK", "ENDS"],
 					...bans.map(({ Network, Ends }) => [Network, Ends?.replace(/\.\d+/, "") ?? "never"]),
 				]),

@@ -11,7 +11,7 @@ import {
 } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 
 /** The route that serves a URL, and why the host's other routes do not. */
 export interface RouteMatch {
@@ -109,7 +109,7 @@ function tryParseAddress({ Address, WholePath }: MergedRoute): RouteAddress | un
 
 export function formatRouteMatch({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
 	const formatSection = (title: string, rows: readonly (readonly string[])[]) =>
-		rows.length === 0 ? "" : `\n${title}\n${columns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
+		rows.length === 0 ? "" : `\n${title}\n${formatColumns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
 	const others = formatSection(
 		"Other routes of this host:",
 		Others.map(({ Address, Service, Reason }) => [Address, Service, Reason]),

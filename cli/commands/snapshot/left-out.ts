@@ -13,7 +13,7 @@ export function countLeftOutRecords(state: Uint8Array): ReadonlyMap<string, numb
 	if (isDiscoState(state)) return counts;
 
 	for (const { name, value } of consulRecords(state)) {
-		const kind = leftOutKind(name, value);
+		const kind = getOmittedKind(name, value);
 		if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
 	}
 	return counts;
@@ -106,7 +106,7 @@ export function formatRestoreWarnings(state: Uint8Array): string {
 }
 
 /** Returns the name under which a record is reported as left out, or undefined if the record is not reported. */
-function leftOutKind(name: string, value: Value): string | undefined {
+function getOmittedKind(name: string, value: Value): string | undefined {
 	if (name === "Register") return leftOutRegistration(value);
 	if (name === "ConfigEntry") return `ConfigEntry ${readConfigEntryKind(value)}`;
 	// Tokens from Consul versions before 1.4 have no accessor ID, and are not restored.

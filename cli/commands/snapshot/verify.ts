@@ -1,7 +1,7 @@
 import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
 import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
-import { columns } from "../../output/columns.ts";
+import { formatColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { readBackup, readPreviousCluster } from "../cluster/previous-cluster.ts";
 import { formatRestoreWarnings } from "./left-out.ts";
@@ -55,7 +55,7 @@ export const snapshotVerify = simpleCommand({
 			["Access control", `${summary.Tokens} tokens, ${summary.Policies} policies, ${summary.Roles} roles`],
 			...(values.identity === undefined ? [] : [["Identity", `${values.identity} belongs to this cluster`]]),
 		];
-		io.stdout(`${columns(rows)}\n${file} can be restored.\n`);
+		io.stdout(`${formatColumns(rows)}\n${file} can be restored.\n`);
 		return 0;
 	},
 });

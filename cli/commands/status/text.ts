@@ -2,7 +2,7 @@ import type { Problem, ProblemCode, Verdict, VerdictOverview } from "../../../li
 import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
-import { columns, oneLine } from "../../output/columns.ts";
+import { formatColumns, oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatProblemCode, routeCodes, serviceCodes, toFinding } from "../doctor/finding.ts";
 import { formatFindings } from "../doctor/report.ts";
@@ -77,7 +77,7 @@ function formatServiceTable(rows: readonly Problem[], unlistedCount: number, { w
 			showInvisible(Reason),
 		]);
 
-	const lines = columns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
+	const lines = formatColumns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
 		.trimEnd()
 		.split("\n");
 	const clipped = lines.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));

@@ -35,11 +35,11 @@ test("a route follows the middleware of another container", async () => {
 	const { neighbourhood, visit } = setUp();
 	expect(await visit("wiki", wiki)).toMatchObject({ route_use: "sso" });
 	await visit("login", login);
-	expect(neighbourhood.outdated()).toEqual(["wiki"]);
+	expect(neighbourhood.findOutdated()).toEqual(["wiki"]);
 	expect(await visit("wiki", wiki)).toMatchObject({ route_forward_auth: "auth-server/check" });
-	expect(neighbourhood.outdated()).toEqual([]);
+	expect(neighbourhood.findOutdated()).toEqual([]);
 	neighbourhood.forget(["login"]);
-	expect(neighbourhood.outdated()).toEqual(["wiki"]);
+	expect(neighbourhood.findOutdated()).toEqual(["wiki"]);
 	expect(await visit("wiki", wiki)).toMatchObject({ route_use: "sso" });
 });
 

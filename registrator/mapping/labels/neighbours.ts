@@ -103,7 +103,7 @@ export class Neighbourhood implements Neighbours {
 	}
 
 	/** Returns the containers that must be translated again. */
-	outdated(): readonly string[] {
+	findOutdated(): readonly string[] {
 		return [...this.#changeDetectors].flatMap(([id, changeDetectors]) =>
 			changeDetectors.some((hasChanged) => hasChanged()) ? id : [],
 		);

@@ -19,7 +19,7 @@ export function registration(container: string, port: number, id = `host:${conta
 }
 
 /** Returns the entry that a backend would list for a service. Its fingerprint covers only the port. */
-export function entryOf({ id, name, port }: WantedService): RegistryEntry {
+export function toRegistryEntry({ id, name, port }: WantedService): RegistryEntry {
 	return { key: id, id, name, fingerprint: String(port) };
 }
 
@@ -27,7 +27,7 @@ export function entryOf({ id, name, port }: WantedService): RegistryEntry {
 export function createHostReconciler(repair: boolean, conditions = false): Reconciler {
 	const compat = false;
 	return createReconciler({
-		entryOf,
+		toRegistryEntry,
 		ownContainerName: ({ id }) => parseOwnContainerName("host", id, compat),
 		repair,
 		conditions,

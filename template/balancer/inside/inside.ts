@@ -75,7 +75,7 @@ export class InternalNames {
 		const skipReason = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
 
 		for (const { key, address } of tcpRoutes) {
-			const problem = requiredPorts.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : skipReason;
+			const problem = requiredPorts.has(address.port) ? this.#ports.getProblem(`inside_${address.port}`) : skipReason;
 			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
 		}
 
@@ -88,7 +88,7 @@ export class InternalNames {
 
 	/** A port that is neither free nor known to have a problem has not been tested yet. */
 	#hasUntestedPorts(freePortCount: number): boolean {
-		const listenersWithoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.problemOf(frontend));
+		const listenersWithoutProblem = this.#listeners.filter(({ frontend }) => !this.#ports.getProblem(frontend));
 		return freePortCount < listenersWithoutProblem.length;
 	}
 }

@@ -96,7 +96,7 @@ export class Link {
 			const error = await this.#reconcile(directory).then(() => undefined, errorMessage);
 			this.#errors.set("the mTLS link", error);
 
-			const hasFailed = error !== undefined || this.#ports.problemOf("link") !== undefined;
+			const hasFailed = error !== undefined || this.#ports.getProblem("link") !== undefined;
 			await activity.pause(poll, this.#wake.signal, hasFailed);
 		}
 	}
@@ -215,7 +215,7 @@ export class Link {
 		const self = ownPeer ?? { node: this.#deps.node() ?? "", address: undefined };
 		const peerProblems = [...this.#watches.values()].flatMap((watch) => watch.problem(self) ?? []);
 
-		const portProblem = this.#ports.problemOf("link");
+		const portProblem = this.#ports.getProblem("link");
 		if (portProblem === undefined) return peerProblems;
 		return [{ Code: "link-down", Text: `cannot listen for the mTLS link: ${portProblem}` }, ...peerProblems];
 	}

@@ -146,7 +146,7 @@ export class RouteDriver {
 	/** Called when HAProxy has been started. */
 	started(): void {
 		this.#target.start();
-		this.#target.reloaded();
+		this.#target.notifyReloaded();
 	}
 
 	/**
@@ -194,7 +194,7 @@ export class RouteDriver {
 
 			this.#reloadCount++;
 			log.info(logEvents.haproxyReloaded);
-			this.#target.reloaded();
+			this.#target.notifyReloaded();
 		} finally {
 			reload.isRunning = false;
 			this.#target.wake();

@@ -27,13 +27,13 @@ export interface SnapshotInput {
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	readonly certificates: CertificateState;
 	readonly link?: LinkState | undefined;
-	readonly ejectedOf?: (routeKey: string) => Ejected | undefined;
+	readonly getEjected?: (routeKey: string) => Ejected | undefined;
 	readonly inside?: InternalNamesState | undefined;
 }
 
 /** Builds a snapshot. The backends of unchanged routes are the same objects as in `previous`. */
 export function buildSnapshot(
-	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
+	{ table, users, instancesOf, certificates, link, inside, getEjected }: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, plainBackendName(number)]));
@@ -43,7 +43,7 @@ export function buildSnapshot(
 	for (const route of table.routes.values()) {
 		// A backend depends on its route, on the user lists if the route has basic auth, and on its ejected instances.
 		const before = previous?.backends.get(route.number);
-		const ejected = ejectedOf?.(route.key);
+		const ejected = getEjected?.(route.key);
 		const hasSameUsers = route.options.auth === undefined || previous?.context.users === users;
 		const isUnchanged = before?.route === route && hasSameUsers && before.backend.ejected === ejected;
 

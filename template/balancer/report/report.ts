@@ -42,7 +42,7 @@ interface Finding {
 	readonly isFatal: boolean;
 }
 
-/** The values for the last argument of `finding`. */
+/** The values for the last argument of `optionalFinding`. */
 const fatal = true;
 const notFatal = false;
 
@@ -114,17 +114,17 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 	const isVacant = route.vacantSinceMs !== undefined;
 
 	const unsortedFindings = [
-		finding("not-loaded", observed.outage, fatal),
+		optionalFinding("not-loaded", observed.outage, fatal),
 		partialFindings(route, backendName, observed.partialFailures),
-		isVacant ? finding("no-instance", "no instance has this address any more", fatal) : [],
+		isVacant ? optionalFinding("no-instance", "no instance has this address any more", fatal) : [],
 		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => forwardAuthFinding(service, snapshot, observed)),
 		instances.flatMap((instance) => instanceFinding(instance, readyCount)),
-		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", fatal) : [],
-		finding("invalid", snapshot.inside?.problems.get(key), notFatal),
+		isAllDraining ? optionalFinding("no-instance", "all instances are draining or have weight 0", fatal) : [],
+		optionalFinding("invalid", snapshot.inside?.problems.get(key), notFatal),
 		loadingFinding(route, backendName, observed),
-		finding(failureCause, failure?.text, failure?.isDown === true),
-		finding("certificate", certificateProblem, isUnusable),
+		optionalFinding(failureCause, failure?.text, failure?.isDown === true),
+		optionalFinding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
 
@@ -189,7 +189,7 @@ function instanceFinding(
 
 	const cause = Ejected ? "ejected" : instanceCauses[State];
 	const isFatal = readyCount === 0;
-	return finding(cause, `${shortInstanceName({ ID, Node })}: ${Problem}`, isFatal);
+	return optionalFinding(cause, `${shortInstanceName({ ID, Node })}: ${Problem}`, isFatal);
 }
 
 function withFatalFirst(findings: readonly Finding[]): readonly Finding[] {
@@ -230,7 +230,7 @@ function describeOptions(route: Route): string[] {
 }
 
 /** Returns a list with one finding, or an empty list if `text` is undefined. */
-function finding(cause: RouteCause, text: string | undefined, isFatal: boolean): readonly Finding[] {
+function optionalFinding(cause: RouteCause, text: string | undefined, isFatal: boolean): readonly Finding[] {
 	return text === undefined ? [] : [{ cause, text, isFatal }];
 }
 
@@ -240,12 +240,12 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 
 	const primaryClaim = findPrimary(claims, primary);
 	if (primaryClaim === undefined)
-		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, fatal);
+		return optionalFinding("no-instance", `its instance is not running, and ${describePin(primary)}`, fatal);
 
 	const extraClaims = claims.filter((claim) => claim !== primaryClaim && claim.options.weight !== 0);
 	const advice = 'remove that instance, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
 	return extraClaims.flatMap(({ instance }) =>
-		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, notFatal),
+		optionalFinding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, notFatal),
 	);
 }
 
@@ -258,7 +258,7 @@ function partialFindings(route: Route, backend: string, failures: readonly Parti
 		// redirects.
 		const isExempt = name === "backend.tpl" && route.redirectTo !== undefined;
 		const isDisabled = disabledBackends === "all" ? isHttp && !isExempt : disabledBackends.has(backend);
-		return finding("invalid", isDisabled ? `the partial ${name} is invalid: ${reason}` : undefined, fatal);
+		return optionalFinding("invalid", isDisabled ? `the partial ${name} is invalid: ${reason}` : undefined, fatal);
 	});
 }
 
@@ -290,7 +290,7 @@ function forwardAuthFinding(
 		server === undefined
 			? `the service ${service} has no instance that can authenticate clients`
 			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(server)}: ${observed.reachability.connectError(server)}`;
-	return finding("login-service", text, fatal);
+	return optionalFinding("login-service", text, fatal);
 }
 
 /**
@@ -300,14 +300,18 @@ function forwardAuthFinding(
 function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, outage }: Observations) {
 	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
 	const text = "HAProxy has not loaded the rules of this route; if this persists, check the balancer's log";
-	return finding("not-loaded", text, !driver.leadsToInstances(key));
+	return optionalFinding("not-loaded", text, !driver.leadsToInstances(key));
 }
 
 /** Returns a finding if an entry of the `ROUTE_AUTH` user list could not be used. */
 function usersFinding(auth: string, { context }: Snapshot): readonly Finding[] {
 	const list = context.users.get(auth);
 	const leftOut = list !== undefined && "users" in list ? list.leftOut : undefined;
-	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, notFatal);
+	return optionalFinding(
+		"invalid",
+		leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`,
+		notFatal,
+	);
 }
 
 function certificateStatus({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {

@@ -32,7 +32,7 @@ export class FreePorts {
 		return [...this.#results.values()].flatMap(({ listener, problem }) => (problem === undefined ? listener : []));
 	}
 
-	problemOf(frontend: string): string | undefined {
+	getProblem(frontend: string): string | undefined {
 		return this.#results.get(frontend)?.problem;
 	}
 

@@ -3,13 +3,13 @@ import { backoffMs } from "../../../lib/async/backoff.ts";
 import {
 	addCounts,
 	type BadJudgement,
+	countRequestsWithoutResponse,
 	failedRequests,
 	hasSymptoms,
 	judge,
 	judgeAgainst,
 	noCounts,
 	successRate,
-	unansweredRequests,
 } from "../../../lib/traffic/index.ts";
 import { compareProbes, decideReadmission, type ProbeState } from "./probes/comparison.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
@@ -209,7 +209,7 @@ export class Ejector {
 
 			// Failing probes keep the instance out even after its time is up, unless too few instances are left.
 			const probeDecision = decideReadmission(candidate.probes, this.#activeProbes());
-			const mustStayEjected = probeDecision === "no" && this.#surplus() >= 0;
+			const mustStayEjected = probeDecision === "no" && this.#usableMinusEjected() >= 0;
 
 			const isNeeded = probeDecision === "now" || this.#isRouteWorseOff(ejection, windows, sinceEjection, nowMs);
 			const wasUseless = !mustStayEjected && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, sinceEjection);
@@ -237,7 +237,7 @@ export class Ejector {
 		nowMs: number,
 	): boolean {
 		return (
-			this.#surplus() < 0 ||
+			this.#usableMinusEjected() < 0 ||
 			windows.some((window) => allFail(window, nowMs)) ||
 			othersServeFewer(ejection, sinceEjection)
 		);
@@ -289,7 +289,7 @@ export class Ejector {
 
 	#eject(state: InstanceState, ejection: Omit<Ejection, "untilMs">, nowMs: number): void {
 		// An ejection lowers the surplus by two, and at least half of the instances must stay in use.
-		if (this.#surplus() < 2) return;
+		if (this.#usableMinusEjected() < 2) return;
 
 		const isRelapse = nowMs - state.readmittedAtMs < ejectionMsMax;
 		state.ejections = isRelapse ? state.ejections + 1 : 1;
@@ -300,7 +300,7 @@ export class Ejector {
 	}
 
 	/** Returns the number of usable instances minus the number of ejected ones. */
-	#surplus(): number {
+	#usableMinusEjected(): number {
 		const ejected = this.#states.filter(({ ejection }) => ejection !== undefined);
 		const usable = this.#states.filter(({ ejection, candidate }) => ejection === undefined && candidate.inRotation);
 		return usable.length - ejected.length;
@@ -324,7 +324,7 @@ function updateState(known: InstanceState | undefined, candidate: Candidate, now
  */
 function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 	const lost = ({ counts, failedConnections }: TrafficIncrease) =>
-		failedRequests(counts) + unansweredRequests(counts) + failedConnections;
+		failedRequests(counts) + countRequestsWithoutResponse(counts) + failedConnections;
 	const losesMost = (each: TrafficIncrease) => lost(each) >= 0.7 * (each.counts.Requests + each.failedConnections);
 
 	const totalLost = traffic.reduce((total, each) => total + lost(each), 0);

@@ -96,7 +96,7 @@ export class RouteFailure {
 		if (this.#hasProbeEndedStreak(probes)) this.#streak = undefined;
 
 		const previous = this.#verdict;
-		const next = this.#judge(probes, nowMs);
+		const next = this.#diagnose(probes, nowMs);
 		if (next?.text === previous?.text && next?.isDown === previous?.isDown) return;
 
 		// An outage keeps its start time when its evidence changes, but does not inherit the start time of an earlier
@@ -121,7 +121,7 @@ export class RouteFailure {
 	}
 
 	/** Returns the route's current problem, if any. While the evidence is not conclusive, the previous verdict stays. */
-	#judge(probes: ProbeFindings, nowMs: number): Verdict | undefined {
+	#diagnose(probes: ProbeFindings, nowMs: number): Verdict | undefined {
 		const hasLasted = ({ sinceMs }: FailingProbes) => nowMs - sinceMs >= probesFailMs;
 		const streak = this.#streak;
 
@@ -130,7 +130,7 @@ export class RouteFailure {
 		// Probes bypass forward auth, so their success says nothing about it.
 		if (streak?.hasLasted && isForwardAuthFailure(streak)) {
 			const probeWorks = false;
-			return this.#judgeStreak(streak, probeWorks);
+			return this.#diagnoseStreak(streak, probeWorks);
 		}
 
 		if (probes.state === "unknown") {
@@ -138,7 +138,7 @@ export class RouteFailure {
 			return hasRecovered ? undefined : this.#verdict;
 		}
 
-		const streakVerdict = streak?.hasLasted ? this.#judgeStreak(streak, probes.state === "works") : undefined;
+		const streakVerdict = streak?.hasLasted ? this.#diagnoseStreak(streak, probes.state === "works") : undefined;
 		const failing = "failing" in probes ? probes.failing : undefined;
 		if (streakVerdict?.isDown || failing === undefined || !hasLasted(failing)) return streakVerdict;
 
@@ -174,7 +174,7 @@ export class RouteFailure {
 		return { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
 	}
 
-	#judgeStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
+	#diagnoseStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
 		const { startMs, lastMs, failed, succeeded } = streak;
 		const affectsSeveralClients = this.#clients.count(startMs) >= clientsMin;
 		const almostAllFail = failed >= 9 * succeeded;

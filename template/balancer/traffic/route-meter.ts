@@ -147,7 +147,7 @@ export class BackendMeter {
 			if (counters.requests === 0) return { counters, increase: noIncrease };
 
 			const known = previous.get(counters.server);
-			const meter = known?.continues(counters) ? known : new ServerMeter();
+			const meter = known?.isContinuedBy(counters) ? known : new ServerMeter();
 			this.#meters.set(counters.server, meter);
 			return { counters, increase: meter.addReading(counters) };
 		});

@@ -37,7 +37,7 @@ export class ServerMeter {
 	 * Returns whether a reading continues the previous one, which is not the case if the server was deleted and added
 	 * again.
 	 */
-	continues({ requests, responses }: Counters): boolean {
+	isContinuedBy({ requests, responses }: Counters): boolean {
 		return requests >= (this.#last?.requests ?? 0) && responses >= (this.#last?.responses ?? 0);
 	}
 

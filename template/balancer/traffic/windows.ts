@@ -1,5 +1,10 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
-import { countsSince, failedRequests, finishedRequests, unansweredRequests } from "../../../lib/traffic/index.ts";
+import {
+	countRequestsWithoutResponse,
+	countsSince,
+	failedRequests,
+	finishedRequests,
+} from "../../../lib/traffic/index.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
 
 /** Instances are judged on at most this much past traffic. */
@@ -58,7 +63,7 @@ export function withoutPinnedVisitors({ counts, pinned }: TrafficIncrease, faile
 	const Responses = finishedRequests(counts) - failedRequests(counts) + failed;
 	return {
 		...counts,
-		Requests: Responses + discount(unansweredRequests(counts)),
+		Requests: Responses + discount(countRequestsWithoutResponse(counts)),
 		Responses,
 		ServerErrors: failed,
 		Broken: 0,

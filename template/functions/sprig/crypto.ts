@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
-import { bytesOfText, goFunc, textOfBytes } from "../../gotmpl/index.ts";
+import { bytesOfText, bytesToText, goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { newPrivateKey } from "./private-keys.ts";
 
@@ -25,7 +25,7 @@ export const sprigCryptoFunctions: FunctionFamily = {
 		}
 
 		const cipher = createDecipheriv("aes-256-cbc", aesKey(password), bytes.subarray(0, blockBytes));
-		return textOfBytes(Buffer.concat([cipher.update(bytes.subarray(blockBytes)), cipher.final()]));
+		return bytesToText(Buffer.concat([cipher.update(bytes.subarray(blockBytes)), cipher.final()]));
 	}),
 
 	genPrivateKey: goFunc("func(string) string", newPrivateKey),

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { trimEndMatching } from "../../../lib/text/index.ts";
-import { bytesOfText, type GoValue, goFunc, textOfBytes } from "../../gotmpl/index.ts";
+import { bytesOfText, bytesToText, type GoValue, goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { base64, decodeBase64, hashHex } from "../encoding.ts";
 import { jsonString } from "../json.ts";
@@ -54,8 +54,8 @@ export const stringFunctions: FunctionFamily = {
 	),
 	trunc: goFunc("func(int, string) string", (count: number, text: string) => {
 		const bytes = bytesOfText(text);
-		if (count < 0) return bytes.length + count > 0 ? textOfBytes(bytes.subarray(bytes.length + count)) : text;
-		return bytes.length > count ? textOfBytes(bytes.subarray(0, count)) : text;
+		if (count < 0) return bytes.length + count > 0 ? bytesToText(bytes.subarray(bytes.length + count)) : text;
+		return bytes.length > count ? bytesToText(bytes.subarray(0, count)) : text;
 	}),
 	// The text is returned unchanged if the width leaves no room for a character next to the "...". That takes a width of
 	// 4 if one end is cut off, and 7 if both are.
@@ -138,7 +138,7 @@ function substring(text: string, start: number, end: number): string {
 
 	if (to > bytes.length) throw outOfRange(`:${to}] with length ${bytes.length}`);
 	if (from > to) throw outOfRange(start < 0 ? `:${to}]` : `${from}:${to}]`);
-	return textOfBytes(bytes.subarray(from, to));
+	return bytesToText(bytes.subarray(from, to));
 }
 
 function outOfRange(bounds: string): Error {
@@ -205,7 +205,7 @@ function fromBase32(text: string): string {
 	});
 
 	const bytes = bits.join("").match(/.{8}/g) ?? [];
-	return textOfBytes(Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 2)));
+	return bytesToText(Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 2)));
 }
 
 /** Returns the Adler-32 checksum (RFC 1950) in decimal. */

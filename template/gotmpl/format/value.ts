@@ -5,7 +5,7 @@
  * syntax) and `plusV` means `%+v` (with field names).
  */
 import { elementType, isNilValue, pointee, sliceItems, sortedEntries, structFields } from "../access.ts";
-import { bytesOfText, textOfBytes } from "../bytes.ts";
+import { bytesOfText, bytesToText } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
 import { type Flags, pad, plainFlags, truncate } from "./flags.ts";
@@ -183,7 +183,7 @@ function formatSlice(
 	const elem = elementType(value);
 	// With a string verb, Go formats a byte slice as text instead of as a list.
 	if (elem === uint8Type && "sqxX".includes(verb)) {
-		return formatString(textOfBytes(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
+		return formatString(bytesToText(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
 	}
 
 	const elementContext = { ...context, depth: context.depth + 1 };

@@ -216,7 +216,7 @@ it("/v1/internal/acl/authorize asks about the caller's own permissions", async (
 		allows: ({ access }: Permission) => access === "read",
 		allowsTree: () => false,
 	};
-	const permissions = { permissionsOf: () => ({ accessorId: "a", permissions: authorizer }) };
+	const permissions = { getPermissions: () => ({ accessorId: "a", permissions: authorizer }) };
 	const { base } = await agent({}, { endpoints: openToAll({ acl: {} } as Endpoints), permissions });
 
 	const ask = async (questions: unknown) => {

@@ -11,7 +11,7 @@ afterEach(closeAgents);
 
 /** Each request uses its policy text as its token, so that the test shows what the request may do. */
 const permissions: PermissionsSource = {
-	permissionsOf: (token) => {
+	getPermissions: (token) => {
 		if (token === "unknown") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 		const isAnonymous = token === "" || token === "everything";
 		const rules = token === "everything" ? everything : token;
@@ -28,7 +28,9 @@ const everything = `
 const withRules = (rules: string) => (rules === "" ? {} : { "X-Consul-Token": encodeURIComponent(rules) });
 
 async function start(parts: Partial<HttpServerOptions> = {}) {
-	const decoded: PermissionsSource = { permissionsOf: (token) => permissions.permissionsOf(decodeURIComponent(token)) };
+	const decoded: PermissionsSource = {
+		getPermissions: (token) => permissions.getPermissions(decodeURIComponent(token)),
+	};
 	const { base } = await agent({}, { permissions: decoded, tokens: noAgentTokens, ...parts });
 
 	const ask = async (request: string, rules: string) => {
@@ -176,7 +178,7 @@ describe("a token that loses its permissions during a request", () => {
 	async function startRevocable() {
 		const state = { isRevoked: false, asked: 0 };
 		const revocable: PermissionsSource = {
-			permissionsOf: (token) => {
+			getPermissions: (token) => {
 				if (token !== "root") state.asked++;
 				const isAllowed = token === "root" || !state.isRevoked;
 				return { accessorId: "a1", permissions: compilePermissions([], isAllowed ? "allow" : "deny") };

@@ -64,7 +64,7 @@ function changeOperation(parseChange: (request: ApiRequest, context: Context) =>
 		permission: "guarded",
 		calls: ["kv.change"],
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
-			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
+			const options = { ...keyWriteOptions(request, context), isDryRun: request.query.has("dry") };
 			const result = await requireKvMethod(context.endpoints, "change")(await parseChange(request, context), options);
 
 			const summary = {

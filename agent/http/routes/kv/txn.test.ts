@@ -25,7 +25,7 @@ describe("transactions", () => {
 		};
 		const { base } = await agent(
 			{},
-			{ permissions: { permissionsOf: () => ({ accessorId: "a", permissions: authorizer }) } },
+			{ permissions: { getPermissions: () => ({ accessorId: "a", permissions: authorizer }) } },
 		);
 		const set = (key: string) => ({ KV: { Verb: "set", Key: key, Value: "" } });
 		const response = await put(`${base}/v1/txn`, [set("a"), set("b")]);

@@ -273,7 +273,7 @@ export class Cluster {
 				node.stored = { hardState: node.stored.hardState, entries: [], snapshot };
 				node.applied = [...(this.#snapshots.get(snapshot.index) ?? [])];
 				node.appliedIndex = snapshot.index;
-				node.raft.installed(output.token, output.request);
+				node.raft.onSnapshotInstalled(output.token, output.request);
 				this.record(`${node.id} installs ${snapshot.index}/${snapshot.term}`);
 			} else if (output.kind === "verified") this.record(`${node.id} may read ${output.token} at ${output.readIndex}`);
 			else if (output.kind === "not-leader") this.record(`${node.id} may not read ${output.token}`);

@@ -15,7 +15,7 @@ import {
 import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { encodeTimeMs, recordContent, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 import { checkPermissions } from "./acl-authorize.ts";
 import { decodeTokenUses, encodeTokenUses, roleForAgents, tokenForAgents } from "./acl-convert.ts";
@@ -32,10 +32,10 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 
 	const acl = { ...endpoints.acl, ...withPolicyHashes(endpoints.acl) };
 	return [
-		served(methods.aclBootstrap, async (argument) =>
+		bindHandler(methods.aclBootstrap, async (argument) =>
 			tokenMessage(await acl.bootstrap(argument.BootstrapSecret, toWriteOptions(argument))),
 		),
-		served(methods.aclReplication, async (argument, call) => {
+		bindHandler(methods.aclReplication, async (argument, call) => {
 			const status = await acl.replication(toReadOptions(argument, call));
 			return {
 				Enabled: status.enabled,
@@ -50,12 +50,12 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 				LastErrorMessage: status.lastError,
 			};
 		}),
-		served(methods.authorize, async (argument, call) => {
+		bindHandler(methods.authorize, async (argument, call) => {
 			const { value } = await acl.expandedToken(undefined, toReadOptions(argument, call));
 			if (value === undefined) throw aclNotFoundError();
 			return checkPermissions(value, datacenter, argument.Requests ?? []);
 		}),
-		served(methods.reportAclUses, async (argument) => {
+		bindHandler(methods.reportAclUses, async (argument) => {
 			await acl.reportUses(decodeTokenUses(argument.Uses), toWriteOptions(argument));
 			return {};
 		}),
@@ -105,7 +105,7 @@ function readToken(
 
 function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 	return [
-		served(methods.tokenRead, async (argument, call) => {
+		bindHandler(methods.tokenRead, async (argument, call) => {
 			const { TokenID, TokenIDType, Expanded } = argument;
 			const isBySecret = TokenIDType !== "accessor";
 			const options = toReadOptions(argument, call);
@@ -150,24 +150,24 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 				Removed: false,
 			}),
 		),
-		served(methods.tokenSet, async (argument) =>
+		bindHandler(methods.tokenSet, async (argument) =>
 			tokenMessage(await acl.setToken(toTokenInput(argument.ACLToken), argument.Create, toWriteOptions(argument))),
 		),
-		served(methods.tokenClone, async (argument) => {
+		bindHandler(methods.tokenClone, async (argument) => {
 			const { accessorId, description } = argument.ACLToken;
 			return tokenMessage(await acl.cloneToken(accessorId, description, toWriteOptions(argument)));
 		}),
-		served(methods.tokenDelete, async (argument) => {
+		bindHandler(methods.tokenDelete, async (argument) => {
 			await acl.deleteToken(argument.TokenID, toWriteOptions(argument));
 			return argument.TokenID;
 		}),
-		served(methods.login, async (argument) => {
+		bindHandler(methods.login, async (argument) => {
 			const { Auth } = argument;
 			if (Auth === null) throw new DiscoError("ACL_INVALID", "Invalid Login request: Missing auth parameters");
 			const credential = { authMethod: Auth.AuthMethod, bearerToken: Auth.BearerToken, meta: Auth.Meta ?? {} };
 			return tokenMessage(await acl.login(credential, toWriteOptions(argument)));
 		}),
-		served(methods.logout, async (argument) => {
+		bindHandler(methods.logout, async (argument) => {
 			await acl.logout(toWriteOptions(argument));
 			return true;
 		}),
@@ -243,11 +243,11 @@ function policiesServed(acl: AclEndpoints): ServedMethod[] {
 			async ({ PolicyIDs }, options) => filterByIds(await acl.policies(options), PolicyIDs, ({ id }) => id),
 			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
-		served(methods.policySet, async (argument) => {
+		bindHandler(methods.policySet, async (argument) => {
 			const policy = recordContent(withoutHash(argument.Policy));
 			return policyMessage(await acl.setPolicy(policy, toWriteOptions(argument)));
 		}),
-		served(methods.policyDelete, async (argument) => {
+		bindHandler(methods.policyDelete, async (argument) => {
 			await acl.deletePolicy(argument.PolicyID, toWriteOptions(argument));
 			return "";
 		}),
@@ -271,10 +271,10 @@ function rolesServed(acl: AclEndpoints): ServedMethod[] {
 			async ({ RoleIDs }, options) => filterByIds(await acl.roles({}, options), RoleIDs, ({ id }) => id),
 			(roles) => ({ Roles: roles.map((role) => roleMessage(role)) }),
 		),
-		served(methods.roleSet, async (argument) => {
+		bindHandler(methods.roleSet, async (argument) => {
 			return roleMessage(await acl.setRole(toRoleInput(argument.Role), toWriteOptions(argument)));
 		}),
-		served(methods.roleDelete, async (argument) => {
+		bindHandler(methods.roleDelete, async (argument) => {
 			await acl.deleteRole(argument.RoleID, toWriteOptions(argument));
 			return "";
 		}),
@@ -293,10 +293,10 @@ function authMethodsServed(acl: AclEndpoints): ServedMethod[] {
 			(_, options) => acl.authMethods(options),
 			(found) => ({ AuthMethods: found }),
 		),
-		served(methods.authMethodSet, (argument) =>
+		bindHandler(methods.authMethodSet, (argument) =>
 			acl.setAuthMethod(recordContent(argument.AuthMethod), toWriteOptions(argument)),
 		),
-		served(methods.authMethodDelete, async (argument) => {
+		bindHandler(methods.authMethodDelete, async (argument) => {
 			await acl.deleteAuthMethod(argument.AuthMethodName, toWriteOptions(argument));
 			return true;
 		}),
@@ -315,10 +315,10 @@ function bindingRulesServed(acl: AclEndpoints): ServedMethod[] {
 			({ AuthMethod }, options) => acl.bindingRules(AuthMethod === "" ? {} : { authMethod: AuthMethod }, options),
 			(rules) => ({ BindingRules: rules }),
 		),
-		served(methods.bindingRuleSet, (argument) =>
+		bindHandler(methods.bindingRuleSet, (argument) =>
 			acl.setBindingRule(recordContent(argument.BindingRule), toWriteOptions(argument)),
 		),
-		served(methods.bindingRuleDelete, async (argument) => {
+		bindHandler(methods.bindingRuleDelete, async (argument) => {
 			await acl.deleteBindingRule(argument.BindingRuleID, toWriteOptions(argument));
 			return true;
 		}),

@@ -6,7 +6,7 @@ import {
 	formatActionCommand,
 } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendWrite, toWriteOptions } from "../caller.ts";
 
 /** Returns endpoints that relay actions, such as enabling maintenance mode, to other agents through the servers. */
@@ -40,17 +40,17 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 export function agentsServed({ agents }: Endpoints): ServedMethod[] {
 	if (agents === undefined) return [];
 	return [
-		served(methods.agentAct, async (argument) => {
+		bindHandler(methods.agentAct, async (argument) => {
 			await agents.act(argument.Node, actionFromWire(argument), toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.agentTake, async (argument) => {
+		bindHandler(methods.agentTake, async (argument) => {
 			const actions = await agents.take(argument.Node, toWriteOptions(argument));
 			return {
 				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...actionToWire(each) })),
 			};
 		}),
-		served(methods.agentReport, async (argument) => {
+		bindHandler(methods.agentReport, async (argument) => {
 			const { Node, ID: id, Code: code, Message: message } = argument;
 			await agents.report(Node, { id, code, message }, toWriteOptions(argument));
 			return {};

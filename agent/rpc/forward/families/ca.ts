@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { type CaEndpoints, type CaRoots, type Endpoints, parseRootDetails } from "../../../endpoints/index.ts";
 import { encodeTimeMs } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 import { signConsulCsr } from "./signing-requests.ts";
 import { autoEncryptDisabledMessage } from "./unsupported-methods.ts";
@@ -65,18 +65,20 @@ export function caServed(
 
 	return [
 		servedRead(methods.roots, (_argument, options) => ca.roots(options), rootsToWire),
-		served(methods.signService, async (argument) => {
+		bindHandler(methods.signService, async (argument) => {
 			const request = { service: argument.Service, publicKey: argument.PublicKey };
 			const { certificate, uri, index } = await ca.signService(request, toWriteOptions(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
-		served(methods.signAgent, async (argument) => {
+		bindHandler(methods.signAgent, async (argument) => {
 			const { Node: node, PublicKey: publicKey, DNSNames, IPAddresses } = argument;
 			const request = { node, publicKey, dnsNames: DNSNames ?? [], ipAddresses: IPAddresses ?? [] };
 			const { certificate, uri, index } = await ca.signAgent(request, toWriteOptions(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
-		served(methods.sign, (argument) => signConsulCsr(ca, { csr: argument.CSR, datacenter }, toWriteOptions(argument))),
+		bindHandler(methods.sign, (argument) =>
+			signConsulCsr(ca, { csr: argument.CSR, datacenter }, toWriteOptions(argument)),
+		),
 		...(autoEncrypt === undefined ? [] : [autoEncryptServed(ca, datacenter, autoEncrypt)]),
 	];
 }
@@ -87,7 +89,7 @@ function autoEncryptServed(
 	datacenter: string,
 	getSettings: () => AutoEncryptSettings | undefined,
 ): ServedMethod {
-	return served(methods.autoEncryptSign, async (argument) => {
+	return bindHandler(methods.autoEncryptSign, async (argument) => {
 		const currentSettings = getSettings();
 		if (currentSettings === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptDisabledMessage);
 

@@ -11,7 +11,7 @@ import {
 } from "../../../endpoints/index.ts";
 import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { withNonNullMeta } from "./convert.ts";
 import { sortByDistance } from "./near.ts";
@@ -91,15 +91,15 @@ export function catalogServed(
 	};
 
 	return [
-		served(methods.register, async (argument) => {
+		bindHandler(methods.register, async (argument) => {
 			await catalog.register(registrationFromWire(argument, datacenter), toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.deregister, async (argument) => {
+		bindHandler(methods.deregister, async (argument) => {
 			await catalog.deregister(deregistrationFromWire(argument), toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.datacenters, () => catalog.datacenters()),
+		bindHandler(methods.datacenters, () => catalog.datacenters()),
 		servedRead(
 			methods.nodes,
 			async (argument, options) => {

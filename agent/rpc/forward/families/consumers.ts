@@ -19,7 +19,7 @@ import {
 } from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 
@@ -170,7 +170,7 @@ function explainUnknownMethod(error: unknown): never {
 export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 	if (consumers === undefined) return [];
 	return [
-		served(methods.reportConsumers, async (argument) => {
+		bindHandler(methods.reportConsumers, async (argument) => {
 			await consumers.report(argument.Node, argument.Report, toWriteOptions(argument));
 			return {};
 		}),

@@ -4,7 +4,7 @@ import type { CoordinateEndpoints, Endpoints } from "../../../endpoints/index.ts
 import type { CoordinateRecord } from "../../../state/index.ts";
 import { type CoordinateMessage, toCoordinateRecords } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 /** Returns the endpoints for network coordinates, which send each call to a server. */
@@ -46,14 +46,14 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 	if (coordinate === undefined) return [];
 	return [
-		served(methods.coordinateUpdate, async (argument) => {
+		bindHandler(methods.coordinateUpdate, async (argument) => {
 			const { Node: node, Segment: segment, Coord: newCoordinate } = argument;
 			if (newCoordinate === null)
 				throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: the request contains no coordinate");
 			await coordinate.update({ node, segment, coordinate: newCoordinate }, toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.coordinateDatacenters, async () =>
+		bindHandler(methods.coordinateDatacenters, async () =>
 			(await coordinate.datacenters()).map(({ datacenter, area, servers }) => ({
 				Datacenter: datacenter,
 				AreaID: area,

@@ -4,7 +4,7 @@ import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../.
 import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from "../../../endpoints/index.ts";
 import { decodeBoundJoinRequest, decodeJoinToken } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 // Enrollment is how agents join a secure cluster and receive their credentials. All of its calls share one RPC method,
@@ -109,7 +109,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	if (enrollment === undefined) return [];
 	return [
-		served(methods.enrollment, async (argument) => {
+		bindHandler(methods.enrollment, async (argument) => {
 			const { Method: name, Argument: json } = argument;
 			const handler = Object.hasOwn(handlers, name) ? handlers[name as MethodName] : undefined;
 			if (handler === undefined)

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { EndSignal, Explain, ExplainQuestion } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
 /**
@@ -33,7 +33,7 @@ export async function requestAclExplanation(
 export function explainServed(explain: Explain | undefined): ServedMethod[] {
 	if (explain === undefined) return [];
 	return [
-		served(methods.explainAcl, async ({ Node, Token, Question }, { signal }) => ({
+		bindHandler(methods.explainAcl, async ({ Node, Token, Question }, { signal }) => ({
 			Explanation: await explain({ node: Node, token: Token, body: Question }, signal),
 		})),
 	];

@@ -13,7 +13,7 @@ import {
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, servedRead, toQueryMeta } from "../caller.ts";
 import { instanceFromWire, instanceToWire } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
@@ -94,7 +94,7 @@ export function internalServed(
 	const { fireEvent } = options;
 	return [
 		...(internal === undefined ? [] : dumpsServed(internal, options)),
-		served(methods.eventFire, async ({ Datacenter, Name, Payload, Token }) => {
+		bindHandler(methods.eventFire, async ({ Datacenter, Name, Payload, Token }) => {
 			if (fireEvent === undefined)
 				throw new DiscoError("EVENT_INVALID", "this server cannot send events because gossip is disabled");
 			await fireEvent(Datacenter, { name: Name, payload: (Payload ?? new Uint8Array()).slice(), token: Token });

@@ -10,7 +10,7 @@ import type {
 } from "../../../endpoints/index.ts";
 import { datacenterEntry } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, toQueryMeta, toWriteOptions } from "../caller.ts";
 
 /** The part of a gossip pool that manages its encryption keys. */
@@ -49,7 +49,7 @@ export function createKeyringEndpoint(deps: {
 	 */
 	readonly removedNodes?: () => ReadonlySet<string>;
 	/** Returns the operator endpoints of a datacenter. Fails with `DATACENTER_UNKNOWN`. */
-	readonly operatorOf: (datacenter: string) => OperatorEndpoints;
+	readonly getOperatorEndpoints: (datacenter: string) => OperatorEndpoints;
 }): KeyringEndpoint {
 	const { datacenter: ownDatacenter, nodeName } = deps;
 
@@ -93,7 +93,7 @@ export function createKeyringEndpoint(deps: {
 
 	async function queryDatacenter(datacenter: string, request: KeyringQuestion, options: WriteOptions) {
 		try {
-			const remoteKeyring = deps.operatorOf(datacenter).keyring;
+			const remoteKeyring = deps.getOperatorEndpoints(datacenter).keyring;
 			return (await remoteKeyring?.({ ...request, isForwarded: true }, { ...options, datacenter })) ?? [];
 		} catch (error) {
 			return [{ ...emptyReport, datacenter, error: errorMessage(error) }];
@@ -186,7 +186,7 @@ export function keyringServed(
 	if (keyring === undefined) return [];
 
 	return [
-		served(methods.keyring, async (argument) => {
+		bindHandler(methods.keyring, async (argument) => {
 			const { Operation, Key, RelayFactor: relayFactor, LocalOnly: localOnly, Forwarded: isForwarded } = argument;
 			const [operation] = Object.entries(operationNames).find(([, name]) => name === Operation) ?? [];
 			if (operation === undefined) throw new Error(`Invalid keyring operation: ${JSON.stringify(Operation)}`);

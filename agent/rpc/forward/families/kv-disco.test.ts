@@ -13,6 +13,8 @@ it("names the reason if the servers do not know the methods, and keeps other err
 	const page = { prefix: "", search: "", inValues: false, after: "", limit: 1 };
 	await expect(older.page(page, read)).rejects.toMatchObject({ code: "KV_METHOD_UNKNOWN" });
 	const change = { kind: "delete", names: ["a"] } as const;
-	await expect(older.change(change, { ...write, isDry: false })).rejects.toMatchObject({ code: "KV_METHOD_UNKNOWN" });
+	await expect(older.change(change, { ...write, isDryRun: false })).rejects.toMatchObject({
+		code: "KV_METHOD_UNKNOWN",
+	});
 	await expect(clientWith("disk full").page(page, read)).rejects.toMatchObject({ code: "RPC_FAILED" });
 });

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Author, KvChange, KvEndpoints, KvPage, KvPageEntry, WriteOptions } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
@@ -22,7 +22,7 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
 				}),
 			}).catch(explainUnknownMethod),
 		async change(change, options) {
-			const fields = { ...changeToWire(change), IsDry: options.isDry, ...originFields(options) };
+			const fields = { ...changeToWire(change), IsDry: options.isDryRun, ...originFields(options) };
 			const reply = await sendWrite(caller, methods.kvChange, fields, options).catch(explainUnknownMethod);
 			return {
 				index: reply.Index,
@@ -58,8 +58,8 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 				page({ prefix: Prefix, search: Search, inValues: InValues, after: After, limit: Limit }, options),
 			({ entries, next = "", total }) => ({ Entries: entries.map(entryToWire), Next: next, Total: total }),
 		),
-		served(methods.kvChange, async (argument) => {
-			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDry: argument.IsDry };
+		bindHandler(methods.kvChange, async (argument) => {
+			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDryRun: argument.IsDry };
 			const result = await change(changeFromWire(argument), options);
 			return {
 				Index: result.index,

@@ -5,7 +5,7 @@ import type { KvWrite } from "../../../state/index.ts";
 import { type KvEntry, keyMsgpack, toKvRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { served } from "../../wire/rpc.ts";
+import { bindHandler } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
 
@@ -79,7 +79,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 /** Returns the RPC methods that receive the calls of `kvClient` on a server. */
 export function kvServed({ kv }: Endpoints): ServedMethod[] {
 	return [
-		served(methods.kvApply, async (argument) => {
+		bindHandler(methods.kvApply, async (argument) => {
 			const { Op, DirEnt } = argument;
 			const written = await kv.write(writeFromWire(Op, DirEnt), {
 				...toWriteOptions(argument),
@@ -125,7 +125,7 @@ function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
 				})),
 			}),
 		),
-		served(methods.keepKvHistory, async (argument) => {
+		bindHandler(methods.keepKvHistory, async (argument) => {
 			const rules = (argument.Rules ?? []).map(({ Prefix, RevisionsMax }) => ({
 				prefix: Prefix,
 				revisionsMax: RevisionsMax,

@@ -5,7 +5,7 @@ import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../../end
 import type { CatalogUsage } from "../../../state/index.ts";
 import { encodeTimeMs, newRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
 import { type Caller, sendRawRead, sendRead, sendWrite, servedRead, toReadOptions, toWriteOptions } from "../caller.ts";
 import { keyringClient } from "./keyring.ts";
@@ -83,7 +83,7 @@ export function operatorServed(
 ): ServedMethod[] {
 	if (operator === undefined) return [];
 	return [
-		served(methods.raftConfiguration, async (argument, call) => {
+		bindHandler(methods.raftConfiguration, async (argument, call) => {
 			const { servers, index } = await operator.raftConfiguration(toReadOptions(argument, call));
 			const Servers = servers.map(({ id, node, address, leader, voter, lastIndex = 0 }) => ({
 				ID: id,
@@ -96,30 +96,30 @@ export function operatorServed(
 			}));
 			return { Servers, Index: index };
 		}),
-		served(methods.removePeerById, async (argument) => {
+		bindHandler(methods.removePeerById, async (argument) => {
 			await operator.removePeer({ id: argument.ID }, toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.removePeerByAddress, async (argument) => {
+		bindHandler(methods.removePeerByAddress, async (argument) => {
 			await operator.removePeer({ address: argument.Address }, toWriteOptions(argument));
 			return {};
 		}),
-		served(methods.transferLeadership, async (argument) => {
+		bindHandler(methods.transferLeadership, async (argument) => {
 			await operator.transferLeadership(argument.ID === "" ? undefined : argument.ID, toWriteOptions(argument));
 			return {};
 		}),
-		served(
+		bindHandler(
 			methods.autopilotGet,
 			async (argument, call) => (await operator.autopilotConfiguration(toReadOptions(argument, call))).value,
 		),
-		served(methods.autopilotSet, async (argument) => {
+		bindHandler(methods.autopilotSet, async (argument) => {
 			const { createIndex: _, modifyIndex, ...content } = argument.Config;
 			const index = argument.CAS ? modifyIndex : undefined;
 			const wasApplied = await operator.setAutopilotConfiguration(content, index, toWriteOptions(argument));
 			// Like Consul, reply true only to a successful check-and-set (CAS).
 			return argument.CAS && wasApplied;
 		}),
-		served(methods.autopilotState, async (argument, call) =>
+		bindHandler(methods.autopilotState, async (argument, call) =>
 			stateToWire(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 		servedRead(
@@ -127,7 +127,7 @@ export function operatorServed(
 			(_argument, options) => operator.usage(options),
 			(value) => ({ Usage: { [datacenter]: usageToWire(value) } }),
 		),
-		served(methods.serverHealth, async (argument, call) =>
+		bindHandler(methods.serverHealth, async (argument, call) =>
 			healthToWire(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 	];

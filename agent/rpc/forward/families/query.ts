@@ -5,7 +5,7 @@ import type { Endpoints, QueryEndpoints, QuerySource } from "../../../endpoints/
 import { newRecord, queryMsgpack, recordContent } from "../../../structs/index.ts";
 import { querySource } from "../../wire/common.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 import { instanceFromWire, instanceToWire } from "./convert.ts";
 
@@ -81,7 +81,7 @@ export function queryServed(
 	if (query === undefined) return [];
 
 	return [
-		served(methods.queryApply, async (argument) => {
+		bindHandler(methods.queryApply, async (argument) => {
 			const { Op, Query } = argument;
 			const options = toWriteOptions(argument);
 			const content = recordContent(Query ?? queryMsgpack.zero);
@@ -107,7 +107,7 @@ export function queryServed(
 			(_, options) => query.list(options),
 			(queries) => ({ Queries: queries }),
 		),
-		served(methods.queryExecute, async (argument, call) => {
+		bindHandler(methods.queryExecute, async (argument, call) => {
 			const { QueryIDOrName, Limit } = argument;
 			const source = { ...sourceFromWire(argument, ownDatacenter), limit: Limit };
 			const reply = await query.execute(QueryIDOrName, source, toReadOptions(argument, call));
@@ -123,7 +123,7 @@ export function queryServed(
 				Failovers: failovers,
 			};
 		}),
-		served(methods.queryExecuteRemote, async (argument, call) => {
+		bindHandler(methods.queryExecuteRemote, async (argument, call) => {
 			const { service, dnsTtl } = argument.Query;
 			const reply = await query.instances(service, argument.Limit, toReadOptions(argument, call));
 

@@ -4,7 +4,7 @@ import type { Endpoints, SessionEndpoints, SessionLocks, SessionRequest } from "
 import type { SessionRecord } from "../../../state/index.ts";
 import { recordContent, type SessionMessage, sessionMsgpack, toSessionRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 
@@ -54,7 +54,7 @@ export function sessionServed({ session }: Endpoints): ServedMethod[] {
 	if (session === undefined) return [];
 
 	return [
-		served(methods.sessionApply, async (argument) => {
+		bindHandler(methods.sessionApply, async (argument) => {
 			const { Op, Session } = argument;
 			const options = toWriteOptions(argument);
 
@@ -64,7 +64,7 @@ export function sessionServed({ session }: Endpoints): ServedMethod[] {
 			await session.destroy(Session.id, options);
 			return "";
 		}),
-		served(methods.sessionRenew, async (argument) => {
+		bindHandler(methods.sessionRenew, async (argument) => {
 			const renewed = await session.renew(readSessionId(argument), toWriteOptions(argument));
 			const meta = toQueryMeta({ index: Math.max(1, renewed?.modifyIndex ?? 1), knownLeader: true, lastContactMs: 0 });
 			return { ...meta, Sessions: renewed === undefined ? null : [renewed] };

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Endpoints, StatusEndpoints } from "../../../endpoints/index.ts";
 import type { LogState } from "../../../raft/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
 const nonBlockingRead = { isRead: true, waitMs: 0 };
@@ -37,17 +37,17 @@ export function statusServed(
 	},
 ): ServedMethod[] {
 	return [
-		served(methods.ping, async () => ({})),
-		served(methods.leader, ({ Datacenter }) => status.leader(Datacenter)),
-		served(methods.raftStats, async () => {
+		bindHandler(methods.ping, async () => ({})),
+		bindHandler(methods.leader, ({ Datacenter }) => status.leader(Datacenter)),
+		bindHandler(methods.raftStats, async () => {
 			if (logState === undefined) throw new DiscoError("LOG_CLOSED", "this server has no Raft log");
 			const { lastContactMs, term, appliedIndex } = logState();
 			return { LastContact: formatDuration(lastContactMs), LastTerm: term, LastIndex: appliedIndex };
 		}),
-		served(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
-		served(methods.raftServers, async () => raftServers?.() ?? []),
-		served(methods.removedAgents, async () => removedAgents?.() ?? []),
-		served(methods.clock, async () => {
+		bindHandler(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
+		bindHandler(methods.raftServers, async () => raftServers?.() ?? []),
+		bindHandler(methods.removedAgents, async () => removedAgents?.() ?? []),
+		bindHandler(methods.clock, async () => {
 			if (nowMs === undefined) throw new DiscoError("CLOCK_MISSING", "this server does not report its time");
 			return { NowMs: nowMs() };
 		}),

@@ -11,7 +11,7 @@ import {
 	toKvRecord,
 } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { WireTxnOperation, WireTxnResult } from "../../wire/structs.ts";
 import { type Caller, sendRawRead, sendWrite, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 
@@ -48,11 +48,11 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 	if (txn === undefined) return [];
 
 	return [
-		served(methods.txnApply, async (argument) => {
+		bindHandler(methods.txnApply, async (argument) => {
 			const options = { ...toWriteOptions(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 			return outcomeToWire(await txn.run((argument.Ops ?? []).map(operationFromWire), options));
 		}),
-		served(methods.txnRead, async (argument, call) => {
+		bindHandler(methods.txnRead, async (argument, call) => {
 			const operations = (argument.Ops ?? []).map(operationFromWire);
 			if (!isReadOnlyTxn(operations))
 				throw new DiscoError("TXN_INVALID", "Txn.Read accepts only read operations; use Txn.Apply");

@@ -63,7 +63,7 @@ export function createClientEndpoints(
 		logger: silentLogger,
 		datacenter: "dc1",
 		ownEndpoints: undefined,
-		leads: () => false,
+		isLeader: () => false,
 		leaderAddress: () => "",
 		servers: () => servers,
 		event: undefined,

@@ -21,7 +21,7 @@ export function followStage(
 		readonly dataDir: string;
 		/** Makes the agent use the changed identity. */
 		readonly onChanged: () => Promise<void>;
-		readonly connections: Pick<RpcTls, "replaced" | "plainPeers">;
+		readonly connections: Pick<RpcTls, "whenOldConnectionsClosed" | "plainPeers">;
 		readonly logger: Logger;
 	},
 ): StageFollower {
@@ -40,7 +40,7 @@ export function followStage(
 
 			await changeIdentity(dataDir, (identity) => ({ ...identity, stage }));
 			await onChanged();
-			await connections.replaced();
+			await connections.whenOldConnectionsClosed();
 
 			current = stage;
 			logger.info("this agent has moved to the cluster's new stage", { stage });

@@ -28,7 +28,7 @@ export function handLeadershipToSigner(parts: {
 	function transferIfNeeded(): void {
 		timer?.cancel();
 		const { enrollment } = store;
-		if (!leadership.leads() || hasKey() || enrollment.get().value?.stage === undefined) return;
+		if (!leadership.isLeader() || hasKey() || enrollment.get().value?.stage === undefined) return;
 
 		const successor = enrollment
 			.admissions()

@@ -46,7 +46,7 @@ export async function secureCluster(
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
 		throw secureError("the cluster already has a CA; run disco cluster secure -next to begin the next stage");
-	if (!leadership.leads())
+	if (!leadership.isLeader())
 		throw secureError(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 

@@ -22,7 +22,7 @@ const writeOptions = { datacenter: "", token: "" };
 /** While this server is the leader, creates the built-in policies and tokens and deletes expired tokens. */
 export function runLeaderDuties(context: AclContext, leadership: Leadership | undefined): void {
 	const { tables, change, clock, isClockCompared, logger } = context;
-	const isLeader = () => leadership?.leads() ?? true;
+	const isLeader = () => leadership?.isLeader() ?? true;
 	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
 	let failures = 0;
@@ -71,7 +71,7 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 
 	leadership?.observe(restartLoop);
 	// A restored snapshot may come from a datacenter without ACLs, so the built-ins may have to be created again.
-	context.server.store.observe({ restored: restartLoop });
+	context.server.store.observe({ onRestored: restartLoop });
 	restartLoop();
 }
 

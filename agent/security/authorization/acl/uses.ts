@@ -31,7 +31,7 @@ export function tokenUseEndpoints({
 			const value = log.list().flatMap((entry) => {
 				const token = tokens.get(entry.accessorId).value;
 				if (token === undefined) return [entry];
-				const uses = usesWithoutRule(entry.uses, compiled.permissionsOf(tables().resolve(token)));
+				const uses = usesWithoutRule(entry.uses, compiled.getPermissions(tables().resolve(token)));
 				return uses.length === 0 ? [] : [{ ...entry, uses }];
 			});
 			return { value, index: 1, knownLeader: true, lastContactMs: 0 };

@@ -9,8 +9,8 @@ export interface ServerPermissions extends PermissionsSource {
 	 */
 	readonly countsOnly?: boolean;
 	/** Returns a promise only if the lookup has to wait, for example for the primary datacenter. */
-	permissionsOf(secret: string): MaybePromise<FoundPermissions>;
-	/** Returns whether a result of `permissionsOf` is still up to date. This is cheaper than another lookup. */
+	getPermissions(secret: string): MaybePromise<FoundPermissions>;
+	/** Returns whether a result of `getPermissions` is still up to date. This is cheaper than another lookup. */
 	isCurrent(found: FoundPermissions): boolean;
 	/**
 	 * Calls `onChange` once, soon after the token's permissions stop matching `found`. Returns a function that

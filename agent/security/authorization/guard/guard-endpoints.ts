@@ -21,7 +21,7 @@ import { guardRead } from "./guard-read.ts";
 import { Requester, type RuleDependencies } from "./requester.ts";
 import { rules } from "./rules.ts";
 
-export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf" | "requesterPermissions"> {
+export interface GuardDependencies extends Omit<RuleDependencies, "getPermissions" | "requesterPermissions"> {
 	/** This agent's datacenter. */
 	readonly datacenter: string;
 	/** Usually `ServerPermissions`. */
@@ -38,8 +38,8 @@ export function guardEndpoints<Target extends Endpoints>(
 	deps: GuardDependencies,
 ): Target & GuardedEndpoints {
 	const { permissions, datacenter } = deps;
-	const permissionsOf = (secret: string) => permissions.permissionsOf(secret);
-	const ruleDeps: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
+	const getPermissions = (secret: string) => permissions.getPermissions(secret);
+	const ruleDeps: RuleDependencies = { ...deps, getPermissions, requesterPermissions: getPermissions };
 
 	return {
 		...guardAllFamilies(endpoints, { permissions, datacenter, deps: ruleDeps }),
@@ -48,9 +48,9 @@ export function guardEndpoints<Target extends Endpoints>(
 			// `authorizer`, which can record the permissions that a request needs.
 			dryRun: (authorizer: Authorizer) => {
 				const requesterPermissions = (secret: string) =>
-					andThen(permissionsOf(secret), (found) => ({ ...found, permissions: authorizer }));
+					andThen(getPermissions(secret), (found) => ({ ...found, permissions: authorizer }));
 				const context = {
-					permissions: { permissionsOf: requesterPermissions },
+					permissions: { getPermissions: requesterPermissions },
 					datacenter,
 					deps: { ...ruleDeps, requesterPermissions },
 				};
@@ -141,7 +141,7 @@ function guardMethod({ family, name, method, rule }: GuardedMethod, { permission
 	if (wrapWithLookup !== undefined) return (...args) => wrapWithLookup(deps, method, ...args);
 
 	const resolveRequester = (token: string): MaybePromise<Requester> =>
-		andThen(permissions.permissionsOf(token), (found) => new Requester(found, token !== "", deps));
+		andThen(permissions.getPermissions(token), (found) => new Requester(found, token !== "", deps));
 
 	// `health.serviceNow` must return synchronously, so it cannot wait for a token lookup.
 	if (name === "serviceNow") return guardSyncRead(method, rule, resolveRequester);
@@ -183,7 +183,7 @@ function withoutWrites<Target extends Endpoints>(endpoints: Target): Target {
 	// are not among them, so they are disabled separately below.
 	const { event, operator, consumers } = readOnly;
 	const change = endpoints.kv.change?.bind(endpoints.kv);
-	const dryRunOptions = { isDry: true, consistency: "stale" } as const;
+	const dryRunOptions = { isDryRun: true, consistency: "stale" } as const;
 	const planChange: KvEndpoints["change"] = (args, options) =>
 		change?.(args, { ...options, ...dryRunOptions }) ?? rejectWrite();
 

@@ -32,7 +32,7 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 		if (minIndex > 0) return slowPath(...args);
 
 		try {
-			const found = permissions.permissionsOf(token);
+			const found = permissions.getPermissions(token);
 			if (found instanceof Promise) return found.then(() => slowPath(...args));
 
 			const requester = new Requester(found, token !== "", deps);
@@ -55,7 +55,7 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 /** Retries a read until it completes without a change to the token's permissions. Only the first attempt may block. */
 async function readWithRecheck({ method, rule, permissions, deps, withoutWait }: ReadDependencies, args: unknown[]) {
 	const token = requestToken(args);
-	let found = await permissions.permissionsOf(token);
+	let found = await permissions.getPermissions(token);
 
 	const nonBlockingArgs = () => [...args.slice(0, -1), { ...(args.at(-1) as object), ...withoutWait }];
 	for (let attemptArgs = args; ; attemptArgs = nonBlockingArgs()) {
@@ -76,7 +76,7 @@ async function readWithRecheck({ method, rule, permissions, deps, withoutWait }:
 		}
 
 		// The permissions may have changed. If a new lookup returns the same ones, the result is still valid.
-		const current = await permissions.permissionsOf(token);
+		const current = await permissions.getPermissions(token);
 		if (result !== permissionsChanged && current.permissions === found.permissions) return result;
 		found = current;
 	}

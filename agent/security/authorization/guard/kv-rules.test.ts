@@ -27,7 +27,7 @@ async function start(rules: string) {
 
 	const permissions = compilePermissions([parsePolicy(rules, "")], "deny");
 	const { kv } = guardEndpoints(own, {
-		permissions: { permissionsOf: () => ({ accessorId: "the-accessor", permissions }) },
+		permissions: { getPermissions: () => ({ accessorId: "the-accessor", permissions }) },
 		datacenter: "dc1",
 		state,
 		filters,
@@ -38,7 +38,7 @@ async function start(rules: string) {
 	return {
 		own,
 		kv,
-		change: (change: KvChange) => kv.change?.(change, { datacenter: "", token, isDry: false }),
+		change: (change: KvChange) => kv.change?.(change, { datacenter: "", token, isDryRun: false }),
 		page: async (prefix: string, search = "") =>
 			kv.page?.({ prefix, search, inValues: true, after: "", limit: 10 }, { ...read, token }),
 	};

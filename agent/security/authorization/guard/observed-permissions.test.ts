@@ -11,7 +11,7 @@ it("gives unknown tokens anonymous permissions while denials are only counted", 
 		generation: 0,
 	};
 	const source = {
-		permissionsOf(secret: string) {
+		getPermissions(secret: string) {
 			if (secret !== "") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 			return anonymous;
 		},
@@ -20,13 +20,13 @@ it("gives unknown tokens anonymous permissions while denials are only counted", 
 	};
 	const uses = new UseLog();
 	const counted = observeServerPermissions(source, uses, true);
-	const found = await counted.permissionsOf("unknown");
+	const found = await counted.getPermissions("unknown");
 
 	expect(found.permissions.allows({ resource: "key", access: "read" }, "a")).toBe(true);
 	expect(uses.list()).toMatchObject([{ accessorId: "anonymous", uses: [{ permission: "key:read", names: ["a"] }] }]);
 	expect([counted.isCurrent(found), counted.countsOnly]).toEqual([true, true]);
 
 	const observed = observeServerPermissions(source, uses);
-	expect(() => observed.permissionsOf("unknown")).toThrow("ACL not found");
+	expect(() => observed.getPermissions("unknown")).toThrow("ACL not found");
 	expect(observed.countsOnly).toBe(false);
 });

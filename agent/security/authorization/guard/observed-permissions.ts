@@ -27,11 +27,11 @@ export function observeServerPermissions(
 
 	const permissionsOf = countsOnly
 		? (secret: string) => permissionsOrAnonymous(source, secret)
-		: (secret: string) => source.permissionsOf(secret);
+		: (secret: string) => source.getPermissions(secret);
 
 	return {
 		countsOnly,
-		permissionsOf: (secret) => andThen(permissionsOf(secret), observeFound),
+		getPermissions: (secret) => andThen(permissionsOf(secret), observeFound),
 		isCurrent: (found) => source.isCurrent(originalOf(found)),
 		whenChanged: (secret, found, onChange) => source.whenChanged(secret, originalOf(found), onChange),
 	};
@@ -39,16 +39,16 @@ export function observeServerPermissions(
 
 /** Returns a token's permissions, or the anonymous token's if the token is unknown. */
 export function permissionsOrAnonymous<Found>(
-	source: { readonly permissionsOf: (secret: string) => MaybePromise<Found> },
+	source: { readonly getPermissions: (secret: string) => MaybePromise<Found> },
 	secret: string,
 ): MaybePromise<Found> {
 	const fallBackToAnonymous = (error: unknown) => {
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
-		return source.permissionsOf("");
+		return source.getPermissions("");
 	};
 
 	try {
-		const found = source.permissionsOf(secret);
+		const found = source.getPermissions(secret);
 		return found instanceof Promise ? found.catch(fallBackToAnonymous) : found;
 	} catch (error) {
 		return fallBackToAnonymous(error);

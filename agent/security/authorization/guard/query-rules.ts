@@ -132,7 +132,9 @@ function createInstanceFilter(
 	let hasHidden = false;
 	return {
 		async readable(instances: readonly InstanceRecord[], queryToken: string) {
-			const permissions = await (queryToken === "" ? deps.requesterPermissions(token) : deps.permissionsOf(queryToken));
+			const permissions = await (queryToken === ""
+				? deps.requesterPermissions(token)
+				: deps.getPermissions(queryToken));
 			const readable = instances.filter(mayReadInstance(new Requester(permissions, true, deps)));
 			hasHidden ||= readable.length < instances.length;
 			return readable;

@@ -17,7 +17,7 @@ export interface RuleDependencies {
 	 */
 	readonly requesterPermissions: (secret: string) => MaybePromise<TokenPermissions>;
 	/** Returns the permissions of a token that is stored in the state, such as a prepared query's token. */
-	readonly permissionsOf: (secret: string) => MaybePromise<TokenPermissions>;
+	readonly getPermissions: (secret: string) => MaybePromise<TokenPermissions>;
 }
 
 /** The sender of a request, with its permissions. */

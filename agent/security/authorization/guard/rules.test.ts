@@ -88,7 +88,7 @@ const filters = {
 async function outcome(family: keyof Endpoints, name: string, permissions: Authorizer): Promise<unknown> {
 	const { own, store: state, ids } = await start();
 	const guarded = guardEndpoints<Endpoints>(own, {
-		permissions: { permissionsOf: () => ({ accessorId: "a", permissions }) },
+		permissions: { getPermissions: () => ({ accessorId: "a", permissions }) },
 		datacenter: "dc1",
 		state,
 		filters,
@@ -181,7 +181,7 @@ describe("a dry run", () => {
 		const parts = { datacenter: "dc1", state, filters, keyListPolicy: false };
 		const guarded = guardEndpoints(own, {
 			...parts,
-			permissions: { permissionsOf: () => ({ accessorId: "a", permissions: allowAll }) },
+			permissions: { getPermissions: () => ({ accessorId: "a", permissions: allowAll }) },
 		});
 		const before = JSON.stringify([
 			withoutPause(state.kvList("")).index,

@@ -37,7 +37,7 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsCloc
 		clock,
 		permissions,
 		/** Tokens in the tables are found immediately. */
-		source: { permissionsOf: (secret: string) => permissions.permissionsOf(secret) as FoundPermissions },
+		source: { getPermissions: (secret: string) => permissions.getPermissions(secret) as FoundPermissions },
 		tables,
 		hashed: () => hashed,
 		replaceTables: (next: AclTables) => {
@@ -56,7 +56,7 @@ describe("a token's permissions on a server", () => {
 		tables.policies.set(1, policy("p", rules("a")));
 		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
 
-		const first = permissions.permissionsOf("secret-t");
+		const first = permissions.getPermissions("secret-t");
 		expect(first).toBeInstanceOf(Promise);
 		tables.policies.set(3, policy("p", rules("b")));
 
@@ -64,7 +64,7 @@ describe("a token's permissions on a server", () => {
 		expect(["a7", "b7"].map((key) => found.permissions.allows(keyRead, key))).toEqual([false, true]);
 		tables.policies.set(4, policy("p", rules("c")));
 
-		const second = permissions.permissionsOf("secret-t");
+		const second = permissions.getPermissions("secret-t");
 		tables.tokens.delete(5, "t");
 		await expect(second).rejects.toThrow("ACL not found");
 	});
@@ -73,51 +73,51 @@ describe("a token's permissions on a server", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));
 		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
-		const mayRead = (key: string) => source.permissionsOf("secret-t").permissions.allows(keyRead, key);
-		expect(source.permissionsOf("secret-t").accessorId).toBe("t");
+		const mayRead = (key: string) => source.getPermissions("secret-t").permissions.allows(keyRead, key);
+		expect(source.getPermissions("secret-t").accessorId).toBe("t");
 		expect([mayRead("a"), mayRead("b")]).toEqual([true, false]);
 		tables.policies.set(3, policy("p", 'key "b" { policy = "read" }'));
 		expect([mayRead("a"), mayRead("b")]).toEqual([false, true]);
 		tables.policies.delete(4, "p");
 		expect([mayRead("a"), mayRead("b")]).toEqual([false, false]);
 		tables.tokens.delete(5, "t");
-		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
+		expect(() => source.getPermissions("secret-t")).toThrow("ACL not found");
 	});
 
 	it("end with the token's time", () => {
 		const { source, tables, clock } = start();
 		tables.tokens.set(1, token("t", { expiresMs: clock.nowMs() + 1000 }), 0);
-		source.permissionsOf("secret-t");
+		source.getPermissions("secret-t");
 		clock.advance(999);
-		source.permissionsOf("secret-t");
+		source.getPermissions("secret-t");
 		clock.advance(1);
-		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
+		expect(() => source.getPermissions("secret-t")).toThrow("ACL not found");
 	});
 
 	it("are one object for tokens with the same policies", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", ""));
 		for (const id of ["a", "b"]) tables.tokens.set(2, token(id, { policies: ["p"] }), 0);
-		expect(source.permissionsOf("secret-a").permissions).toBe(source.permissionsOf("secret-b").permissions);
+		expect(source.getPermissions("secret-a").permissions).toBe(source.getPermissions("secret-b").permissions);
 	});
 
 	it("are looked up again after a snapshot has replaced the tables", () => {
 		const { source, tables, replaceTables } = start();
 		tables.tokens.set(1, token("t"), 0);
-		source.permissionsOf("secret-t");
+		source.getPermissions("secret-t");
 		const restored = newAclTables();
 		restored.tokens.set(1, token("other"), 0);
 		replaceTables(restored);
-		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
-		expect(source.permissionsOf("secret-other").accessorId).toBe("other");
+		expect(() => source.getPermissions("secret-t")).toThrow("ACL not found");
+		expect(source.getPermissions("secret-other").accessorId).toBe("other");
 	});
 
 	it("cost one hash", () => {
 		const { source, tables, hashed } = start();
 		tables.tokens.set(1, token("t"), 0);
-		source.permissionsOf("secret-t");
+		source.getPermissions("secret-t");
 		const before = hashed();
-		source.permissionsOf("secret-t");
+		source.getPermissions("secret-t");
 		expect(hashed()).toBe(before + 1);
 	});
 });
@@ -127,7 +127,7 @@ describe("requests without a token", () => {
 		"have the default policy (%s) before the anonymous token exists",
 		(defaultPolicy) => {
 			const { source } = start({ defaultPolicy });
-			const { accessorId, permissions } = source.permissionsOf("");
+			const { accessorId, permissions } = source.getPermissions("");
 			expect(accessorId).toBe(anonymousToken.accessorId);
 			expect(permissions.allows(keyRead, "a")).toBe(defaultPolicy === "allow");
 		},
@@ -138,12 +138,12 @@ describe("requests without a token", () => {
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));
 		const anonymous: Partial<AclTokenContent> = { secretId: anonymousToken.secretId, policies: ["p"] };
 		tables.tokens.set(2, token(anonymousToken.accessorId, anonymous), 0);
-		expect(source.permissionsOf("").permissions.allows(keyRead, "a")).toBe(true);
+		expect(source.getPermissions("").permissions.allows(keyRead, "a")).toBe(true);
 	});
 
 	it("cannot use the names of built-in permissions as secrets", () => {
 		const { source } = start({ defaultPolicy: "allow" });
-		for (const secret of ["allow", "deny", "manage"]) expect(() => source.permissionsOf(secret)).toThrow("root ACL");
+		for (const secret of ["allow", "deny", "manage"]) expect(() => source.getPermissions(secret)).toThrow("root ACL");
 	});
 });
 
@@ -169,21 +169,21 @@ describe("tokens of the primary datacenter", () => {
 	it("are looked up there once until their time is over", async () => {
 		const { permissions, clock, asked, tables } = startWithPrimary();
 		tables.tokens.set(1, token("t"), 0);
-		expect(permissions.permissionsOf("secret-t")).toMatchObject({ accessorId: "t" });
+		expect(permissions.getPermissions("secret-t")).toMatchObject({ accessorId: "t" });
 		expect(asked).toEqual([]);
-		const found = await permissions.permissionsOf("far");
+		const found = await permissions.getPermissions("far");
 		expect(found.accessorId).toBe("far");
-		expect(permissions.permissionsOf("far")).toBe(found);
+		expect(permissions.getPermissions("far")).toBe(found);
 		expect(permissions.isCurrent(found)).toBe(true);
 		clock.advance(1000);
 		expect(permissions.isCurrent(found)).toBe(false);
-		await permissions.permissionsOf("far");
+		await permissions.getPermissions("far");
 		expect(asked).toEqual(["far", "far"]);
 	});
 
 	it("end a waiting request when they are deleted there, and not before", async () => {
 		const { permissions, clock, fail } = startWithPrimary();
-		const found = await permissions.permissionsOf("far");
+		const found = await permissions.getPermissions("far");
 		let changes = 0;
 		permissions.whenChanged("far", found, () => changes++);
 		await clock.advanceAsync(5000);
@@ -195,10 +195,10 @@ describe("tokens of the primary datacenter", () => {
 
 	it("include the anonymous token, which may not exist yet", async () => {
 		const { permissions } = startWithPrimary();
-		expect((await permissions.permissionsOf("")).accessorId).toBe("far");
+		expect((await permissions.getPermissions("")).accessorId).toBe("far");
 		const other = startWithPrimary();
 		other.fail(new DiscoError("ACL_NOT_FOUND", "ACL not found"));
-		expect((await other.permissions.permissionsOf("")).accessorId).toBe(anonymousToken.accessorId);
-		await expect(other.permissions.permissionsOf("far")).rejects.toThrow("ACL not found");
+		expect((await other.permissions.getPermissions("")).accessorId).toBe(anonymousToken.accessorId);
+		await expect(other.permissions.getPermissions("far")).rejects.toThrow("ACL not found");
 	});
 });

@@ -60,7 +60,7 @@ export function createServerPermissions(deps: {
 		const permissions = inSlices(compiled.permissionsInSteps(tables.resolve(token)), clock);
 		// Large policies are compiled asynchronously, and the token can change in the meantime, so start the lookup again
 		// afterwards. If the token is unchanged, the second lookup finds its policies already compiled.
-		if (permissions instanceof Promise) return permissions.then(() => permissionsOf(secret));
+		if (permissions instanceof Promise) return permissions.then(() => getPermissions(secret));
 		return { accessorId, permissions, expiresMs, generation };
 	}
 
@@ -75,7 +75,7 @@ export function createServerPermissions(deps: {
 	}
 
 	// Converts the result of a remote lookup. A result that arrives asynchronously is cached here, because
-	// `permissionsOf` caches only synchronous ones.
+	// `getPermissions` caches only synchronous ones.
 	function convertRemote(lookup: MaybePromise<RemotePermissions>, secretHash: string): MaybePromise<FoundPermissions> {
 		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: RemotePermissions) => {
 			return { accessorId, permissions, expiresMs, generation };
@@ -102,7 +102,7 @@ export function createServerPermissions(deps: {
 	function anonymousPermissions(): FoundPermissions {
 		return {
 			accessorId: anonymousToken.accessorId,
-			permissions: compiled.permissionsOf(noGrants),
+			permissions: compiled.getPermissions(noGrants),
 			expiresMs: Number.POSITIVE_INFINITY,
 			generation,
 		};
@@ -117,7 +117,7 @@ export function createServerPermissions(deps: {
 		return found;
 	}
 
-	function permissionsOf(requestSecret: string): MaybePromise<FoundPermissions> {
+	function getPermissions(requestSecret: string): MaybePromise<FoundPermissions> {
 		clearCacheIfOutdated();
 
 		const secret = requestSecret === "" ? anonymousToken.secretId : requestSecret;
@@ -132,12 +132,12 @@ export function createServerPermissions(deps: {
 	}
 
 	return {
-		permissionsOf,
+		getPermissions,
 		isCurrent(found) {
 			clearCacheIfOutdated();
 			return found.generation === generation && !hasExpired(found);
 		},
-		whenChanged: watchPermissions({ tables: deps.tables, permissionsOf, clock }),
+		whenChanged: watchPermissions({ tables: deps.tables, getPermissions, clock }),
 	};
 }
 

@@ -17,10 +17,10 @@ interface Waiter {
  */
 export function watchPermissions(deps: {
 	readonly tables: () => AclTables;
-	readonly permissionsOf: ServerPermissions["permissionsOf"];
+	readonly getPermissions: ServerPermissions["getPermissions"];
 	readonly clock: Clock;
 }): ServerPermissions["whenChanged"] {
-	const { tables, permissionsOf, clock } = deps;
+	const { tables, getPermissions, clock } = deps;
 	/** The waiting requests, grouped by secret so that each token is looked up only once. */
 	const waiting = new Map<string, Set<Waiter>>();
 	let isWatching = false;
@@ -55,7 +55,7 @@ export function watchPermissions(deps: {
 	/** Returns undefined if the token no longer exists. */
 	function currentPermissions(secret: string): MaybePromise<FoundPermissions | undefined> {
 		try {
-			const found = permissionsOf(secret);
+			const found = getPermissions(secret);
 			return found instanceof Promise ? found.catch(ignoreLookupError) : found;
 		} catch (error) {
 			return ignoreLookupError(error);

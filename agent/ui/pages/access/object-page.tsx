@@ -44,7 +44,7 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 				before={<a href={linkTo("acls", list)}>{list[0]?.toUpperCase() + list.slice(1)}</a>}
 			>
 				{id !== undefined && (
-					<Button isDanger denial={denial} onClick={() => askToDelete(kind, id, name ?? id, list)}>
+					<Button isDanger denial={denial} onClick={() => confirmDelete(kind, id, name ?? id, list)}>
 						Delete…
 					</Button>
 				)}
@@ -122,7 +122,7 @@ const deletionEffects: Readonly<Record<Kind, string>> = {
 	role: "All tokens lose the permissions of this role.",
 };
 
-function askToDelete(kind: Kind, id: string, name: string, list: string): void {
+function confirmDelete(kind: Kind, id: string, name: string, list: string): void {
 	confirmAction({
 		title: `Delete ${name}`,
 		effect: deletionEffects[kind],

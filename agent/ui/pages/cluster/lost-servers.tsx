@@ -39,7 +39,12 @@ export function LostServerCard({
 			<div class="actions">
 				<ReplaceButton name={name} />
 				{removedServer !== undefined && (
-					<Button isDanger denial={denial} label={`Forget ${name}`} onClick={() => askToForget(removedServer.ID, name)}>
+					<Button
+						isDanger
+						denial={denial}
+						label={`Forget ${name}`}
+						onClick={() => confirmForgetServer(removedServer.ID, name)}
+					>
 						Forget…
 					</Button>
 				)}
@@ -71,7 +76,7 @@ export function ReplaceButton({ name }: { readonly name: string }) {
 	return <Button onClick={showInstructions}>Replace the server…</Button>;
 }
 
-function askToForget(id: string, name: string): void {
+function confirmForgetServer(id: string, name: string): void {
 	confirmAction({
 		title: `Forget ${name}`,
 		effect: `The cluster stops reporting ${name} and the services that ran on it. The server can still return.`,

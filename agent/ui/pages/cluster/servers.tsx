@@ -86,7 +86,13 @@ function ServerActions({ server, state }: { readonly server: Server; readonly st
 
 	if (nodeStatus === "alive" || status === "leader") return null;
 	return (
-		<Button isSmall isDanger denial={denial} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
+		<Button
+			isSmall
+			isDanger
+			denial={denial}
+			label={`Remove ${name}`}
+			onClick={() => confirmRemoveServer(id, name, state)}
+		>
 			Remove…
 		</Button>
 	);
@@ -105,7 +111,7 @@ function askForTransfer(id: string, name: string): void {
 	});
 }
 
-function askForRemoval(id: string, name: string, { Voters: voters }: AutopilotState): void {
+function confirmRemoveServer(id: string, name: string, { Voters: voters }: AutopilotState): void {
 	const remaining = voters.filter((each) => each !== id).length;
 	confirmAction({
 		title: `Remove ${name}`,

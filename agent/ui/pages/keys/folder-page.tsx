@@ -26,7 +26,7 @@ interface FolderPageProps {
 /** Lists the contents of a folder. */
 export function FolderPage({ name, isNew }: FolderPageProps) {
 	const live = useLive((signal) => readFolder(name, "", signal)).value;
-	const create = withActions(({ askForNewKey }) => askForNewKey(name));
+	const create = withActions(({ promptForNewKey }) => promptForNewKey(name));
 	useEffect(() => {
 		if (isNew) create();
 	}, []);
@@ -60,7 +60,7 @@ function FolderActions({ name, create }: { readonly name: string; readonly creat
 			</Button>
 			<Menu text="More">
 				{name !== "" && <MoveActions name={name} denial={denial} />}
-				<Button denial={denial} onClick={withActions(({ askForImport }) => askForImport(name))}>
+				<Button denial={denial} onClick={withActions(({ promptForImport }) => promptForImport(name))}>
 					Import
 				</Button>
 				<Button onClick={withActions(({ downloadKeys }) => downloadKeys([name]))}>Export</Button>

@@ -134,7 +134,10 @@ function SelectedRevision({ revision, before, selected, current }: ShownRevision
 			<Diff before={displayText(before?.bytes ?? new Uint8Array())} after={displayText(revision.bytes)} />
 			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (
-					<Button denial={denial} onClick={withActions(({ askToRestore }) => askToRestore(revision, current, close))}>
+					<Button
+						denial={denial}
+						onClick={withActions(({ confirmRestore }) => confirmRestore(revision, current, close))}
+					>
 						Restore this value…
 					</Button>
 				)}

@@ -176,13 +176,13 @@ function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
 				</Button>
 			)}
 			{value !== null && canUndo && (
-				<Button shortcut="u" denial={denial} onClick={withActions(({ askToUndo }) => askToUndo(value))}>
+				<Button shortcut="u" denial={denial} onClick={withActions(({ confirmUndo }) => confirmUndo(value))}>
 					Undo last change…
 				</Button>
 			)}
 			<Menu text="More">
 				{value !== null && <MoveActions name={name} denial={denial} />}
-				<Button denial={denial} onClick={withActions(({ askForFile }) => askForFile(name, value))}>
+				<Button denial={denial} onClick={withActions(({ promptForFile }) => promptForFile(name, value))}>
 					Upload a file
 				</Button>
 				{value !== null && <Button onClick={withActions(({ downloadValue }) => downloadValue(value))}>Download</Button>}

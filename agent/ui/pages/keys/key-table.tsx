@@ -113,7 +113,7 @@ function SelectionActions({ names }: { readonly names: readonly string[] }) {
 	return (
 		<>
 			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>
-			<Button isDanger denial={denial} onClick={withActions(({ askToDelete }) => askToDelete(names))}>
+			<Button isDanger denial={denial} onClick={withActions(({ confirmDelete }) => confirmDelete(names))}>
 				Delete…
 			</Button>
 		</>

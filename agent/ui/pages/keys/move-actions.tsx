@@ -17,13 +17,13 @@ export function MoveActions({ name, denial }: MoveActionsProps) {
 
 	return (
 		<>
-			<Button shortcut="c" denial={copyDenial} onClick={withActions(({ askForCopy }) => askForCopy(name, false))}>
+			<Button shortcut="c" denial={copyDenial} onClick={withActions(({ promptForCopy }) => promptForCopy(name, false))}>
 				Copy to…
 			</Button>
-			<Button denial={denial} onClick={withActions(({ askForCopy }) => askForCopy(name, true))}>
+			<Button denial={denial} onClick={withActions(({ promptForCopy }) => promptForCopy(name, true))}>
 				Move to…
 			</Button>
-			<Button isDanger denial={denial} onClick={withActions(({ askToDelete }) => askToDelete([name]))}>
+			<Button isDanger denial={denial} onClick={withActions(({ confirmDelete }) => confirmDelete([name]))}>
 				Delete…
 			</Button>
 		</>

@@ -22,7 +22,7 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 				before={<a href={linkTo("queries")}>Queries</a>}
 			>
 				{query !== undefined && (
-					<Button isDanger denial={denial} onClick={() => askToDelete(query)}>
+					<Button isDanger denial={denial} onClick={() => confirmDelete(query)}>
 						Delete…
 					</Button>
 				)}
@@ -45,7 +45,7 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 	);
 }
 
-function askToDelete(query: PreparedQuery): void {
+function confirmDelete(query: PreparedQuery): void {
 	const { ID: id = "", Name: name = "" } = query;
 	confirmAction({
 		title: `Delete ${name || "this query"}`,

@@ -1,4 +1,4 @@
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isRunning } from "../plan/container.ts";
 import type { Recreation } from "../plan/rescue.ts";
@@ -109,7 +109,7 @@ async function connect(
 /** Finds the disco container. Waits while it is still starting, because its agent and tokens may not exist yet. */
 async function findDisco(engine: Engine, context: Context): Promise<Container | undefined> {
 	let disco: Container | undefined;
-	for await (const _ of polls(context)) {
+	for await (const _ of pollTicks(context)) {
 		disco = (await engine.containers(["disco.balancer=true", "SERVICE_IGNORE=true"])).find(isRunning);
 		if (disco?.State.Health?.Status !== "starting") break;
 	}

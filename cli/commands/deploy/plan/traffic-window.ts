@@ -1,12 +1,12 @@
 import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import {
 	approximatePValue,
+	countRequestsWithoutResponse,
 	countsSince,
 	failedRequests,
 	finishedRequests,
 	meanResponseMs,
 	noCounts,
-	unansweredRequests,
 } from "../../../../lib/traffic/index.ts";
 
 /**
@@ -85,7 +85,7 @@ export class TrafficWindow {
 		const watchedMs = nowMs - this.#startMs;
 
 		// If requests are piling up, wait long enough for them to become overdue.
-		const unanswered = unansweredRequests(counts);
+		const unanswered = countRequestsWithoutResponse(counts);
 		const isUnresponsive = unanswered > 0 && finishedRequests(counts) === 0;
 		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
 		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueAfterMs + monitorMs) return true;
@@ -185,10 +185,11 @@ export class TrafficWindow {
 		// Some requests, such as long polls, wait for a long time by design. Allow as many as were waiting before the
 		// deployment.
 		const overdue = expectedFinished - finishedRequests(counts);
-		if (overdue < overdueMin + usual.Waiting || unansweredRequests(counts) <= counts.Requests / 2) return undefined;
+		if (overdue < overdueMin + usual.Waiting || countRequestsWithoutResponse(counts) <= counts.Requests / 2)
+			return undefined;
 
 		const limit = `${Math.round(this.#overdueAfterMs / 1_000)} s`;
-		return `left ${unansweredRequests(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
+		return `left ${countRequestsWithoutResponse(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
 	}
 
 	/**

@@ -1,9 +1,9 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
 import { groupBy } from "../../../../lib/collections/group-by.ts";
-import { unansweredRequests } from "../../../../lib/traffic/index.ts";
+import { countRequestsWithoutResponse } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
 import { countsBetween, listReadings, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
@@ -89,7 +89,7 @@ async function probeOnce(agent: DeployAgent, members: RouteMembers, unproven: re
 	let probed: readonly ProbedReading[] = [];
 	if (members.all.length === 0) return { report, probed };
 
-	for await (const elapsedMs of polls(context)) {
+	for await (const elapsedMs of pollTicks(context)) {
 		const isMember = (reading: Reading) => members.find(reading) !== undefined;
 		const found = await prober.read(members.services, isMember, (reading) => !members.isCritical(reading));
 		report = found.report;
@@ -134,7 +134,7 @@ function usualTraffic(
 
 	// On some routes, clients regularly disconnect before their long poll gets a response, so these requests look
 	// unanswered forever. If that affects more than a quarter of all requests, count them as normally waiting.
-	const abandoned = readings.reduce((sum, { Counts }) => sum + unansweredRequests(Counts), 0);
+	const abandoned = readings.reduce((sum, { Counts }) => sum + countRequestsWithoutResponse(Counts), 0);
 	const Waiting = abandoned > total.Requests / 4 ? Math.max(waiting, abandoned) : waiting;
 
 	return { ...recentCounts(recent, route), SlowestMs, Waiting };

@@ -1,6 +1,6 @@
 import { pause } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
 import { sharesMount } from "../plan/mounts.ts";
 import { selectReadings } from "../plan/readings.ts";
@@ -47,13 +47,13 @@ export class Dependents {
 	/**
 	 * Checks whether the previous version listens on a port, and whether the dependents may need it to serve a request.
 	 */
-	async inspectUsage(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
+	async inspectUsage(run: Run): Promise<{ isListening: boolean; isNeeded: boolean }> {
 		const previous = this.#target.previous.find(isRunning);
 		const dependents = await this.#readRunning();
-		if (previous === undefined || dependents.length === 0) return { listens: false, isNeeded: false };
+		if (previous === undefined || dependents.length === 0) return { isListening: false, isNeeded: false };
 
 		const command = new RepeatedCommand(this.#target.host.engine, previous, listensCommand, run.clock);
-		for await (const elapsedMs of polls(run)) {
+		for await (const elapsedMs of pollTicks(run)) {
 			await command.hasSucceeded();
 			if (command.exitCode !== undefined || elapsedMs > listenCheckMs) break;
 		}
@@ -62,7 +62,7 @@ export class Dependents {
 		// volume that it shares with a dependent.
 		const hasNoPort = command.exitCode === 1 || command.exitCode === 2;
 		const isNeeded = !hasNoPort || dependents.some((dependent) => sharesMount(previous, dependent));
-		return { listens: command.exitCode === 0, isNeeded };
+		return { isListening: command.exitCode === 0, isNeeded };
 	}
 
 	/** Makes the balancers hold new requests to the dependents, and waits for open requests to finish. */
@@ -79,7 +79,7 @@ export class Dependents {
 		// Wait only for requests that have no response headers yet. Streams that are already open may not involve the
 		// service at all.
 		const ids = instances.map(({ id }) => id);
-		for await (const elapsedMs of polls(run)) {
+		for await (const elapsedMs of pollTicks(run)) {
 			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
 			const readings = selectReadings(report, host.node, ids);
 			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0))
@@ -190,7 +190,7 @@ export class Dependents {
 
 		// The container's route is checked next, so there is no need to fail here if the health command never passes.
 		const health = new EarlyHealthCheck(this.#target, container, run);
-		for await (const elapsedMs of polls(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
+		for await (const elapsedMs of pollTicks(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
 	}
 
 	async #readRunning(): Promise<readonly Container[]> {

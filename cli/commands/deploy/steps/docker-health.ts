@@ -3,7 +3,7 @@
  * delay, a deployment runs the health command itself, and lets the balancers use the container as soon as it passes.
  */
 import type { Host } from "../adapters/hosts.ts";
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
 import { healthCommand, RepeatedCommand } from "./commands.ts";
 import type { Run } from "./run-context.ts";
@@ -48,7 +48,7 @@ export async function awaitDockerHealth(hosts: readonly Host[], run: Run, onPoll
 		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;
 
 		let lastSeenStartingMs = 0;
-		for await (const elapsedMs of polls(run, 500)) {
+		for await (const elapsedMs of pollTicks(run, 500)) {
 			const containers = (await host.containers()).filter(hasPassedEarly);
 			const starting = containers.filter(isStarting);
 			if (starting.length > 0) lastSeenStartingMs = elapsedMs;

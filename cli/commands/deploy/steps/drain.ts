@@ -1,7 +1,7 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
@@ -66,7 +66,7 @@ export async function drain(
 	if (containers.length === 0) return [];
 	context.output.showWaiting(`draining ${listNames(containers)}`);
 
-	for await (const _ of polls(context)) {
+	for await (const _ of pollTicks(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 
 		// Set the maintenance on every poll, because a container loses it when it restarts.
@@ -155,7 +155,7 @@ export async function returnToRotation(
 	);
 	if (returning.length === 0) return;
 
-	for await (const elapsedMs of polls(context)) {
+	for await (const elapsedMs of pollTicks(context)) {
 		const report = await agent.traffic(returning.map(({ service }) => service));
 		const areAllInUse = returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0);
 		if (areAllInUse || elapsedMs > returnTimeoutMs) return;
@@ -177,7 +177,7 @@ export async function runHooks(
 	for (const hook of service.definition[kind] ?? []) {
 		try {
 			const readExitCode = await host.engine.startCommand(container.Id, hook);
-			for await (const elapsedMs of polls(context)) {
+			for await (const elapsedMs of pollTicks(context)) {
 				const code = await readExitCode();
 				if (code === null && elapsedMs < limitMs) continue;
 				if (code !== 0)

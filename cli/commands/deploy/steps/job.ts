@@ -1,4 +1,4 @@
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, hasCompleted, isRunning, listNames } from "../plan/container.ts";
 import { Rollout } from "./rollout.ts";
@@ -37,7 +37,7 @@ export class Job extends Rollout {
 		let containers: readonly Container[] = [];
 		this.run.output.showWaiting(`running ${this.target.service.name}`);
 
-		for await (const elapsedMs of polls(this.run)) {
+		for await (const elapsedMs of pollTicks(this.run)) {
 			containers = await this.containers();
 
 			// With `restart: on-failure`, a migration retries until its database accepts connections, so allow it some time.

@@ -4,7 +4,7 @@ import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../
 import { errorMessage } from "../../../../lib/errors.ts";
 import { noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { Halt } from "../errors.ts";
 import { type Container, shortId } from "../plan/container.ts";
 
@@ -85,7 +85,7 @@ export class Journal {
 		const { output } = this.#context;
 		let announcedWait: string | undefined;
 
-		for await (const _ of polls(this.#context)) {
+		for await (const _ of pollTicks(this.#context)) {
 			const { holder, progress } = await this.read();
 			const origin = progress ? ` that ${progress.Author} began at ${progress.Since}` : "";
 			const deployment = `deployment of ${this.#project}${origin}`;

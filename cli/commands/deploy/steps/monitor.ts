@@ -1,5 +1,5 @@
 import { errorMessage } from "../../../../lib/errors.ts";
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { BadVersion } from "../errors.ts";
 import { formatSeconds } from "../output.ts";
 import {
@@ -112,7 +112,7 @@ export class Monitor {
 		if (!this.#candidates.some(isBehind)) return;
 		this.#run.output.showWaiting(`starting ${listNames(this.containers)}`);
 
-		for await (const _ of polls(this.#run)) {
+		for await (const _ of pollTicks(this.#run)) {
 			await this.check();
 			if (!this.#candidates.some(isBehind)) return;
 		}

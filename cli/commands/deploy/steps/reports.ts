@@ -1,6 +1,6 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 
 /**
@@ -32,7 +32,7 @@ export async function readCompleteReport(
 ): Promise<TrafficReport> {
 	let report: TrafficReport = { Balancers: [], Silent: [] };
 
-	for await (const elapsedMs of polls(context)) {
+	for await (const elapsedMs of pollTicks(context)) {
 		report = await agent.traffic(services);
 		const silence = describeSilence(report);
 		if (silence === undefined) break;

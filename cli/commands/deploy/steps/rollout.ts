@@ -110,14 +110,14 @@ export abstract class Rollout {
 		try {
 			await step;
 		} catch (error) {
-			if (!(error instanceof BadVersion) || !this.tolerates(error)) throw error;
+			if (!(error instanceof BadVersion) || !this.continueDespite(error)) throw error;
 			this.run.output.details(error.details);
 			this.monitor.untrackAll();
 		}
 	}
 
 	/** Returns whether the deployment continues despite this failure. If so, it also prints and records the failure. */
-	protected tolerates(failure: BadVersion): boolean {
+	protected continueDespite(failure: BadVersion): boolean {
 		if (this.target.service.failureAction !== "continue") return false;
 
 		this.run.output.line(`  ${failure.message}; continuing because of failure_action: continue`);

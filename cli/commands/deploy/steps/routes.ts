@@ -1,7 +1,7 @@
 import type { InstanceProbe, TrafficCounts } from "../../../../lib/api/index.ts";
 import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../../lib/traffic/index.ts";
 import type { Host } from "../adapters/hosts.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { countsBetween, routeCounters } from "../plan/readings.ts";
@@ -114,7 +114,7 @@ export class ProjectRoutes {
 		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		const firstSeenMs = new Map<string, number>();
 
-		for await (const elapsedMs of polls(context)) {
+		for await (const elapsedMs of pollTicks(context)) {
 			const { findings } = await probes.read();
 			const unresolved = findings.filter((finding) => isSelected(finding) && !this.#isRemovedOnPurpose(finding));
 			if (unresolved.length === 0) break;
@@ -172,7 +172,7 @@ export class ProjectRoutes {
 		let results: RouteResults = { findings: [], probes: new Map() };
 		const listOutages = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
 
-		for await (const elapsedMs of polls(context)) {
+		for await (const elapsedMs of pollTicks(context)) {
 			results = await probes.read();
 			const pending = results.findings.find(({ kind }) => kind === "pending");
 			if (pending !== undefined && elapsedMs > startupMs + silenceMsMax)

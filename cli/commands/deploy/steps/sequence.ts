@@ -1,6 +1,6 @@
 import { groupBy } from "../../../../lib/collections/group-by.ts";
 import type { Host } from "../adapters/hosts.ts";
-import { polls, uninterrupted } from "../context.ts";
+import { pollTicks, withoutAbortSignal } from "../context.ts";
 import { describeTarget } from "../describe.ts";
 import { BadVersion, Halt } from "../errors.ts";
 import { isRunning, listNames } from "../plan/container.ts";
@@ -116,7 +116,7 @@ export class Sequence {
 			if (started instanceof Start && isReplacement(action)) await started.awaitServing();
 			if (condition !== "service_healthy" || required === false) continue;
 
-			for await (const _ of polls(this.#run)) {
+			for await (const _ of pollTicks(this.#run)) {
 				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
 				if (unready === undefined) break;
 				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
@@ -133,7 +133,7 @@ export class Sequence {
 		await this.#run.journal.save();
 
 		// Stop in reverse dependency order, because an old container may need its dependencies until it has stopped.
-		const run = uninterrupted(this.#run);
+		const run = withoutAbortSignal(this.#run);
 		const behindProxies: Rollout[] = [];
 		for (const rollout of this.startedRollouts.toReversed())
 			if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
@@ -187,7 +187,7 @@ export class Sequence {
 
 	/** Removes the old containers. From here on, the deployment cannot be rolled back. */
 	async commit(): Promise<void> {
-		const run = uninterrupted(this.#run);
+		const run = withoutAbortSignal(this.#run);
 		const partitions = await Promise.all(
 			this.startedRollouts.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
 		);

@@ -1,5 +1,5 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
 import { listReadings } from "../plan/readings.ts";
@@ -36,7 +36,7 @@ export class StartFirst extends Rollout {
 		const services = [...new Set(members.map(({ instance }) => instance.service))];
 		if (services.length === 0) return;
 
-		for await (const elapsedMs of polls(run)) {
+		for await (const elapsedMs of pollTicks(run)) {
 			const report = await first.target.host.agent.traffic(services);
 			const unconfirmed = findUnconfirmedBalancers(report, members);
 			if (unconfirmed.length === 0) return;
@@ -78,7 +78,7 @@ export class StartFirst extends Rollout {
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
-		monitor.mustListen = !target.hasRoute && (await this.dependents.inspectUsage(run)).listens;
+		monitor.mustListen = !target.hasRoute && (await this.dependents.inspectUsage(run)).isListening;
 
 		// Remove stopped obsolete containers, because Compose would start them again.
 		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));

@@ -50,8 +50,8 @@ export class Start extends Rollout {
 		await this.awaitStep(monitor.waitUntil("serving"));
 	}
 
-	protected override tolerates(failure: BadVersion): boolean {
-		if (!isUnchanged(this.target)) return super.tolerates(failure);
+	protected override continueDespite(failure: BadVersion): boolean {
+		if (!isUnchanged(this.target)) return super.continueDespite(failure);
 
 		// This deployment has not changed the service, so rolling back the others would not fix it.
 		if (this.target.hasRoute) this.ignoredFailure ??= failure;

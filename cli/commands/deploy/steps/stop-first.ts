@@ -28,15 +28,15 @@ const defaultStopSeconds = 10;
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
 	/** Whether the previous version listens on a port, and whether its dependents need it to serve their requests. */
-	#usage = { listens: false, isNeeded: false };
+	#usage = { isListening: false, isNeeded: false };
 
 	async apply(): Promise<void> {
 		const { target, run, monitor, dependents } = this;
 		await this.#save();
 		this.#usage = await dependents.inspectUsage(run);
-		monitor.mustListen = this.#usage.listens;
+		monitor.mustListen = this.#usage.isListening;
 
-		await this.#hold(run);
+		await this.#holdRequests(run);
 		await dependents.holdDuring(async () => {
 			await this.#recreate();
 			await this.awaitStep(monitor.waitUntil("ready"));
@@ -90,13 +90,13 @@ export class StopFirst extends Rollout {
 	 * Returns the names that select the current containers and their replacements. `PROJECT-SERVICE` is the prefix of the
 	 * names that Compose will assign.
 	 */
-	#names({ project }: Run): readonly string[] {
+	#containerSelectors({ project }: Run): readonly string[] {
 		const { service, containers } = this.target;
 		return [service.definition.container_name ?? `${project}-${service.name}`, ...containers.map(({ Name }) => Name)];
 	}
 
 	/** Makes the balancers hold new requests to the service, and to the dependents that need it. */
-	async #hold(run: Run): Promise<void> {
+	async #holdRequests(run: Run): Promise<void> {
 		const { target, monitor } = this;
 		const { journal } = run;
 		run.routes.stopCounting();
@@ -107,13 +107,13 @@ export class StopFirst extends Rollout {
 		if (target.hasRoute)
 			journal.held.set(
 				this,
-				this.#names(run).map((name) => `${name}@${target.host.node}`),
+				this.#containerSelectors(run).map((name) => `${name}@${target.host.node}`),
 			);
 
 		// After a rename, notify the balancers that the route is moving to another service. They would otherwise keep the
 		// route for the old service, and make the new one wait.
 		const isRenamed = target.containers.some((container) => serviceName(container) !== target.service.name);
-		if (isRenamed) journal.switches.set(target.key, { Names: this.#names(run), Serving: [] });
+		if (isRenamed) journal.switches.set(target.key, { Names: this.#containerSelectors(run), Serving: [] });
 		await journal.save();
 
 		if (this.#usage.isNeeded) await this.dependents.hold(run);
@@ -159,7 +159,7 @@ export class StopFirst extends Rollout {
 		const obstacle = hasRun ? rollbackObstacle(target) : undefined;
 		if (obstacle !== undefined) return obstacle;
 
-		await this.#hold(run);
+		await this.#holdRequests(run);
 		await drainForRollback(target, added, "hold", run);
 		await this.#restore(containers, run);
 
@@ -225,7 +225,7 @@ export class StopFirst extends Rollout {
 		await Promise.all(restored.map((container) => runHooks("post_start", target, container, run)));
 
 		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
-		monitor.mustListen = this.#usage.listens;
+		monitor.mustListen = this.#usage.isListening;
 		monitor.track(restored, startMs);
 		await monitor.waitUntil("ready");
 

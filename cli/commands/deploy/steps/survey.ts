@@ -1,6 +1,6 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
-import { type Context, polls } from "../context.ts";
+import { type Context, pollTicks } from "../context.ts";
 import {
 	type Container,
 	finalName,
@@ -192,7 +192,7 @@ function mayFetch({ image, definition }: Service, { project, userOptions }: Sess
  * The Compose process of a killed run may still be doing these steps, so we first wait for as long as they can take.
  */
 export async function cleanUpRecreations(project: Project, host: Host, context: Context): Promise<void> {
-	for await (const elapsedMs of polls(context)) {
+	for await (const elapsedMs of pollTicks(context)) {
 		const containers = await host.containers();
 		const successors = project.services.flatMap(({ name, graceMs }) =>
 			containers

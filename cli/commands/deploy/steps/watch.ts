@@ -1,4 +1,4 @@
-import { polls } from "../context.ts";
+import { pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { hasCompleted, listNames } from "../plan/container.ts";
 import type { Rollout } from "./rollout.ts";
@@ -28,7 +28,7 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 
 	let lastTrafficCheckMs = Number.NEGATIVE_INFINITY;
 	let lastContainerCheckMs = Number.NEGATIVE_INFINITY;
-	for await (const elapsedMs of polls(run, earlyPhase.pollMs)) {
+	for await (const elapsedMs of pollTicks(run, earlyPhase.pollMs)) {
 		const isTooSoonToPoll = elapsedMs > earlyPhase.forMs && elapsedMs - lastTrafficCheckMs < pollMs;
 		if (isTooSoonToPoll) continue;
 		lastTrafficCheckMs = elapsedMs;

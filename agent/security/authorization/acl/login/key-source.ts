@@ -8,7 +8,7 @@ import type { JwtConfig } from "./jwt-config.ts";
 /** Finds the keys that may sign the tokens of an auth method. */
 export interface KeySource {
 	/** Returns whether one of the keys signed the token. Fails if the keys cannot be fetched. */
-	verifies(token: ParsedJwt): Promise<boolean>;
+	verifySignature(token: ParsedJwt): Promise<boolean>;
 	/** The issuer that the keys belong to, or an empty string if it is not known. */
 	readonly issuer: string;
 	/** Fetches the keys, so that a wrong URL is detected when the auth method is created. */
@@ -37,7 +37,7 @@ export function createKeySource(source: JwtConfig["source"], clock: Clock): KeyS
 	if (source.kind === "configured") {
 		const { keys } = source;
 		return {
-			verifies: (token) => isSignedByAny(token, keys),
+			verifySignature: (token) => isSignedByAny(token, keys),
 			issuer: "",
 			check: async () => undefined,
 		};
@@ -45,7 +45,7 @@ export function createKeySource(source: JwtConfig["source"], clock: Clock): KeyS
 
 	const remote = new RemoteKeys(() => fetchKeys(source, clock), clock);
 	return {
-		async verifies(token) {
+		async verifySignature(token) {
 			const isSignedBy = ({ keys }: FetchedKeys) => {
 				const candidates = keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
 				return isSignedByAny(
@@ -90,7 +90,7 @@ class RemoteKeys {
 		return new Promise((resolve) => {
 			const timer = this.#clock.after(refreshWaitMs, () => resolve(cached));
 			// If the fetch fails, use the cached keys. The error then affects only tokens that none of them has signed,
-			// because `verifies` calls `newest` for those.
+			// because `verifySignature` calls `newest` for those.
 			void this.newest()
 				.catch(() => cached)
 				.then(resolve)

@@ -68,7 +68,7 @@ async function verifyClaims(
 ): Promise<Claims> {
 	const parsed = parseJwt(token);
 	const isAllowedAlgorithm = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
-	const isVerified = await keys.verifies(parsed).catch((error: unknown) => {
+	const isVerified = await keys.verifySignature(parsed).catch((error: unknown) => {
 		throw aclInvalid(`error verifying token: fetching keys ${errorMessage(error)}`);
 	});
 	if (!isAllowedAlgorithm || !isVerified) throw aclInvalid("no known key successfully validated the token signature");

@@ -41,7 +41,7 @@ export function startReplication(
 	leadership: Leadership | undefined,
 ): Replication {
 	const { clock, logger } = family;
-	const isLeader = () => leadership?.leads() ?? true;
+	const isLeader = () => leadership?.isLeader() ?? true;
 	const kinds: readonly RecordKind[] = primary.replicatesTokens
 		? ["policies", "roles", "tokens"]
 		: ["policies", "roles"];
@@ -194,7 +194,7 @@ const replicators: Readonly<Record<RecordKind, Replicator>> = {
 		);
 		const { tokens } = family.tables();
 		const globalTokens = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
-		const compared = { idOf: accessorIdOf, toLocalRecord: recordOf, copied };
+		const compared = { idOf: accessorIdOf, toLocalRecord: toTokenRecord, copied };
 		const { changed, deleted, indexes } = await inSlices(
 			diffRecords(globalTokens, result.value, compared),
 			family.clock,
@@ -213,7 +213,7 @@ const replicators: Readonly<Record<RecordKind, Replicator>> = {
  * Converts a token to its stored form. Fails if the primary datacenter has hidden the secret, because the token's owner
  * could not use a copy that lacks it.
  */
-function recordOf(token: AclToken): AclTokenRecord {
+function toTokenRecord(token: AclToken): AclTokenRecord {
 	if (token.secretId === "<hidden>") {
 		throw new DiscoError(
 			"ACL_SECRETS_HIDDEN",

@@ -68,7 +68,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			page: [{ prefix: "a/", search: "", inValues: false, after: "", limit: 10 }, read],
 			change: [
 				{ kind: "copy", from: "a/", isPrefix: true, to: "c/", isMove: true, overwrites: false },
-				{ ...write, isDry: false },
+				{ ...write, isDryRun: false },
 			],
 			history: ["a/1", read],
 			keepHistory: [[{ prefix: "a/", revisionsMax: 3 }], write],

@@ -112,7 +112,7 @@ function conflictError(): Error {
 }
 
 /** Asks for a name and opens its page. A folder is created immediately, but a key only when its value is saved. */
-export function askForNewKey(folder: string): void {
+export function promptForNewKey(folder: string): void {
 	confirmAction({
 		title: "New key",
 		effect: <p>A name that ends with a slash creates an empty folder.</p>,
@@ -131,7 +131,7 @@ export function askForNewKey(folder: string): void {
 }
 
 /** Asks for the new name of a key or folder, shows a preview, and then copies or moves it. */
-export function askForCopy(from: string, isMove: boolean): void {
+export function promptForCopy(from: string, isMove: boolean): void {
 	const verb = isMove ? "Move" : "Copy";
 	confirmAction({
 		title: `${verb} ${from}`,
@@ -214,7 +214,7 @@ function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: de
 }
 
 /** Asks for confirmation, then deletes keys, and folders with everything below them. */
-export async function askToDelete(names: readonly string[]): Promise<void> {
+export async function confirmDelete(names: readonly string[]): Promise<void> {
 	const preview = await deleteKeys(names, { dry: true });
 	const [first = ""] = names;
 	const title = names.length === 1 ? `Delete ${first}` : `Delete ${names.length} entries`;
@@ -241,7 +241,7 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 }
 
 /** Shows the difference from an earlier revision, and writes that revision's value once the user confirms. */
-export function askToRestore(revision: Revision, current: KeyValue | null, onRestored: () => void): void {
+export function confirmRestore(revision: Revision, current: KeyValue | null, onRestored: () => void): void {
 	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
 
@@ -264,7 +264,7 @@ export function askToRestore(revision: Revision, current: KeyValue | null, onRes
 }
 
 /** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
-export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
+export async function confirmUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
 	const [last, previous] = await readHistory(key, AbortSignal.timeout(timeoutMs));
 	// The history may have been trimmed. A single revision is enough only if it is the one that created the key.
 	if (last === undefined || (previous === undefined && createdAt !== last.Index))
@@ -290,7 +290,7 @@ export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Pro
 }
 
 /** Lets the user choose a file, and replaces a key's value with its content after a confirmation. */
-export async function askForFile(key: string, current: KeyValue | null): Promise<void> {
+export async function promptForFile(key: string, current: KeyValue | null): Promise<void> {
 	const file = await pickFile();
 	const value = {
 		key,
@@ -320,7 +320,7 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 }
 
 /** Imports the keys of a file that `downloadKeys` or `disco kv export` wrote. */
-export async function askForImport(folder: string): Promise<void> {
+export async function promptForImport(folder: string): Promise<void> {
 	const file = await pickFile();
 	const exported = await file.text();
 
@@ -366,7 +366,7 @@ export function downloadValue({ key, bytes }: KeyValue): void {
 	download(baseName(key), bytes);
 }
 
-/** Downloads keys, and folders with everything below them, as a file for `askForImport` and `disco kv import`. */
+/** Downloads keys, and folders with everything below them, as a file for `promptForImport` and `disco kv import`. */
 export async function downloadKeys(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
 	const name = names.length === 1 ? first : parentFolder(first);

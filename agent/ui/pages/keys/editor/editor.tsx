@@ -68,7 +68,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	};
 
 	const save = () => {
-		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch(
+		confirmSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch(
 			(error: unknown) => {
 				notify(`Nothing was saved: ${describeError(error)}`);
 			},
@@ -252,7 +252,7 @@ interface SaveOptions {
 }
 
 /** Shows the changed lines and any syntax errors, and writes the text once the user confirms. */
-async function askToSave({ name, latest, language, saved }: SaveOptions): Promise<void> {
+async function confirmSave({ name, latest, language, saved }: SaveOptions): Promise<void> {
 	let text: string;
 	let checkResult: Awaited<ReturnType<typeof findSyntaxErrors>>;
 	// Check again if the user kept typing during the check.
