@@ -62,7 +62,7 @@ export interface ContainerRoutes {
 	readonly name: string | undefined;
 	/** The network that translated labels prefer. */
 	readonly network?: string | undefined;
-	/** Returns whether a key of the container's metadata is replaced by those in `ports`. */
+	/** Returns whether to drop this metadata key, because `ports` supplies the route keys instead. */
 	readonly replacesKey: (key: string) => boolean;
 	readonly warnings: readonly string[];
 }
@@ -85,6 +85,7 @@ export function containerRoutes(
 	const translated = metaByPort(translation);
 	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 
+	// Collect the Meta of each port that has a route with an address, from either source.
 	const routed = new Map(nativeRoutes);
 	for (const [port, { meta }] of translated) {
 		if (hasAddress(meta)) routed.set(port, withOptions(meta, readRouteMeta(metadata, port)));
@@ -100,7 +101,11 @@ export function containerRoutes(
 		const emptyRoute = isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined;
 		const mistake = misspeltAddressLabel ?? emptyRoute;
 
-		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
+		// Translated labels without an address already carry their own problem, so they take precedence.
+		let ports: ContainerRoutes["ports"];
+		if (translated.size > 0) ports = translated;
+		else if (mistake !== undefined) ports = problemWithoutAddress(container, mistake);
+
 		return { ports, name: undefined, replacesKey: () => false, warnings };
 	}
 
@@ -177,10 +182,10 @@ function readRouteMeta(metadata: ContainerMetadata, innerPort: number): RouteMet
  * Adds the container's `SERVICE_ROUTE_*` options to every translated route. Users cannot address these routes
  * individually, because they cannot know how the routes are numbered.
  */
-function withOptions(translated: RouteMeta, nativeRoutes: RouteMeta): RouteMeta {
+function withOptions(translated: RouteMeta, nativeOptions: RouteMeta): RouteMeta {
 	const meta = new Map(translated);
 	for (const prefix of [...translated.keys()].filter(isAddressKey)) {
-		for (const [key, value] of nativeRoutes) {
+		for (const [key, value] of nativeOptions) {
 			if (isAddressKey(key)) continue;
 
 			const target = key.replace(/^route/, prefix);

@@ -82,7 +82,7 @@ function formatBackendLine(backend: BackendStatus): string {
 	const { LastSeconds } = backend.Propagation;
 
 	const slotsNote = Slots > 0 ? `, ${Slots} slots` : "";
-	const lastChangeNote = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
+	const lastChangeNote = LastSeconds === null ? "" : `, last change took ${(LastSeconds * 1000).toFixed(1)} ms`;
 	const details = `${Mode}, ${Ready} ready, ${Draining} draining${slotsNote}${lastChangeNote}`;
 
 	const waitNote = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;

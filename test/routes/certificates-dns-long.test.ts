@@ -73,7 +73,7 @@ test.each(["haproxy", "haproxy-3.2"])(
 		await first.stop();
 
 		const refused = await site.balancer({ ...program, ...wildcard, RFC2136_TSIG_KEY: "reader" });
-		await problemOf(refused, photos, /key's permissions|key may change/);
+		await problemOf(refused, photos, /key's permissions|key is allowed to update/);
 		expect([(await refused.ask(url)).status, site.pebble.counts().orders]).toEqual([200, 1]);
 		await refused.stop();
 

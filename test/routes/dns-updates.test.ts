@@ -86,7 +86,7 @@ describe.each([
 		[{ RFC2136_TSIG_SECRET: btoa("wrong") }, /BADSIG/],
 		[{ RFC2136_TSIG_KEY: "unknown" }, /BADKEY/],
 		[{ RFC2136_TSIG_ALGORITHM: "" }, /BADKEY.*hmac-sha1/],
-		[{ RFC2136_TSIG_KEY: "reader" }, /key may change|key's permissions/],
+		[{ RFC2136_TSIG_KEY: "reader" }, /key is allowed to update|key's permissions/],
 		[{ RFC2136_TSIG_KEY: "", RFC2136_TSIG_SECRET: "" }, /REFUSED|NOTAUTH/],
 		[{ RFC2136_TSIG_KEY: "" }, /set both/],
 		[{ RFC2136_TSIG_SECRET: "not:base64" }, /SECRET is not valid base64$/],

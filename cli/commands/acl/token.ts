@@ -16,7 +16,7 @@ const descriptionFlag = { kind: "string", usage: "Description", placeholder: "te
 const accessorFlag = {
 	"accessor-id": {
 		kind: "string",
-		usage: "Accessor ID of the token, a unique prefix, or anonymous",
+		usage: 'Accessor ID of the token (a unique prefix is enough), or "anonymous"',
 		placeholder: "id",
 		aliases: ["id"],
 	},

@@ -9,8 +9,9 @@ const kinds = ["server", "client", "datacenter"] as const;
 
 export const tokenCreate = simpleCommand({
 	usage: "[options] server|client|datacenter NAME",
-	about: `Create a join token, and print the command for the new machine. A server's token gives control of the cluster, because every server can sign
-certificates. A client's token admits an agent under an unused name. A datacenter's token makes the machine the first server of a new datacenter; such a token gives control
+	about: `Create a join token, and print the command for the new machine. A "client" token lets an agent join under a node name that is not yet taken.
+A "server" token gives control of the cluster, because every server can sign certificates.
+A "datacenter" token makes the machine the first server of a new datacenter. It gives control
 of the cluster, too, because that datacenter gets copies of all tokens.
 
 Consul client agents cannot join with a token. With -consul, the command prints a shell script that writes their complete configuration.`,

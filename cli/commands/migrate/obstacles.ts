@@ -109,7 +109,7 @@ function* newServerObstacles(from: Side, to: Side): Generator<Finding> {
 	const onlyNewHaveClients = to.clients.length > 0 && from.clients.length === 0;
 	if (onlyNewHaveData || onlyNewHaveClients) {
 		const text =
-			"the new servers are in use and the old ones are not, but migrating would replace the new servers' data";
+			"the old and new servers seem to be swapped: only the new ones are in use, and migrating would replace the new servers' data";
 		yield critical("SIDES_SWAPPED", text, "specify the old servers with -from, and the new ones with -http-addr");
 	}
 

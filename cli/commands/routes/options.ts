@@ -119,7 +119,7 @@ const deleteCommand = simpleCommand({
 /** Validates the name of an option set and returns its KV key. */
 function optionSetKey(name: string): string {
 	if (name !== defaultSet && name.toLowerCase() === defaultSet)
-		throw new DiscoError("ARGUMENT_INVALID", `the name ${defaultSet} must be lowercase`);
+		throw new DiscoError("ARGUMENT_INVALID", `the set name "${defaultSet}" must be lowercase`);
 	if (/^\w[\w.-]{0,63}$/.test(name)) return routeKeys.options + name;
 	throw new DiscoError(
 		"ARGUMENT_INVALID",

@@ -15,8 +15,8 @@ export interface ImportedCertificate extends HostCertificate {
 	/** When the hosts that it covers start ordering their own certificates. */
 	readonly renewAtMs: number;
 	/**
-	 * Identifies the KV store's data set in which this certificate was last listed. The ID changes if the agent loses its
-	 * data, which lets us tell a lost certificate (keep the copy) from a deleted one (drop the copy).
+	 * The KV store's ID when this certificate was last seen there. A store that has lost its data gets a new ID, which
+	 * lets us tell a lost certificate (keep the copy) from a deleted one (drop the copy).
 	 */
 	readonly storeId?: string;
 }
@@ -93,11 +93,9 @@ export class ImportedCertificates {
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));
 		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
 
-		// The encrypted check value is different each time it is created, so it serves as the store's ID. Read it last: if
-		// the agent has lost its data since the keys were listed, the ID has changed too, and the missing keys are not
-		// mistaken for deleted ones.
-		const secretCheck = parseObject((await this.#store.fetchText(storeKeys.secretCheck)) ?? "");
-		const storeId = asString(secretCheck["sealed"]);
+		// Read the ID last. If the agent has lost its data since the keys were listed, the ID has changed too, so the
+		// missing keys are not mistaken for deleted ones.
+		const storeId = await this.#readStoreId();
 		if (storeId === undefined) return false;
 
 		for (const id of ids) {
@@ -113,6 +111,12 @@ export class ImportedCertificates {
 		if (!hasListChanged && deleted.length === 0) return false;
 		this.#rebuildIndex();
 		return true;
+	}
+
+	/** The `secretCheck` key holds a ciphertext that is different in every new store, so it doubles as the store's ID. */
+	async #readStoreId(): Promise<string | undefined> {
+		const secretCheck = parseObject((await this.#store.fetchText(storeKeys.secretCheck)) ?? "");
+		return asString(secretCheck["sealed"]);
 	}
 
 	async #fetch(id: string, secret: Secret): Promise<ImportedCertificate | undefined> {

@@ -64,7 +64,7 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 		if (reply.code !== "NOERROR")
 			throw rejectionError(
 				reply,
-				`the update of ${all.at(-1)?.name}; check that the key may change its ${types} records`,
+				`the update of ${all.at(-1)?.name}; check that the key is allowed to update its ${types} records`,
 			);
 	}
 
@@ -140,7 +140,7 @@ async function readHost(zone: Zone, name: string, deps: ProviderDependencies): P
 	const existenceReply = await send(encodeNameNotInUseCheck(zone.name, name), deps);
 	if (existenceReply.code === "YXDOMAIN") return { ...emptyHost, records, exists: true };
 	if (existenceReply.code === "NOERROR") return emptyHost;
-	throw rejectionError(existenceReply, `an empty update; check that the key may change ${zone.name}`);
+	throw rejectionError(existenceReply, `a test update; check that the key is allowed to update the zone ${zone.name}`);
 }
 
 function rejectionErrorFactory({ variables }: ProviderDependencies) {

@@ -11,20 +11,20 @@ export interface ChangeList {
 }
 
 /**
- * Merges a freshly read page of the newest changes into the list. If the page does not reach back to the start of the
- * list, changes in between would be missing, so the page replaces the list instead.
+ * Merges a freshly read page of the newest changes into the list. If the page does not overlap the list,
+ * changes in between would be missing, so the page replaces the list instead.
  */
 export function withNewest(list: ChangeList | undefined, page: Timeline): ChangeList {
 	const { Entries: newest, Next: next, HistorySince: since } = page;
 	const oldestInPage = newest.at(-1);
 	const newestInList = list?.entries[0];
-	const hasNoGap =
+	const overlapsList =
 		list !== undefined &&
 		(next === undefined || newestInList === undefined || isSameOrNewer(newestInList, oldestInPage));
-	if (!hasNoGap) return { entries: newest, next, since };
+	if (!overlapsList) return { entries: newest, next, since };
 
-	// Keep only the list's entries that are older than the page. If a more recent entry is missing from the page, the
-	// agent has merged it into another entry.
+	// Keep only the list's entries that are older than the page. An entry in the page's time range that the page no
+	// longer contains has been merged into another one by the agent.
 	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldestInPage));
 	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
 }

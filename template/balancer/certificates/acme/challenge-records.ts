@@ -138,7 +138,9 @@ export class ChallengeRecords {
 		const copies = sealed && this.#deps.secret.open(sealed, key);
 		if (copies) return this.#releaseCopies(key, name, JSON.parse(copies));
 		if (sealed)
-			this.#deps.log.warn(`cannot decrypt the list of wildcard copies for ${name}; remove the copies manually`);
+			this.#deps.log.warn(
+				`cannot decrypt the list of temporary DNS records for ${name}, which were copied from its wildcard record; delete them at your DNS provider`,
+			);
 
 		// Operators can edit these KV keys by hand, so remove the record only if it looks like a challenge. Otherwise, just
 		// delete the entry.
@@ -172,7 +174,7 @@ export class ChallengeRecords {
 
 		if (failure !== undefined) {
 			const isTxtRecord = entry["copies"] === undefined;
-			const description = isTxtRecord ? "a TXT record of" : "the wildcard copies for";
+			const description = isTxtRecord ? "a TXT record of" : "the temporary copies of the wildcard record for";
 			const leftover = isTxtRecord ? `the value ${asString(entry["value"])}` : "them";
 			const advice = willRetry ? "will retry later" : `remove ${leftover} manually`;
 			log.warn(`failed to remove ${description} ${asString(entry["name"])}: ${failure.message}; ${advice}`);

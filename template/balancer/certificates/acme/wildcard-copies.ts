@@ -17,8 +17,8 @@ export function namesBetween(name: string, zone: string): readonly string[] {
 }
 
 /**
- * Returns the changes that add the wildcard copies which a TXT record at this name needs. Error: `DnsError`, which is
- * also thrown if the wildcard cannot be copied.
+ * Returns the changes that copy the wildcard record, so that a TXT record at this name does not hide it. Error:
+ * `DnsError`, which is also thrown if the wildcard cannot be copied.
  */
 export async function planCopies(name: string, zone: Zone, provider: HostProvider): Promise<readonly HostChange[]> {
 	const parents = namesBetween(name, zone.name);
