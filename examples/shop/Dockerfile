@@ -1,0 +1,6 @@
+FROM node:24-trixie-slim
+WORKDIR /app
+COPY database.mjs shop.mjs ./
+USER node
+ENTRYPOINT ["node", "shop.mjs"]
+CMD ["web"]
