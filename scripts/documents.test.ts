@@ -50,10 +50,15 @@ it("the manual's index lists every page", () => {
 it("the README and the guides start disco-edge like docs/start/domains.md", () => {
 	const guide = "docs/start/domains.md";
 	const run = findPageCommand(guide, "docker run");
-	expect(readBlocks("README.md", "yaml")).toEqual(readBlocks(guide, "yaml"));
-	expect(readBlocks("README.md", "sh")).toContain(readBlocks(guide, "bash")[0]);
+	const withoutAcme = run.replace(/ -e DISCO_ACME_EMAIL=\S+/, "");
+	expect(findPageCommand("README.md", "docker run")).toBe(withoutAcme);
+	expect(findPageCommand("docs/start/toolkit.md", "docker run")).toBe(withoutAcme);
 	expect(findPageCommand("docs/start/three-machines.md", "docker run")).toBe(`${run} init`);
 	expect(findPageCommand("docs/start/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
+});
+
+it("the guide shows the shop's Compose file", () => {
+	expect(readBlocks("docs/start/domains.md", "yaml")).toEqual([readFileSync("examples/shop/compose.yaml", "utf8")]);
 });
 
 it("comments refer only to documents in the repository", () => {

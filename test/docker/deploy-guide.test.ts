@@ -1,15 +1,14 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "vitest";
-import { expectScript, readBlocks } from "../documents/pages.ts";
+import { expectScript } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
 import { background, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
-import { postgres } from "./recipe-images.ts";
+import { deployments, files, prelude, section, startShop } from "./guide.ts";
 
-const guide = "docs/start/deploy.md";
-const commands = (heading: string) => readBlocks(guide, "bash", heading);
+// Follows the guides on three machines over SSH. guides.test.ts follows the earlier steps.
 
 /** Starts sshd on each machine, and returns the client's configuration. */
 async function startSshServers(cluster: ThreeMachines, directory: string) {
@@ -30,86 +29,85 @@ async function startSshServers(cluster: ThreeMachines, directory: string) {
 	return { config, servers };
 }
 
-it("follows the guide on three machines over SSH, and changes nothing without a quorum", async (test) => {
+it("steps 6 and 7 lead to three machines, change nothing without a quorum, and restore a backup", async (test) => {
 	const [cluster, dir] = [new ThreeMachines("203.0.113"), newDir()];
 	test.onTestFinished(() => cluster.stop().finally(dir.remove), 180_000);
-
-	// The shop uses this machine's psql.
-	const { volumes, environment } = postgres();
-	const shop = { volumes, environment, stop_signal: "SIGKILL" };
-	writeFileSync(join(dir.path, "shop"), readFileSync("test/docker/deploy-shop.sh"), { mode: 0o755 });
-	for (const version of [1, 2, 3]) {
-		const page = "/shop/cgi-bin/index.cgi";
-		writeFileSync(
-			join(dir.path, "Dockerfile"),
-			`FROM busybox:static\nCOPY shop ${page}\nENTRYPOINT ["${page}"]\nENV VERSION=${version}\n`,
-		);
-		await succeed("docker", ["build", "-t", `shop:${version}`, dir.path]);
-	}
-
-	await cluster.start("busybox:static", "shop");
-	await cluster.formCluster();
-	await cluster.allVote();
+	await cluster.start("busybox:static", "node:24-trixie-slim");
 	const { config, servers } = await startSshServers(cluster, dir.path);
 	test.onTestFinished(async () => void (await Promise.all(servers.map((server) => server.stop()))));
 
-	const [bad = "", undo] = commands("Deploy a bad version");
-	const [rollBack, deployAgain] = commands("Go back to the previous release");
-	const [follow = "", badValue, goodValue] = commands("Change a setting");
-	const script = `
-mkdir -p .docker/cli-plugins; ln -s ${programPath("docker-compose")} .docker/cli-plugins/
-${commands("Start it").join("")}
-shows 'shop:1 EUR' visit
-# curl writes the body and the status separately, and half a line would count as a failure.
-(set +x; while sleep 0.1; do echo "$(date +%T.%3N) $(visit 2>&1 | tr -d '\\n')"; done >>visits) &
-${commands("Deploy a good version").join("")}
-shows 'shop:2 EUR' visit
-test -s visits; test -z "$(grep -v ' 200$' visits)"
+	// The guide's loop sets `host`.
+	const cases = cluster.all.map(({ socketOptions }, at) => `m${at + 1}) echo ${socketOptions.join(" ")} ;;`);
+	const common = `${prelude}
+on_this_machine() { echo --hostname=$host; case $host in ${cases.join(" ")} esac; }
+certificate() { openssl s_client -connect 127.0.0.1:443 -servername shop.localhost </dev/null | openssl x509 -noout -fingerprint; }
+`;
 
-${bad.trim()} >bad.log && exit 1
-grep 'column "vat" does not exist' bad.log
-grep 'web on m2: .* untouched' bad.log
-grep 'Rolled back: shop:2 is serving' bad.log
-${undo}
-
-${rollBack}
-shows 'shop:1 EUR' visit
-${deployAgain}
-shows 'shop:2 EUR' visit
-test -z "$(grep -v ' 200$' visits)"
-
-: >visits
+	const firstMachine = `${common}
+host=m1
+${section("toolkit", "Start disco").replace(/^docker build.*/m, "")}
+serving
 disco login -docker
-{ ${follow} } >env.log 2>&1
-${badValue}
-for _ in 1 2 3; do soon grep 'Rolled back' env.log && break; done
-grep 'three letters' env.log
-soon grep EUR shop.env
-${goodValue}
-for _ in 1 2 3 4; do soon grep 'Deployed in' env.log && break; done
-shows 'shop:2 USD' visit
-test -s visits; test -z "$(grep -v ' 200$' visits)"
+${startShop}
+disco kv put shop/CURRENCY USD
+echo CURRENCY=USD >shop.env
+${section("deploy", "From a laptop or CI")}
+
+${section("three-machines", "Form the cluster", { "docker run": "serving" })}
+shows '^3$' sh -c 'disco operator raft list-peers | grep -c " true "'
+soon disco status
+${section("three-machines", "Check the cluster")}
+${section("three-machines", "Deploy to all machines")}
+shows 'shop-web-.*@m2 *across the link from m1, m3' disco routes https://shop.localhost
+${deployments("-H ssh://m1 -H ssh://m2 -H ssh://m3", "grep 'web on m3: .* untouched' ~/bad.log")}
+
+soon disco status
+${section("operate", "Monitor")}
+${section("operate", "Troubleshoot")}
+${section("operate", "Back up")}
+test -z "$(grep -rlE "$DB_PASSWORD|PRIVATE KEY|uploads" ~/spare/backups)"
+cp ~/backup.key ~/spare/
+certificate >~/spare/certificate
 
 for host in m1 m3; do docker -H ssh://$host kill disco; done
 shows 'no quorum' disco deploy -H ssh://m2
 `;
-	const [file = ""] = readBlocks(guide, "yaml");
-	const onFirstMachine = cluster.at(0).command("env").flat().join(" ");
-	await expectScript(
-		`export -f soon prints shows; here=$PWD; cd ${process.cwd()}; ${onFirstMachine} -C "$here" bash -eux guide || { cd "$here"; exit 1; }`,
-		{
-			sharesNetwork: true,
-			timeoutMs: 900_000,
-			files: {
-				guide: script,
-				"compose.yaml": file.replace("shop.example.com", "shop.test"),
-				"compose.override.yaml": JSON.stringify({
-					services: { db: postgres(), migrate: shop, web: shop, worker: shop },
-				}),
-				"bin/ssh": `#!/bin/sh\nexec ${programPath("ssh")} -F ${config} "$@"\n`,
-				"bin/visit":
-					"#!/bin/sh\ncurl -ksS -m 30 -w ' %{http_code}\\n' --resolve shop.test:443:127.0.0.1 https://shop.test/ || true\n",
-			},
+
+	const uninstall = `${section("operate", "Uninstall")}
+test -z "$(docker ps -aq; docker volume ls -q | grep 'shop\\|disco')"
+`;
+
+	// The third machine is empty again, and becomes the spare one.
+	const spareMachine = `export HOME=~/spare
+${common}
+host=m3
+${section("operate", "Restore on another machine")}
+shows '^hello$' curl -sk https://shop.localhost/uploads/hello.txt
+shows 'version 2, prices in CHF, uploads: 1' visit
+prints CHF docker exec disco disco kv get shop/CURRENCY
+certificate | diff - ~/certificate
+`;
+
+	const on = (at: number, script: string, directory = "") =>
+		`(cd ${process.cwd()}; ${cluster.at(at).command("env").flat().join(" ")} -C ~/${directory} bash -eux ~/${script})`;
+	const steps = [
+		"export -f soon prints shows; mkdir spare",
+		on(0, "first-machine"),
+		on(0, "uninstall", "shop"),
+		on(1, "uninstall"),
+		on(2, "uninstall"),
+		on(2, "spare-machine"),
+	];
+	const ssh = `${programPath("ssh")} -F ${config}`;
+	await expectScript(steps.join("\n"), {
+		sharesNetwork: true,
+		timeoutMs: 1_500_000,
+		files: {
+			...files,
+			"first-machine": firstMachine,
+			uninstall,
+			"spare-machine": spareMachine,
+			"bin/ssh": `#!/bin/sh\n[ "$1" != spare ] || set -- m3 "cd $HOME/spare && $2"\nexec ${ssh} "$@"\n`,
 		},
-	);
-}, 1_200_000);
+	});
+}, 1_800_000);

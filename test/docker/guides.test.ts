@@ -2,50 +2,86 @@ import { afterEach, beforeAll, it } from "vitest";
 import { expectScript, readBlocks, withChecks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
+import { adapt, blocks, deployments, files, prelude, section, startShop } from "./guide.ts";
 
-// Follows the guides that need Docker, with BusyBox's web server as the application. front-page.test.ts follows
-// docs/start/try.md, and edge-cluster.test.ts follows docs/start/three-machines.md.
+// Follows the guides on one machine. deploy-guide.test.ts continues on three, and front-page.test.ts follows
+// docs/start/try.md.
 
 const options = { timeout: 250_000 };
+const onThisMachine = `on_this_machine() { echo -v ${composeEnvironment["DOCKER_SOCK"]}:/var/run/docker.sock; }`;
 
-/**
- * Runs commands against the test's engine. The domain is local and the ACME address is omitted, so that no public CA is
- * contacted.
- */
+/** A minimal application for the tests that do not need the shop. */
+const helloDockerfile = `FROM busybox:static
+	RUN mkdir /site && echo hello >/site/index.html
+	STOPSIGNAL SIGKILL
+	CMD ["httpd", "-f", "-p", "5000", "-h", "/site"]`;
+
+/** Runs commands next to the README's Compose file. */
 function follow(script: string): Promise<void> {
-	const local = (text: string) =>
-		text
-			.replaceAll("-v /var/run/docker.sock:", `-v ${composeEnvironment["DOCKER_SOCK"]}:`)
-			.replaceAll("-e DISCO_ACME_EMAIL=me@example.com", "")
-			.replaceAll("shop.example.com", "shop.test")
-			.replace("--target edge .", `--target edge "${process.cwd()}"`);
-	const prelude = `
+	const functions = `
 		export COMPOSE_PROJECT_NAME=guide
+		${onThisMachine}
 		answers() { shows hello curl -sk -m 5 --resolve shop.test:443:127.0.0.1 https://shop.test/; }
 		routed() { answers; soon docker exec disco disco routes; prints shop.test docker exec disco disco routes; }
 	`;
-	const files = { "compose.yaml": local(readBlocks("docs/start/domains.md", "yaml").join("")) };
-	return expectScript(prelude + local(script), { files, sharesNetwork: true, timeoutMs: 240_000 });
+	const project = { "compose.yaml": adapt(readBlocks("README.md", "yaml").join("")), Dockerfile: helloDockerfile };
+	return expectScript(prelude + functions + adapt(script), {
+		files: { "bin/sudo": files["bin/sudo"], ...project },
+		sharesNetwork: true,
+		timeoutMs: 240_000,
+	});
 }
 
-beforeAll(async () => {
-	const image = `FROM busybox:static
-		RUN mkdir /site && echo hello >/site/index.html
-		STOPSIGNAL SIGKILL
-		CMD ["httpd", "-f", "-p", "5000", "-h", "/site"]`;
-	await succeed("sh", ["-c", 'echo "$0" | docker build -q -t shop:1 -', image]);
-}, 120_000);
+beforeAll(() => succeed("sh", ["-c", 'echo "$0" | docker build -q -t hello -', helloDockerfile]), 120_000);
 afterEach(async () => {
-	await outcome("docker", ["rm", "-f", "disco", "proxy", "shop", "guide-web-1"]);
-	await outcome("docker", ["volume", "rm", "disco"]);
-	await outcome("docker", ["network", "rm", "guide_default", "0-disco"]);
+	await outcome("sh", ["-c", "docker ps -aq -f label=com.docker.compose.project=shop | xargs -r docker rm -f"]);
+	await outcome("docker", ["rm", "-f", "disco", "proxy", "shop", "api", "guide-web-1"]);
+	await outcome("docker", ["volume", "rm", "disco", "shop_data"]);
+	await outcome("docker", ["network", "rm", "guide_default", "shop_default", "0-disco"]);
 }, 120_000);
 
-it.each(["Start disco", "Run without the host's network"])("containers on a domain: %s", options, (start) => {
-	const blocks = [start, "Add an application"].flatMap((heading) =>
-		readBlocks("docs/start/domains.md", "bash", heading),
-	);
-	return follow(withChecks(blocks, { "docker compose up": "routed" }));
+it("steps 2 to 5 lead from a clone to a rollback", { timeout: 1_210_000 }, () => {
+	const greets = (text: string) => `shows ${text} curl -s http://127.0.0.1:5000/api/hello`;
+	const [startFlask, changeKey] = blocks("toolkit", "Configure a program");
+	const upload = "curl -sk -u admin:correct-horse -T hello.txt https://shop.localhost/uploads/";
+
+	const script = `
+${prelude}
+${onThisMachine}
+PATH=~/local/bin:$PATH
+${section("toolkit", "Start disco")}
+serving
+${section("toolkit", "Install the programs")}
+${section("toolkit", "Register a container")}
+${section("toolkit", "Balance it with HAProxy")}
+shows '"service":"api"' curl -s http://api.localhost:8080/
+${startFlask}${greets("Hello")}
+${changeKey}${greets("Welcome")}
+${section("toolkit", "Clean up")}
+
+${startShop}
+${section("domains", "Use your domain")}
+shows 'version 1' curl -sk --resolve shop.test:443:127.0.0.1 https://shop.test/
+shows shop.test disco routes
+
+${section("settings", "Settings as variables")}
+shows 'prices in USD' visit
+${section("settings", "Secrets without Vault")}
+shows stored ${upload}
+
+${deployments()}`;
+	return expectScript(script, { files, sharesNetwork: true, timeoutMs: 1_200_000 });
+});
+
+it("the README starts disco, and puts an application on a domain", options, () => {
+	const start = withChecks(readBlocks("README.md", "sh").slice(0, 1), { "docker run -d": "serving" });
+	const inClone = start.replace("--target edge .", "--target edge ~/disco/");
+	return follow(`${inClone}\ndocker compose up -d; routed; ~/local/bin/disco kv put a b`);
+});
+
+it("disco-edge runs without the host's network", options, () => {
+	const start = readBlocks("docs/reference/edge.md", "bash", "Run without the host's network").join("");
+	return follow(`${start}docker compose up -d; routed`);
 });
 
 it.each([
@@ -56,7 +92,7 @@ it.each([
 	],
 ])("move in from %s", options, (_, labels) => {
 	// This container only occupies the previous balancer's ports.
-	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 shop:1\ndocker run -d --name shop ${labels} shop:1\n`;
-	const blocks = readBlocks("docs/start/move.md", "bash", "Traefik and nginx-proxy");
-	return follow(before + withChecks(blocks, { "docker run": "routed" }));
+	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 hello\ndocker run -d --name shop ${labels} hello\n`;
+	const commands = readBlocks("docs/start/move.md", "bash", "Traefik and nginx-proxy");
+	return follow(before + withChecks(commands, { "docker run": "routed" }));
 });

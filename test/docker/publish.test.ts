@@ -10,7 +10,7 @@ import { edgeMachine } from "./edge-machine.ts";
 import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
 
-// Tests docs/operate/publish-images.md, and the Compose file in docs/start/domains.md. The arm64 base images contain
+// Tests docs/operate/publish-images.md, and the Compose file in docs/reference/edge.md. The arm64 base images contain
 // this machine's programs and only claim to be arm64, so no arm64 code runs here.
 
 const registry = createRegistry();
@@ -135,7 +135,7 @@ describe("publish:images", () => {
 });
 
 it("the Compose file starts disco-edge, hands over without a failed request, and keeps the volume", async () => {
-	const guide = "docs/start/domains.md";
+	const guide = "docs/reference/edge.md";
 	const dir = mkdtempSync(join(tmpdir(), "disco-compose-edge-"));
 	onTestFinished(async () => {
 		await machine.remove("echo", "disco-old");

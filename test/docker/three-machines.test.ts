@@ -20,7 +20,8 @@ function overrides(dir: string) {
 	const database = `echo $$POSTGRES_PASSWORD >/tmp/password; ${bin}/initdb -N -U postgres --pwfile /tmp/password /tmp/data
 		echo host all all all scram-sha-256 >/tmp/data/pg_hba.conf; exec ${bin}/postgres -F -D /tmp/data -h 0.0.0.0 -k /tmp`;
 	const web = { ...common, command: ["/bin/httpd", "-f", "-p", "5000", "-h", dir] };
-	return { bin, volumes, services: { web, db: { ...common, user: "node", command: ["/bin/sh", "-ec", database] } } };
+	const db = { ...common, user: "node", command: ["/bin/sh", "-ec", database], healthcheck: { disable: true } };
+	return { bin, volumes, services: { web, db } };
 }
 
 it("three rented machines run the guide's Compose file, whose database only its own project reaches", async (test) => {
@@ -30,16 +31,17 @@ it("three rented machines run the guide's Compose file, whose database only its 
 		await cluster.stop().finally(dir.remove);
 	}, 180_000);
 	const { bin, volumes, services } = overrides(dir.path);
-	const [file = ""] = readBlocks("docs/start/three-machines.md", "yaml");
-	expect(file).not.toMatch(/ports:|\d+\.\d+\.\d+\.\d+/);
-	writeFileSync(join(dir.path, "compose.yaml"), file.replace("shop.example.com", "shop.test"));
+	const [file = ""] = readBlocks("docs/start/domains.md", "yaml");
+	expect(file.replace("pg_isready -h 127.0.0.1", "")).not.toMatch(/ports:|\d+\.\d+\.\d+\.\d+/);
+	writeFileSync(join(dir.path, "compose.yaml"), file);
 	writeFileSync(join(dir.path, "compose.override.yaml"), JSON.stringify({ services }));
-	writeFileSync(join(dir.path, ".env"), "DB_PASSWORD=secret\n");
+	writeFileSync(join(dir.path, ".env"), "DOMAINS=shop.test\nDB_PASSWORD=secret\nUPLOAD_PASSWORD=secret\n");
+	writeFileSync(join(dir.path, "shop.env"), "");
 	await cluster.start("busybox:static");
 	await cluster.formCluster();
 	const compose = (at: number, ...words: readonly string[]) =>
 		succeed(...cluster.at(at).command(programPath("docker-compose"), "--project-directory", dir.path, ...words));
-	await Promise.all([compose(0, "up", "-d", "db"), compose(1, "up", "-d", "web")]);
+	await Promise.all([compose(0, "up", "-d", "db"), compose(1, "up", "-d", "--no-deps", "web")]);
 	for (const machine of cluster.all) await machine.answers("shop.test", "visit ");
 	const visit = async (at: number) => Number(/visit (\d+)/.exec(await cluster.at(at).get("shop.test"))?.[1]);
 	expect((await visit(0)) - (await visit(2))).toBe(-1);
@@ -49,7 +51,7 @@ it("three rented machines run the guide's Compose file, whose database only its 
 	await eventually("the way", async () => (await explained()).includes("across the link from m1, m2"), 90_000);
 	// psql connects in its first milliseconds, from a network that is new on this machine.
 	const psql = [`${bin}/psql`, "-Atc", "select 6 * 7", "postgres://postgres:secret@db.internal/postgres"];
-	expect(await compose(2, "run", "-T", "--rm", "web", ...psql)).toBe("42\n");
+	expect(await compose(2, "run", "-T", "--rm", "--no-deps", "web", ...psql)).toBe("42\n");
 	const stranger = [
 		"--add-host=db.internal:host-gateway",
 		...volumes.map((each) => `--volume=${each}`),

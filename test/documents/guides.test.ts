@@ -25,18 +25,26 @@ it("settings and secrets for a program", options, () => {
 	// the guide.
 	const servers = `
 		export CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true DBUS_SESSION_BUS_ADDRESS=disabled: VAULT_ADDR=http://127.0.0.1:8200
-		vault server -dev >vault.log 2>&1 & disown
-		disco cluster init -bind=127.0.0.1 -data-dir=data >agent.log 2>&1 & disown
+		vault server -dev >vault.log 2>&1 &
+		disco cluster init -bind=127.0.0.1 -data-dir=data >agent.log 2>&1 &
 		soon disco services register -name cache -address 10.0.0.9 -port 6379
 		soon vault kv put secret/ready is=yes
+		mkdir toolkit; mv app.py toolkit
 	`;
 	const responses = (text: string) => `shows '${text}' curl -s http://127.0.0.1:5000/`;
-	const script = withChecks(readBlocks("docs/start/settings.md", "sh|bash"), {
+	const headings = [
+		"Programs outside containers",
+		"Settings as a file",
+		"Secrets from Vault",
+		"A token for the program",
+	];
+	const blocks = headings.flatMap((heading) => readBlocks("docs/start/settings.md", "sh|bash", heading));
+	const script = withChecks(blocks, {
 		"disco-env -prefix service/api/prod flask": responses("Hello None"),
 		"disco kv put service/api/prod/GREETING Welcome": responses("Welcome None"),
 		"disco kv rollback": responses("Hello None"),
 		"cat api.ini": "grep 'cache = 10.0.0.9:6379' api.ini; set +e",
-		"kill %1": "set -e",
+		"kill $!": "set -e",
 		"disco-env -prefix service/api/prod -secret": responses("Hello correct-horse"),
 		"disco-env -consul-token-file": "prints denied disco kv put -token-file api.token service/api/prod/GREETING no",
 	});
@@ -49,7 +57,7 @@ app.get("/")(lambda: f"{os.environ['GREETING']} {os.environ.get('DB_PASSWORD')}"
 });
 
 it("three machines", options, () => {
-	const page = "docs/start/three-machines.md";
+	const page = "docs/start/install.md";
 	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");
@@ -69,7 +77,7 @@ it("three machines", options, () => {
 		export TOKEN=$(grep -o 'disco-join-[^ ]*' line)
 		for n in 2 3; do on $n '${join}' >m$n.log 2>&1; done
 		shows '^3$' on 1 'disco operator raft list-peers | grep -c " true "'
-		for n in 1 2 3; do soon on $n '${readBlocks(page, "bash", "Check the cluster").join("")}'; done
+		for n in 1 2 3; do soon on $n '${readBlocks("docs/start/three-machines.md", "bash", "Check the cluster").join("")}'; done
 		ip link set m3 down
 		soon on 1 'disco kv put kept yes'
 	`;
