@@ -172,5 +172,6 @@ it("the variables of disco-edge each have an entry, and there are no others", ()
 
 	const read = [...sources.flatMap((file) => variablesIn(readFileSync(file, "utf8"))), ...optionVariables];
 	const withoutPrefix = (names: readonly string[]) => new Set(names.map((name) => name.replace("BALANCER_", "")));
-	expect(withoutPrefix(variablesIn(toolPage))).toEqual(withoutPrefix(read.filter((name) => !internal.includes(name))));
+	const listed = variablesIn(sectionOf(readFileSync("docs/reference/edge.md", "utf8"), "Variables"));
+	expect(withoutPrefix(listed)).toEqual(withoutPrefix(read.filter((name) => !internal.includes(name))));
 });

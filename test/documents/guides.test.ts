@@ -21,8 +21,7 @@ it("try it on a laptop", options, () => {
 });
 
 it("settings and secrets for a program", options, () => {
-	// The variables stop Vault from looking for updates, a cloud or a keyring. `disown` keeps the job numbers free for
-	// the guide.
+	// The variables stop Vault from looking for updates, a cloud or a keyring.
 	const servers = `
 		export CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true DBUS_SESSION_BUS_ADDRESS=disabled: VAULT_ADDR=http://127.0.0.1:8200
 		vault server -dev >vault.log 2>&1 &
