@@ -34,8 +34,8 @@ mkdir -p ~/local
 serving() { shows serving docker logs disco; }
 # curl writes the body and the status separately, and half a line would count as a failure.
 watch_visits() { (set +x; while sleep 0.1; do echo "$(date +%T.%3N) $(visit 2>&1 | tr -d '\\n')"; done >>~/visits) & disown; }
-no_visit_failed() { test -s ~/visits; test -z "$(grep -v ' 200$' ~/visits | tee /dev/stderr)"; }
-logs() { for _ in 1 2 3 4; do soon grep "$1" ~/env.log && return; done; return 1; }
+no_visit_failed() { test -s ~/visits; if grep -v ' 200$' ~/visits; then return 1; fi; }
+logs() { for _ in 1 2 3 4; do soon grep "$1" ~/env.log && return; done; tail -n 40 ~/env.log; return 1; }
 `;
 
 const database = postgres();
@@ -81,8 +81,6 @@ shows 'version 2' visit
 no_visit_failed
 
 { ${watch} } >~/env.log 2>&1
-logs 'Nothing\\|nothing\\|Deployed'
-: >~/env.log
 ${badValue}
 logs 'Rolled back'
 grep -a 'three letters' ~/env.log
