@@ -32,7 +32,8 @@ export function program(name: string, words: readonly string[] = [], paths: read
 export function postgres(): StandIn {
 	const bin = `/usr/lib/postgresql/${readdirSync("/usr/lib/postgresql").sort().at(-1)}/bin`;
 	const server = `echo $$POSTGRES_PASSWORD >/tmp/password; initdb -N -U postgres --pwfile /tmp/password /tmp/data
-		echo host all all all scram-sha-256 >/tmp/data/pg_hba.conf; exec postgres -F -D /tmp/data -h 0.0.0.0 -k /tmp`;
+		{ echo local all all trust; echo host all all all scram-sha-256; } >/tmp/data/pg_hba.conf
+		exec postgres -F -D /tmp/data -h 0.0.0.0 -k /tmp`;
 	return {
 		image: "busybox:static",
 		volumes: readOnly("/usr", "/lib", "/lib64"),
