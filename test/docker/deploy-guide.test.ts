@@ -40,7 +40,6 @@ it("steps 6 and 7 lead to three machines, change nothing without a quorum, and r
 	const cases = cluster.all.map(({ socketOptions }, at) => `m${at + 1}) echo ${socketOptions.join(" ")} ;;`);
 	const common = `${prelude}
 on_this_machine() { echo --hostname=$host; case $host in ${cases.join(" ")} esac; }
-certificate() { openssl s_client -connect 127.0.0.1:443 -servername shop.localhost </dev/null | openssl x509 -noout -fingerprint; }
 `;
 
 	const firstMachine = `${common}
@@ -67,7 +66,7 @@ ${section("operate", "Troubleshoot")}
 ${section("operate", "Back up")}
 test -z "$(grep -rlE "$DB_PASSWORD|PRIVATE KEY|uploads" ~/spare/backups)"
 cp ~/backup.key ~/spare/
-certificate >~/spare/certificate
+disco kv get disco/routes/state/ca.pem >~/spare/ca.pem
 
 for host in m1 m3; do docker -H ssh://$host kill disco; done
 shows 'no quorum' disco deploy -H ssh://m2
@@ -85,7 +84,8 @@ ${section("operate", "Restore on another machine")}
 shows '^hello$' curl -sk https://shop.localhost/uploads/hello.txt
 shows 'version 2, prices in CHF, uploads: 1' visit
 prints CHF docker exec disco disco kv get shop/CURRENCY
-certificate | diff - ~/certificate
+# The previous CA can sign the site's certificate only if the identity has decrypted its key.
+curl -fsS --cacert ~/ca.pem https://shop.localhost/
 `;
 
 	const on = (at: number, script: string, directory = "") =>
