@@ -17,7 +17,7 @@ send() {
 		ssh "$host" "mkdir -p backups/$name && cat >backups/$name/$1"
 }
 
-# The snapshot has disco's state. The identity decrypts the private keys in it, and the profile has the management token.
+# The snapshot has disco's state. The identity decrypts its private keys, and the profile has the management token.
 docker exec disco disco snapshot save /data/backup.snap
 docker exec disco tar -c -C /data backup.snap -C /data/agent/cluster identity.json -C /data/agent/config/disco profile.json |
 	send disco.tar.enc

@@ -12,7 +12,7 @@ const version = 1;
 const maxUploadBytes = 1024 * 1024;
 const { CURRENCY: currency = "", UPLOAD_PASSWORD: uploadPassword } = process.env;
 
-/** Creates the schema. It is idempotent because it runs on every machine, and it waits for a database that is starting. */
+/** Creates the schema. It is idempotent because it runs on every machine, and it waits for the database to start. */
 async function migrate() {
 	const schema = "create table if not exists uploads (name text primary key, content bytea not null, checksum text)";
 	const deadline = Date.now() + 60_000;

@@ -27,7 +27,7 @@ export function section(page: string, heading: string, checks: Readonly<Record<s
 	return withChecks(blocks(page, heading), checks);
 }
 
-/** Gives the reader a clone, and defines `serving`, which waits for disco-edge, and `watch_visits`, which keeps visiting the shop. */
+/** Gives the reader a clone, and defines the functions that wait for disco-edge and keep visiting the shop. */
 export const prelude = `
 ln -sfn "${process.cwd()}" ~/disco
 mkdir -p ~/local
@@ -58,7 +58,7 @@ export const startShop = section("domains", "Add an application", {
 		shows 'uploads: 1, processed: 1' visit`,
 });
 
-/** Follows the deployment guide while visitors arrive. `hosts` are added to each command, and `afterBad` checks ~/bad.log. */
+/** Follows the deployment guide under load. `hosts` are added to each command, and `afterBad` checks ~/bad.log. */
 export function deployments(hosts = "", afterBad = ""): string {
 	const [watch, badValue, goodValue, stop] = blocks("deploy", "Change a setting");
 	const bad = section("deploy", "Deploy a bad version").replace(/ # fails/, " >~/bad.log && exit 1");
