@@ -126,7 +126,7 @@ function makeArchive(architecture, runtime) {
 	writeLaunchers(join(dir, "bin"), '"$(dirname "$(readlink -f "$0")")"/../lib/disco');
 	writeCompletions(join(dir, "share"), "site-functions");
 
-	for (const file of ["README.md", "CHANGELOG.md", "LICENSE", "docs"])
+	for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "docs"])
 		cpSync(join(root, file), join(dir, file), { recursive: true });
 	cpSync(join(here, "files/install.sh"), join(dir, "install.sh"));
 	chmodSync(join(dir, "install.sh"), 0o755);
@@ -160,7 +160,7 @@ function makeDeb(architecture, runtime) {
 
 	const documents = join(dir, "usr/share/doc/disco");
 	mkdirSync(documents, { recursive: true });
-	for (const file of ["README.md", "CHANGELOG.md", "docs"])
+	for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md", "docs"])
 		cpSync(join(root, file), join(documents, file), { recursive: true });
 
 	// The files in /etc refer to these old page names. Those files must not change, because dpkg would then interrupt the
