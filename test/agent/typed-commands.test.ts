@@ -52,7 +52,7 @@ describe("disco with mistyped words", () => {
 		["maint -node=n9", 1, /-node needs -enable or -disable/],
 		["maint -enable -node=n9", 1, /no node is named "n9"/],
 		["services deregister -id=web -node=n9", 1, /node "n9" has no service with ID "web"/],
-		["force-leave n9", 1, /disco members lists all/],
+		["force-leave n9", 1, /run disco members to list all/],
 		["members -status=failed", 2, /No member matches/],
 		["catalog nodes -datacenter=dc9", 1, /500.*; run disco catalog datacenters to list the known datacenters/],
 		["keyring -list", 1, /gossip is not encrypted/],

@@ -194,7 +194,7 @@ describe("functions that only disco-env has", () => {
 
 	test.each([
 		["a NUL byte", { BLOB: Buffer.from("PK\0") }, /"BLOB" has a NUL byte/],
-		["too many bytes", { TEXT: "x".repeat(140_000) }, /"TEXT" has 140005 bytes/],
+		["too many bytes", { TEXT: "x".repeat(140_000) }, /"TEXT" is 140005 bytes/],
 		["too many bytes that are not UTF-8", { RAW: Buffer.alloc(40_000, 0xff) }, /"RAW" is not UTF-8/],
 	])("a value with %s does not stop the program", async (_, values, message) => {
 		await agent.client.kv.put("app/A", "1");

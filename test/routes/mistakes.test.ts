@@ -57,7 +57,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		keyword: ["http-respons x;\n", /does not recognize "http-respons"/],
 		syntax: ["{{ if }}\n", /missing value for if/],
 		field: ["# {{ .Hots }}\n", /Hots/],
-		absent: ['# {{ key "no/such/key" }}\n', /waits for kv.block\(no\/such\/key\)/],
+		absent: ['# {{ key "no/such/key" }}\n', /waiting for kv.block\(no\/such\/key\)/],
 	} as const;
 
 	beforeAll(async () => {

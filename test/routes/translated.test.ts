@@ -67,7 +67,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		await balancer.until("http://wiki.example.com/api/x", "app");
 		await addRouter("wiki", "Host(`wiki.example.com`)", { middlewares: "lan", priority: "100" });
 		await balancer.until("http://wiki.example.com/api/x", 503);
-		await says("http://wiki.example.com/api", "api", "the router wiki may refuse");
+		await says("http://wiki.example.com/api", "api", "router wiki may reject");
 		await agent.client.agent.deregisterService("wiki");
 		await balancer.until("http://wiki.example.com/api/x", "app");
 	});

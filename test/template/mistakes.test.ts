@@ -65,7 +65,7 @@ test.each([
 	["-template t:out", /service "shpo" is not registered.*did you mean "shop"/],
 	["-template field:out", /field Adress.*did you mean Address/],
 	["-template t.hbs:out", /field port does not exist.*did you mean Port/],
-	["-template t:out:reload", /write \.\/reload/],
+	["-template t:out:reload", /use \.\/reload/],
 	["-template 't:out:./t now'", /chmod \+x \.\/t/],
 	["-template t:out -exec ./reload", /Windows line endings/],
 ])("%s", async (args, message) => {
