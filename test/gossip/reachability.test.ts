@@ -54,7 +54,7 @@ describe("disco reachability", () => {
 			const late = await reachability("-timeout=6m");
 			expect([late.exitCode, late.stderr]).toEqual([1, expect.stringContaining("up to 5m")]);
 			const wan = await reachability("-wan", "-timeout=1s", "-verbose");
-			expect(wan.stdout).toMatch(new RegExp(String.raw`n1\.dc1 {2}${network}.9:8302 {2}[\d.]+ ms\n1 of 1 living`));
+			expect(wan.stdout).toMatch(new RegExp(String.raw`n1\.dc1 {2}${network}.9:8302 {2}[\d.]+ ms\n1 of 1 live`));
 		} finally {
 			await deaf.serf.close();
 			await serf.stop();

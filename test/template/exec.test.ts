@@ -40,14 +40,13 @@ test("reload runs after each change, also after it has failed, and SIGTERM ends 
 
 test("a change does not interrupt a reload, and causes another one", async () => {
 	file("hold", "");
-	const witness = ["-template", `${path("t")}:${path("seen")}:true`];
-	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs", ...witness);
+	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs");
 	await shows("runs", "1");
 
-	// The second template has its own command, and proves that the change arrives while the reload still runs.
+	// The new file must be in place while the first reload still runs.
 	await put("2");
-	await shows("seen", "2");
-	expect([content("out"), content("runs")]).toEqual(["1", "1"]);
+	await shows("out", "2");
+	expect(content("runs")).toBe("1");
 
 	rmSync(path("hold"));
 	await shows("runs", "1.2.");
@@ -108,7 +107,7 @@ test("the log shows no argument of a command", async () => {
 	const command = "PASSWORD='a hidden1' false -phidden2";
 	const { stderr } = await run("-once", "-template", `${path("t")}:${path("out")}:${command}`, "-exec", "true hidden3");
 
-	expect(stderr).toContain('command "false ..." ended');
+	expect(stderr).toContain('command "false ..." exited');
 	expect(stderr).not.toContain("hidden");
 });
 

@@ -25,7 +25,7 @@ const failures: readonly (readonly [template: string, report: string])[] = [
 	['source = "/no/such/source"', "/no/such/source: cannot read the template"],
 	['contents = "{{ key \\"a\\" }}" command = "/no/such/command"', 'command "/no/such/command": no such program'],
 	['contents = "{{ key \\"a\\" }}" command = "exit 3"', "non-zero status 3"],
-	['contents = "{{ key \\"a\\" }}" command = "kill -9 $$"', "ended by SIGKILL"],
+	['contents = "{{ key \\"a\\" }}" command = "kill -9 $$"', "was killed by SIGKILL"],
 	[
 		'contents = "{{ key \\"a\\" }}" command = "sleep 5" command_timeout = "100ms"',
 		"did not finish within its time limit",
