@@ -22,6 +22,7 @@ function world(text: string) {
 
 	const functions = new Map([
 		["list", goFunc("func(string) []Instance", list, { Instance: instance })],
+		["words", goFunc("func(string) []any", (word: string) => [word, "more"])],
 		[
 			"ask",
 			goFunc("func(any) int", () => {
@@ -86,6 +87,10 @@ describe("remembered texts of loops", () => {
 		'{{range $i, $b := list "b"}}{{say .Name}}{{$i}}{{range list "a"}}{{$b.Port}}{{.Port}}{{end}}{{end}}',
 		'{{with list "b"}}{{len .}}{{break}}{{end}}',
 		'{{if list "b"}}{{continue}}{{end}}-',
+		'{{$has := 0}}{{range .Tags}}{{if eq . "t1"}}{{$has = len (list "b")}}{{end}}{{end}}{{$has}}',
+		'{{$last := ""}}{{range .Tags}}{{$last = .}}{{end}}{{$last}}{{len (list "b")}}',
+		"{{range .Tags}}{{$n = len .}}{{end}}",
+		"{{$words}}",
 	);
 	const loop = fc
 		.tuple(fc.constantFrom("range", "range $e :=", "range $i, $e :="), fc.constantFrom("a", "b"), fc.array(body))
@@ -95,7 +100,7 @@ describe("remembered texts of loops", () => {
 		.map(
 			(loops) =>
 				`{{define "part"}}[{{.}}]{{end}}{{define "outer"}}{{range .Tags}}{{.}}{{end}}{{end}}` +
-				`{{$a := "x"}}{{$n := 0}}${loops.join("|")}{{$a = "y"}}${loops.join("|")}`,
+				`{{$a := "x"}}{{$n := 0}}{{$words := words (print (len (list "b")))}}${loops.join("|")}{{$a = "y"}}${loops.join("|")}`,
 		);
 	const change = fc.record({ name: fc.constantFrom("a", "b"), port: fc.nat(4), empty: fc.boolean() });
 
@@ -133,6 +138,20 @@ describe("remembered texts of loops", () => {
 		expect(cachedByTurns()).toBe("XYZ0 YZ1 XYZ2 ");
 		expect(said() - before).toBe(2);
 		expect(fresh()).toBe("XYZ0 YZ1 XYZ2 ");
+	});
+
+	it.each([
+		['{{$w := words "x"}}{{range list "a"}}{{say .Name}}{{$w}}{{len (list "b")}}{{end}}', "an equal list from outside"],
+		[
+			'{{range list "a"}}{{$t := ""}}{{range .Tags}}{{$t = .}}{{end}}{{say $t}}{{len (list "b")}}{{end}}',
+			"an inner loop that assigns to a variable of the iteration",
+		],
+	])("are used for %s, which has %s", (text) => {
+		const { lists, cachedByTurns, said } = world(text);
+		lists.set("a", three(1));
+		lists.set("b", three(1));
+		expect(cachedByTurns()).toBe(cachedByTurns());
+		expect(said()).toBe(3);
 	});
 
 	it.each(['{{range list "a"}}{{.Name}}{{end}}', '{{range list "a"}}{{.Name}}{{with list "b"}}{{end}}{{end}}'])(

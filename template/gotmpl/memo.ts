@@ -12,7 +12,7 @@
  */
 import { indirect } from "./access.ts";
 import type { Branch, List, Operand, Pipe, Statement } from "./nodes.ts";
-import { type GoValue, Typed, typeOf } from "./values.ts";
+import { type GoValue, rawOf, Typed, typeOf } from "./values.ts";
 
 /** The cached loops of one template; pass it to every execution of that template. */
 export type Memo = {
@@ -63,7 +63,10 @@ export type CachedLoop = {
 	readonly reads?: unknown;
 };
 
-/** Values of the outer variables: primitives, or the raw data of structs. */
+/**
+ * Values of the outer variables: primitives, or the raw data of structs. A list of strings is captured as its type and
+ * its JSON, so that it matches an equal list that a later execution has built.
+ */
 export type Captured = readonly unknown[];
 
 /**
@@ -82,12 +85,11 @@ export function newMemo(
 		// If an inner loop reads external data, this loop is not cached. The inner loop then caches its own iterations,
 		// which are smaller, so less has to be executed again after a change.
 		const readsNoRecordedData = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
-		const isInnerLoopAllowed = (inner: Branch) => findCaptures(inner, definitions, readsNoRecordedData) !== undefined;
 		return findCaptures(
 			loop,
 			definitions,
 			(name) => readsNoRecordedData(name) || reads.isRead(name),
-			isInnerLoopAllowed,
+			readsNoRecordedData,
 		);
 	});
 
@@ -146,6 +148,7 @@ export function capturedValues(
 
 		if (typeof value !== "object" || value === null) values.push(value);
 		else if (value instanceof Typed && isImmutable(value)) values.push(value.raw);
+		else if (isStringList(rawOf(value))) values.push(typeOf(value), JSON.stringify(rawOf(value)));
 		else {
 			const field = dotAt < 0 ? undefined : plainField(value, name.slice(dotAt + 1));
 			if (field === undefined) return undefined;
@@ -159,8 +162,12 @@ export function capturedValues(
 /** Returns a field of an immutable record if it is a primitive or a list of strings. */
 function plainField(value: GoValue, name: string): unknown {
 	const raw = (immutableRecord(value) as Readonly<Record<string, unknown>> | undefined)?.[name];
-	const isStringList = Array.isArray(raw) && raw.every((item) => typeof item === "string");
-	return isStringList || ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
+	if (isStringList(raw)) return JSON.stringify(raw);
+	return ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
+}
+
+function isStringList(value: unknown): value is readonly string[] {
+	return Array.isArray(value) && value.every((item) => typeof item === "string");
 }
 
 /** Returns the immutable record that an element is or points to; undefined for all other values. */
@@ -181,15 +188,19 @@ function isImmutable({ type }: Typed): boolean {
 /** Aborts the analysis in `findCaptures` when a loop cannot be cached. It never leaves that function. */
 class NotCacheable extends Error {}
 
-/** Returns the outer variables that a loop's body reads; undefined if the loop cannot be cached. */
+/**
+ * Returns the outer variables that a loop's body reads; undefined if the loop cannot be cached. The body may call the
+ * functions that `isAllowed` accepts, and the bodies of its inner loops those that `isAllowedInInnerLoop` accepts.
+ */
 function findCaptures(
 	loop: Branch,
 	definitions: ReadonlyMap<string, List>,
-	isPure: (name: string) => boolean,
-	isInnerLoopAllowed: (inner: Branch) => boolean = () => true,
+	isAllowed: (name: string) => boolean,
+	isAllowedInInnerLoop = isAllowed,
 ): readonly string[] | undefined {
 	const captured = new Set<string>();
 	const invoked = new Set<string>();
+	let isInInnerLoop = false;
 
 	function visitList(statements: List, outer: readonly string[]): void {
 		const locals = [...outer];
@@ -209,10 +220,14 @@ function findCaptures(
 			case "if":
 			case "with":
 			case "range": {
-				if (node.kind === "range" && !isInnerLoopAllowed(node)) throw new NotCacheable();
 				const inner = [...locals];
 				visitPipeline(node.pipe, inner);
+
+				const wasInInnerLoop = isInInnerLoop;
+				isInInnerLoop ||= node.kind === "range";
 				visitList(node.body, inner);
+				isInInnerLoop = wasInInnerLoop;
+
 				if (node.otherwise !== undefined) visitList(node.otherwise, inner);
 				return;
 			}
@@ -238,7 +253,8 @@ function findCaptures(
 	}
 
 	function visitOperand(node: Operand, locals: string[]): void {
-		if (node.kind === "identifier" && !isPure(node.name)) throw new NotCacheable();
+		const mayCall = isInInnerLoop ? isAllowedInInnerLoop : isAllowed;
+		if (node.kind === "identifier" && !mayCall(node.name)) throw new NotCacheable();
 		if (node.kind === "variable" && !locals.includes(node.name)) {
 			// Only the first field is included: `$a.b.c` is captured as `$a.b`.
 			captured.add([node.name, ...node.path.slice(0, 1)].join("."));

@@ -26,6 +26,7 @@ export interface Section {
 	readonly servers: readonly Server[];
 }
 
+const markerPrefix = "# disco-template: ";
 const beginPattern =
 	/^\s*# disco-template: servers of (?<backend>\S+)(?: in (?<slots>\d+) slots)?(?:; each: (?<options>.*))?$/;
 const endPattern = /^\s*# disco-template: end of (?<backend>\S+)$/;
@@ -62,7 +63,7 @@ function formatServerLine(server: Server, options: string, freeSlotWeight: numbe
 
 /** Returns which marker a line is, or undefined if it neither begins nor ends a section. */
 function markerKind(line: string): "begin" | "end" | undefined {
-	if (!line.includes("# disco-template: ")) return undefined;
+	if (!line.includes(markerPrefix)) return undefined;
 	if (beginPattern.test(line)) return "begin";
 	return endPattern.test(line) ? "end" : undefined;
 }
@@ -120,15 +121,33 @@ function parseServerLine(line: string, options: string): Server | undefined {
  * sections.
  */
 export function extractStructure(text: string): string {
+	const kept: string[] = [];
+	let keptUntil = 0;
 	let isInSection = false;
-	const structureLines = text.split("\n").filter((line) => {
-		const marker = markerKind(line);
-		if (marker !== undefined) isInSection = marker === "begin";
-		else if (isInSection) return !(line.includes("server ") && serverPattern.test(line));
-		return true;
-	});
 
-	return structureLines.join("\n");
+	// Outside of sections, jump to the next marker, because a file with thousands of routes has megabytes of other lines.
+	for (let start = 0; start < text.length; ) {
+		if (!isInSection) {
+			const markerAt = text.indexOf(markerPrefix, start);
+			if (markerAt < 0) break;
+			start = text.lastIndexOf("\n", markerAt) + 1;
+		}
+
+		const newlineAt = text.indexOf("\n", start);
+		const end = newlineAt < 0 ? text.length : newlineAt;
+		const line = text.slice(start, end);
+		const marker = markerKind(line);
+
+		if (marker !== undefined) isInSection = marker === "begin";
+		else if (isInSection && serverPattern.test(line)) {
+			// Drop the line with the newline before it. There is one, because the section's marker comes first.
+			kept.push(text.slice(keptUntil, start - 1));
+			keptUntil = end;
+		}
+		start = end + 1;
+	}
+
+	return [...kept, text.slice(keptUntil)].join("");
 }
 
 /** Returns whether the file has server lines that disco-template keeps in sync with the running state. */
