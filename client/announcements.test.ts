@@ -151,3 +151,23 @@ it("an idle tool only renews its state, until it has an event or the agent has l
 	renewalStatus = 409;
 	expect(await sentIn(2_000)).toEqual(["renewal", "second"]);
 });
+
+it.each([
+	[100, 15],
+	[40_000, 3],
+	[240_000, 2],
+])("sends a state of %i bytes that keeps changing %i times in three seconds", async (bytes, times) => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	opened.push(() => vi.useRealTimers());
+	let sent = 0;
+	const request = async ({ body }: RequestOptions) => {
+		if (body !== undefined) sent++;
+		return { status: 200, headers: { "x-disco-announce": "true" } };
+	};
+
+	const state = () => ({ Ready: true, Summary: `${performance.now()}`.padEnd(bytes), Files: [] });
+	const tool = { name: "tool", version: async () => "1.0", state };
+	await withAnnouncements({ request, call: request } as unknown as Requester, tool).request({ path: "/" });
+	await vi.advanceTimersByTimeAsync(2_990);
+	expect(sent).toBe(times);
+});

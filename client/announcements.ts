@@ -19,6 +19,11 @@ const checkIntervalMs = 200;
  * from using more than a small share of the tool's time.
  */
 const pauseFactor = 50;
+/**
+ * After a change has been sent, the pause also grows with the size of the state, because the agent and the leader each
+ * decode all of it. The first change is thus sent immediately, and the rest of a burst in batches.
+ */
+const bytesPerPauseMs = 40;
 /** How often an unchanged state is renewed. */
 const renewMs = 1_500;
 /**
@@ -127,7 +132,10 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			const startMs = performance.now();
 			const state = forOlderAgents(tool.state());
 			const body = encode({ ...identity, Version: version, ValidMs: validMs, ...state });
-			const pauseMs = Math.min(Math.max(checkIntervalMs, pauseFactor * (performance.now() - startMs)), renewMs);
+			const hasChanged = body !== lastSent?.body;
+			const decodingPauseMs = hasChanged ? body.length / bytesPerPauseMs : 0;
+			const checkingPauseMs = pauseFactor * (performance.now() - startMs);
+			const pauseMs = Math.min(Math.max(checkIntervalMs, checkingPauseMs, decodingPauseMs), renewMs);
 
 			// An idle tool checks its state less often, and relies on events to wake it. A problem can clear without an
 			// event, so a tool with problems never counts as idle.
@@ -138,7 +146,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			});
 
 			const isRenewalDue = startMs - lastSendAtMs >= renewMs;
-			if (body !== lastSent?.body || isRenewalDue || isIdle()) await send(body, startMs);
+			if (hasChanged || isRenewalDue || isIdle()) await send(body, startMs);
 			unsubscribe?.();
 
 			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
