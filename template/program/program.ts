@@ -58,15 +58,20 @@ const isNode20 = process.versions.v8.startsWith("11.");
  */
 const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
 
-/**
- * The V8 flag that keeps the heap small. Newer versions of Node need `--optimize-for-size` to use less memory than
- * consul-template. In Node 20, that flag triggers so many full collections that handling a change costs up to 50% more,
- * so heap growth is limited instead.
- */
-const smallHeapFlag = isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size";
+/** Limits how much the heap grows between two full collections. */
+const slowGrowthFlag = "--heap-growing-percent=30";
 
-/** The V8 flags for a long-running process, that is, without `-once`. */
-const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", ...safeExitFlags];
+/**
+ * The V8 flag that keeps a balancer's heap small. `--optimize-for-size` saves more memory than limiting the growth, but
+ * costs more CPU time: a fifth more in Node 24, and up to half more in Node 20.
+ */
+const balancerHeapFlag = isNode20 ? slowGrowthFlag : "--optimize-for-size";
+
+/**
+ * The V8 flags for a long-running process, that is, without `-once`. Its young generation stays so small that several
+ * threads would only cost CPU time in collecting it.
+ */
+const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", "--no-parallel-scavenge", ...safeExitFlags];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -214,11 +219,11 @@ async function runSessions(
  */
 function setV8Flags({ once, routes }: RuntimeConfig): void {
 	for (const flag of once ? commonFlags : daemonFlags) setFlagsFromString(flag);
-	if (!once && routes === undefined) keepHeapSmall();
+	if (!once && routes === undefined) setFlagsFromString(slowGrowthFlag);
 }
 
 function keepHeapSmall(): void {
-	setFlagsFromString(smallHeapFlag);
+	setFlagsFromString(balancerHeapFlag);
 }
 
 /** Starts exporting metrics if the environment configures it. Resolves with a function that stops the export. */
