@@ -25,12 +25,12 @@ export const toolsDir = join(
 
 /**
  * Starts a new agent and waits until it is the leader and appears in the catalog. Fails after 30 s with the path of its
- * log. If a management token is given, the agent denies everything by default. `cores` is a list for `taskset -c`.
+ * log. If a management token is given, the agent denies everything by default.
  */
 export async function startAgent(
 	name: Agent["name"],
 	host: string,
-	{ managementToken = "", cores = "", configFile = "" } = {},
+	{ managementToken = "", configFile = "" } = {},
 ): Promise<Agent> {
 	const dir = mkdtempSync(join(tmpdir(), `bench-${name}-`));
 	const options = [
@@ -63,7 +63,7 @@ export async function startAgent(
 					],
 				];
 	const log = openSync(join(dir, "log"), "w");
-	const child = spawn(...onCores(cores, program, args), { stdio: ["ignore", log, log] });
+	const child = spawn(program, args, { stdio: ["ignore", log, log] });
 	const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
 
 	child.once("error", () => undefined);
@@ -86,11 +86,6 @@ export async function startAgent(
 
 	child.kill("SIGKILL");
 	throw new Error(`${name} on ${host} was not ready within 30 s; its log is ${join(dir, "log")}`);
-}
-
-/** Returns the command line that runs a program only on these cores. An empty list means all. */
-export function onCores(cores: string, program: string, args: readonly string[]): [string, readonly string[]] {
-	return cores === "" ? [program, args] : ["taskset", ["-c", cores, program, ...args]];
 }
 
 function aclSettings(token: string): string {

@@ -2,7 +2,7 @@
  * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a
  * build.
  *
- *   npm run bench -- deploy [-- one three bad compose]
+ *   npm run bench -- deploy [one] [three] [bad] [compose]
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -11,20 +11,27 @@ import { applicationMount, DeployProject, startVisitors } from "../test/docker/d
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
 import { edgeMachine } from "../test/docker/edge-machine.ts";
 import { eventually, succeed } from "../test/support/programs.ts";
-import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "./private-engine.ts";
+import { figure } from "./report/cells.ts";
+import { report } from "./report/table.ts";
 
-const rounds = Number(process.env["BENCH_ROUNDS"] ?? 20);
+const rounds = Number(process.env["BENCH_ROUNDS"] ?? 10);
 const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three", "compose"];
 const startMs = 1_000;
 const monitorMs = 1_000;
 /** Node's default keep-alive timeout. */
 const keepAliveMs = 5_000;
 /** With plain Compose, a bad version keeps running until a person notices it. */
-const noticeMs = 20_000;
+const noticeMs = 10_000;
+const badVersionLabels = {
+	crashes: "a version that crashes",
+	deaf: "a version that never listens",
+	fails: "a version that returns 500",
+	"posts-fail": "a version that passes its probe, and returns 500 for every POST",
+};
 
 if (!isInsideEngine()) {
-	insidePrivateEngine(9, ["scripts/docker-images.sh", "scripts/image.sh"], ["bench/deploy.ts", ...parts]);
+	insidePrivateEngine(["bench/deploy.ts", ...parts]);
 	process.exit(0);
 }
 
@@ -42,7 +49,11 @@ function write(version: string, monitor = `${monitorMs}ms`): void {
 	project.write({ web });
 }
 
-/** Prints how many requests fail or arrive twice while the given work runs. */
+/** The cells of each row by its label: first that of `disco deploy`, then that of Compose. */
+const rows = new Map<string, string[]>();
+const addCell = (label: string, cell: string) => rows.set(label, [...(rows.get(label) ?? []), cell]);
+
+/** Records how many requests fail or arrive twice while the given work runs. */
 async function measure(
 	title: string,
 	addresses: readonly string[],
@@ -54,10 +65,9 @@ async function measure(
 	const { sent, failures } = await visitors.stop();
 
 	const paths = readFileSync(deliveries, "utf8").split("\n");
-	console.log(
-		`${title}: ${failures.length} of ${sent} failed, ${paths.length - new Set(paths).size} doubled`,
-		...[...new Set(failures)].map((kind) => `(${failures.filter((each) => each === kind).length} ${kind})`),
-	);
+	const duplicated = paths.length - new Set(paths).size;
+	const failed = `${failures.length.toLocaleString("en-US")} of ${sent.toLocaleString("en-US")} failed`;
+	addCell(title, duplicated === 0 ? failed : `${failed}, ${duplicated} duplicated`);
 }
 
 async function goodVersions(title: string, hosts: readonly string[], addresses: readonly string[]): Promise<void> {
@@ -73,7 +83,7 @@ async function goodVersions(title: string, hosts: readonly string[], addresses: 
 		...(parts.includes("compose") && { Compose: composeUp }),
 	})) {
 		const overheads: number[] = [];
-		await measure(`${title}, ${rounds} good versions, ${name}`, addresses, async (see) => {
+		await measure(`${rounds} good versions on ${title}`, addresses, async (see) => {
 			for (let round = 0; round < rounds; round++) {
 				write(`${name}-${round}`);
 				const beganMs = performance.now();
@@ -84,7 +94,7 @@ async function goodVersions(title: string, hosts: readonly string[], addresses: 
 				if (update === composeUp) await sleep(3_000);
 			}
 		});
-		if (hosts.length === 1) console.log(`  seconds beyond the start and the watch: ${formatSpread(spread(overheads))}`);
+		if (hosts.length === 1) addCell("time beyond the application's start and the watch", figure("s", overheads));
 	}
 }
 
@@ -92,12 +102,12 @@ async function badVersions(): Promise<void> {
 	write("good");
 	await project.deploy();
 
-	for (const version of ["crashes", "deaf", "fails", "posts-fail"]) {
+	for (const [version, label] of Object.entries(badVersionLabels)) {
 		write(version, "10s");
-		await measure(`${version}, disco`, ["127.0.0.1"], () => project.failToDeploy(`-timeout=${noticeMs}ms`));
+		await measure(label, ["127.0.0.1"], () => project.failToDeploy(`-timeout=${noticeMs}ms`));
 		if (!parts.includes("compose")) continue;
 
-		await measure(`${version}, Compose`, ["127.0.0.1"], async (see) => {
+		await measure(label, ["127.0.0.1"], async (see) => {
 			await project.docker("compose", "up", "-d");
 			await sleep(noticeMs);
 			write(`after-${version}`);
@@ -109,6 +119,7 @@ async function badVersions(): Promise<void> {
 
 const [machine, cluster] = [edgeMachine(), new ThreeMachines("203.0.113")];
 try {
+	await provideEdgeImage();
 	await machine.start();
 	if (parts.includes("one")) await goodVersions("one machine", [`-H=${process.env["DOCKER_HOST"]}`], ["127.0.0.1"]);
 	if (parts.includes("bad")) await badVersions();
@@ -125,6 +136,9 @@ try {
 			[0, 1, 2].map(cluster.addressOf),
 		);
 	}
+
+	const head = ["", "`disco deploy`", ...(parts.includes("compose") ? ["`docker compose up -d`"] : [])];
+	report({ name: "Deployments", head, rows: [...rows].map(([label, cells]) => [label, ...cells]) });
 } finally {
 	if (cluster.all.length > 0) await cluster.stop();
 	await project.remove();

@@ -1,9 +1,9 @@
 /**
- * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and
- * Traefik follow the same containers at the same time, and Traefik retries failed requests. Needs root, wrk, and
- * `traefik` and `caddy` from conda-forge on the PATH.
+ * Compares the disco-edge image with Traefik and Caddy, in the network namespace of a private Docker engine. disco and
+ * Traefik follow the same containers at the same time, and Traefik retries failed requests. Needs root and
+ * `npm run tools -- bench`.
  *
- *   npm run bench -- edge [-- starts replacements throughput posts ports memory many]
+ *   npm run bench -- edge [throughput] [posts] [starts] [replacements] [ports]
  */
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -13,22 +13,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import Docker from "dockerode";
-import { createClient } from "../client/index.ts";
-import type { Status } from "../template/report/status.ts";
 import { writeCertificate } from "../test/routes/support.ts";
 import { startLoad } from "../test/support/load.ts";
 import { succeed } from "../test/support/programs.ts";
-import {
-	type Contender,
-	contenderCpuMs,
-	proportionalMb,
-	startCaddy,
-	startDisco,
-	startTraefik,
-} from "./edge/balancers.ts";
+import { type Contender, contenderCpuMs, startCaddy, startDisco, startTraefik } from "./edge/balancers.ts";
 import { localPortsReport } from "./edge/local-ports.ts";
-import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "./private-engine.ts";
+import { comparison, figure, type Unit } from "./report/cells.ts";
+import { report } from "./report/table.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 3);
@@ -38,7 +30,7 @@ const starts = 7;
 const patienceMs = 60_000;
 
 if (!isInsideEngine()) {
-	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/edge.ts", ...process.argv.slice(2)]);
+	insidePrivateEngine(["bench/edge.ts", ...process.argv.slice(2)]);
 	process.exit(0);
 }
 
@@ -46,31 +38,32 @@ const docker = new Docker();
 const dir = mkdtempSync(join(tmpdir(), "bench-edge-"));
 chmodSync(dir, 0o755);
 const certificates = join(dir, "certificates");
-writeCertificate(certificates, ["localhost", "*.example.com"]);
+writeCertificate(certificates, ["localhost"]);
 writeFileSync(
 	join(dir, "app.cfg"),
 	`global\n\tmaxconn 500\n\tnbthread 1\ndefaults\n\tmode http\n\ttimeout client 5m\n\toption idle-close-on-response\n\nfrontend app\n\tbind :8000\n\thttp-request return content-type application/json string '{"instance":"app"}'\n`,
 );
-const disco = startDisco(dir, certificates);
+await provideEdgeImage();
+const disco = await startDisco();
 const traefik = startTraefik(dir, certificates);
 const running = [disco, traefik];
+const rows: (readonly string[])[] = [];
 let created = 0;
 try {
 	await (await create("first", "first.example.com")).start();
 	await Promise.all(running.map((one) => firstResponse(one, "first.example.com")));
 	const parts = {
-		starts: measureStarts,
-		replacements: measureReplacements,
 		throughput: measureThroughput,
 		posts: measurePosts,
+		starts: measureStarts,
+		replacements: measureReplacements,
 		ports: measureLocalPorts,
-		memory: measureMemory,
-		many: measureManyRoutes,
 	};
 	for (const [name, measure] of Object.entries(parts))
 		if (process.argv.length === 2 || process.argv.includes(name)) await measure();
+	report({ name: "Routes", head: ["", "disco-edge", "Traefik", "disco is", "Caddy"], rows });
 } finally {
-	for (const { programs } of running) for (const program of programs.toReversed()) await program.stop();
+	for (const contender of running) await contender.stop();
 	rmSync(dir, { recursive: true, force: true });
 }
 
@@ -124,26 +117,19 @@ async function firstResponse({ httpPort, httpsPort, name }: Contender, host: str
 	return answeredMs;
 }
 
-/** Returns, for each contender, the times from `docker start` to the first response from a new host. */
-async function startTimes(contenders: readonly Contender[], secure: boolean): Promise<readonly (readonly number[])[]> {
-	const times = contenders.map((): number[] => []);
+/** Measures the time from `docker start` to the first response from a new host. */
+async function measureStarts(): Promise<void> {
+	const times = running.map((): number[] => []);
 	for (let count = 0; count < starts; count++) {
 		const host = `new${created}.example.com`;
-		const container = await create(`new${created}`, host, secure ? host : undefined);
+		const container = await create(`new${created}`, host);
 		await sleep(settleMs);
+
 		const beganMs = performance.now();
-		const [, ...responses] = await Promise.all([
-			container.start(),
-			...contenders.map((one) => firstResponse(one, host, secure)),
-		]);
+		const [, ...responses] = await Promise.all([container.start(), ...running.map((one) => firstResponse(one, host))]);
 		for (const [at, atMs] of responses.entries()) times[at]?.push(Number(atMs) - beganMs);
 	}
-	return times;
-}
-
-async function measureStarts(): Promise<void> {
-	const times = await startTimes(running, false);
-	report("docker start to the first answer, ms", running, times);
+	addRow("`docker start` until a new host responds", "ms", times);
 }
 
 /** Measures stopping one of two containers, and replacing the only container, as `docker compose up -d` does. */
@@ -167,10 +153,9 @@ async function measureReplacements(): Promise<void> {
 			await sleep(settleMs);
 		}
 		const results = await Promise.all(loads.map((load) => load.stop()));
-		const cells = results.map(({ failed, answered }, at) => `${running[at]?.name} ${failed} of ${failed + answered}`);
-		console.log(
-			`failed requests while ${overlaps ? "one of two containers stops" : "the only container is replaced"}: ${cells.join(", ")}`,
-		);
+		const percentages = results.map(({ failed, answered }) => [(100 * failed) / (failed + answered)]);
+		const event = overlaps ? "one of two containers stops" : "the only container is replaced";
+		addRow(`failed requests while ${event}`, "%", percentages);
 	}
 }
 
@@ -196,10 +181,10 @@ async function measureThroughput(): Promise<void> {
 				rates[at]?.push(await requestsPerCpuSecond(contender, script, url));
 			}
 		}
-		report(`requests per CPU second, ${scheme}`, running, rates);
+		addRow(`GET over ${scheme.toUpperCase()}`, "/CPU s", rates);
 	}
 
-	await running.pop()?.programs[0]?.stop();
+	await running.pop()?.stop();
 }
 
 async function requestsPerCpuSecond(contender: Contender, script: string, url: string): Promise<number> {
@@ -228,7 +213,7 @@ async function measurePosts(): Promise<void> {
 		for (let round = 0; round < rounds; round++)
 			for (const [at, one] of running.entries())
 				rates[at]?.push(await requestsPerCpuSecond(one, script, `http://127.0.0.1:${one.httpPort}/order`));
-		report(`POSTs per CPU second, ${name}`, running, rates);
+		addRow(name === "reuse" ? "POST with `ROUTE_REUSE_CONNECTIONS=true`" : "POST", "/CPU s", rates);
 	}
 }
 
@@ -242,57 +227,6 @@ async function measureLocalPorts(): Promise<void> {
 	console.log(await localPortsReport(disco.httpPort, host, IPAddress));
 }
 
-async function measureMemory(): Promise<void> {
-	while (created < 50 + 2 * rounds) await (await create(`more${created}`, `more${created}.example.com`)).start();
-	await sleep(20_000);
-	report(
-		"memory with 50 routes (PSS), MB",
-		running,
-		running.map((one) => [proportionalMb(one)]),
-	);
-}
-
-async function measureManyRoutes(): Promise<void> {
-	await traefik.programs[0]?.stop();
-	const client = createClient({ address: "127.0.0.1:8500" });
-	const { Address = "", Port = 0 } = (await client.health.service("first")).value[0]?.Service ?? {};
-	const status = async () => ((await (await fetch("http://127.0.0.1:9480/v1/templates")).json()) as Status).Balancer;
-	let added = 0;
-
-	const add = async () => {
-		const host = `many${++added}.example.com`;
-		await client.agent.registerService({ Name: `many${added}`, Address, Port, Meta: { route: host } });
-		return host;
-	};
-
-	for (const count of [0, 1_000]) {
-		let last = "";
-		while (added < count) last = await add();
-		if (last !== "") await firstResponse(disco, last, true);
-		await sleep(count * 10);
-		const before = await status();
-		const registered: number[] = [];
-		for (let round = 0; round < starts; round++) {
-			await sleep(settleMs);
-			const beganMs = performance.now();
-			registered.push((await firstResponse(disco, await add(), true)) - beganMs);
-		}
-		const [started = []] = await startTimes([disco], true);
-		const reloads = ((await status())?.Reloads ?? 0) - (before?.Reloads ?? 0);
-		console.log(
-			`one more route with a certificate after ${before?.Routes.length}, ms: ${formatSpread(spread(started))} from docker start, ${formatSpread(spread(registered))} from its registration; ${reloads} reloads`,
-		);
-	}
-
-	client.close();
-}
-
-/** Prints each contender's results, with the ratio of disco's median to that contender's. */
-function report(measure: string, contenders: readonly Contender[], figures: readonly (readonly number[])[]): void {
-	const spreads = figures.map(spread);
-	const cells = spreads.map((own, at) => {
-		const ratio = at === 0 ? "" : `, ratio ${((spreads[0]?.median ?? 0) / own.median).toFixed(2)}`;
-		return `${contenders[at]?.name} ${formatSpread(own)}${ratio}`;
-	});
-	console.log(`${measure}: ${cells.join("; ")}`);
+function addRow(label: string, unit: Unit, [ours = [], theirs = [], caddy]: readonly (readonly number[])[]): void {
+	rows.push([label, ...comparison(unit, ours, theirs), caddy === undefined ? "" : figure(unit, caddy)]);
 }

@@ -4,7 +4,7 @@
  * happens and while 100 events are sent. The other members are in one process (gossip-others.ts). Needs `serf`
  * (scripts/test-tools.sh) and a built dist/.
  *
- *   npm run bench -- gossip               all;  BENCH_SECONDS=60
+ *   npm run bench -- gossip               all;  BENCH_SECONDS=20
  *   npm run bench -- gossip 100        one size
  */
 import { type ChildProcess, spawn } from "node:child_process";
@@ -17,8 +17,10 @@ import { build } from "esbuild";
 import { exchange, toolsDir } from "./agents.ts";
 import { gossipPort } from "./gossip-pool.ts";
 import { cpuMs, residentMb } from "./process-figures.ts";
+import { comparison, figure, type Unit } from "./report/cells.ts";
+import { report } from "./report/table.ts";
 
-const seconds = Number(process.env["BENCH_SECONDS"] ?? 60);
+const seconds = Number(process.env["BENCH_SECONDS"] ?? 20);
 const network = process.env["BENCH_NETWORK"] ?? "127.143";
 const burst = 100;
 /** Time for the pool to settle after the members have joined. */
@@ -128,34 +130,35 @@ async function measure(count: number): Promise<void> {
 			for (;;) {
 				const alive = await one.alive().catch(() => 0);
 				if (alive === count) break;
-				if (performance.now() - startMs > readySecondsMax * 1_000) {
-					console.log(`${one.name} sees ${alive} of ${count} members`);
-					break;
-				}
+				if (performance.now() - startMs > readySecondsMax * 1_000)
+					throw new Error(`${one.name} sees ${alive} of ${count} members`);
 				await sleep(1_000);
 			}
 		}
 		await sleep(settleSeconds * 1_000);
-		const cpu = () => measured.map(({ process }) => cpuMs(process.pid) / 1_000);
-		const before = cpu();
-		await sleep(seconds * 1_000);
-		const idle = cpu();
-		await ask(others, String(burst));
-		await sleep(seconds * 1_000);
-		const after = cpu();
-		console.log(`\n${count} members, ${seconds} s idle, ${seconds} s with ${burst} events\n`);
-		for (const [at, { name, process }] of measured.entries()) {
-			const of = (from: readonly number[], to: readonly number[]) => ((to[at] ?? 0) - (from[at] ?? 0)).toFixed(2);
-			console.log(
-				`| ${name} | ${of(before, idle)} s | ${of(idle, after)} s | ${residentMb(process.pid).toFixed(0)} MB |`,
-			);
-		}
-		const member = measured[1];
-		if (member !== undefined)
-			console.log(JSON.stringify(await ask(member.process, "")), JSON.stringify(await ask(others, "0")));
-		console.log(
-			`the other members: ${(cpuMs(others.pid) / 1_000).toFixed(0)} s, ${residentMb(others.pid).toFixed(0)} MB`,
-		);
+		const percentOfCore = async () => {
+			const beforeMs = measured.map(({ process }) => cpuMs(process.pid));
+			await sleep(seconds * 1_000);
+			return measured.map(({ process }, at) => (cpuMs(process.pid) - (beforeMs[at] ?? 0)) / seconds / 10);
+		};
+		const idle = await percentOfCore();
+		const [busy] = await Promise.all([percentOfCore(), ask(others, String(burst))]);
+		const memory = measured.map(({ process }) => residentMb(process.pid));
+
+		const row = (label: string, unit: Unit, [serf = 0, gossip = 0, agent = 0]: readonly number[]) => [
+			label,
+			...comparison(unit, [agent], [serf]),
+			figure(unit, [gossip]),
+		];
+		report({
+			name: `Gossip among ${count} members`,
+			head: ["", "disco's client agent", "serf", "disco is", "disco's gossip alone"],
+			rows: [
+				row("share of a core, idle", "%", idle),
+				row(`share of a core, with ${burst} events in ${seconds} s`, "%", busy),
+				row("resident memory", "MB", memory),
+			],
+		});
 	} finally {
 		for (const { process } of measured) process.kill("SIGKILL");
 		others.kill("SIGKILL");

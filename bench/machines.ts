@@ -1,27 +1,29 @@
 /**
- * Measures three machines with disco-edge, each with its own Docker engine. Traefik runs on one of them. Needs root,
- * wrk and `npm run tools`.
+ * Measures three machines with disco-edge, each with its own Docker engine. Needs root and
+ * `npm run tools -- bench`.
  *
- *   npm run bench -- machines [-- throughput starts replacements power]
+ *   npm run bench -- machines [throughput] [starts] [replacements] [power]
  */
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
-import { newDir } from "../test/routes/support.ts";
+import { newDir, writeCertificate } from "../test/routes/support.ts";
 import { startKnot, type TestNameServer } from "../test/support/name-servers.ts";
 import { eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
-import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
+import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "./private-engine.ts";
 import { cpuMs } from "./process-figures.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { comparison, figure } from "./report/cells.ts";
+import { report } from "./report/table.ts";
 
+const baseImage = "haproxy:3.2-trixie";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 
 if (!isInsideEngine()) {
-	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/machines.ts", ...process.argv.slice(2)]);
+	insidePrivateEngine(["bench/machines.ts", ...process.argv.slice(2)]);
 	process.exit(0);
 }
 
@@ -39,12 +41,11 @@ const application = file(
  http-request set-log-level silent unless METH_POST\n http-request return content-type text/plain string app\n`,
 );
 const powerHost = "power.example.org";
+const rows: (readonly string[])[] = [];
 let knot!: TestNameServer;
 try {
-	await succeed("docker", ["build", "--network=host", "--target=edge", "-t", "disco-edge", "."], {
-		timeoutMs: 600_000,
-	});
-	await cluster.start("haproxy:3.2-trixie");
+	await provideEdgeImage();
+	await cluster.start(baseImage);
 	const zones = { "example.org": ["ns A 127.0.0.1"] };
 	knot = await startKnot({ host: "203.0.113.100", port: 53, dir: dir.path, zones });
 	const variables = { ...knot.env, DISCO_DNS_PROVIDER: "rfc2136", DISCO_DNS_RECORDS: powerHost };
@@ -52,6 +53,7 @@ try {
 	await cluster.allVote();
 	for (const [name, measure] of Object.entries({ throughput, starts, replacements, power }))
 		if (process.argv.length === 2 || process.argv.includes(name)) await measure();
+	report({ name: "Three machines", head: ["", "disco-edge"], rows });
 } catch (error) {
 	for (const machine of cluster.all) console.error(await machine.logs());
 	throw error;
@@ -62,16 +64,20 @@ try {
 }
 
 /** Creates a container for the service that is served at `NAME.example.org`, and returns its ID. */
-async function create(machine: number, name: string): Promise<string> {
+async function create(
+	machine: number,
+	name: string,
+	config = application,
+	more: readonly string[] = [],
+): Promise<string> {
 	const options = [
 		`-eSERVICE_8000_NAME=${name}`,
 		`-eSERVICE_8000_ROUTE=http://${name}.example.org`,
 		"--stop-signal=USR1",
-		`-v${application}:/app.cfg`,
+		`-v${config}:/app.cfg`,
+		...more,
 	];
-	return (
-		await at(machine).docker("create", ...options, "haproxy:3.2-trixie", "haproxy", "-db", "-f", "/app.cfg")
-	).trim();
+	return (await at(machine).docker("create", ...options, baseImage, "haproxy", "-db", "-f", "/app.cfg")).trim();
 }
 
 async function run(machine: number, name: string): Promise<string> {
@@ -122,71 +128,76 @@ async function pidsOf(machine: number, container: string): Promise<number[]> {
 	return ((await at(machine).docker("top", container, "-o", "pid")).match(/\d+/g) ?? []).map(Number);
 }
 
-async function throughput(): Promise<void> {
-	const address = await at(1).docker(
-		"inspect",
-		"-f",
-		"{{.NetworkSettings.Networks.bridge.IPAddress}}",
-		await run(1, "load"),
-	);
-	const services = { load: { loadBalancer: { servers: [{ url: `http://${address.trim()}:8000` }] } } };
-	const routes = file(
-		"traefik.yaml",
-		JSON.stringify({ http: { routers: { load: { rule: "Host(`load.example.org`)", service: "load" } }, services } }),
-	);
-	const mounts = ["/lib", "/lib64", "/usr", routes, programPath("traefik")].map((path) => `-v${path}:${path}:ro`);
+/** Starts Traefik on port 9080 of a machine, with one route to `url`. */
+async function startTraefik(machine: number, url: string, ca: string): Promise<void> {
+	const http = {
+		routers: { load: { rule: "Host(`load.example.org`)", service: "load" } },
+		services: { load: { loadBalancer: { servers: [{ url }], serversTransport: "verified" } } },
+		serversTransports: { verified: { serverName: "load.example.org", rootCAs: [ca], maxIdleConnsPerHost: 200 } },
+	};
+	const routes = file(`traefik${machine}.yaml`, JSON.stringify({ http }));
+
+	const options = ["--name=traefik", "--network=host", `-v${programPath("traefik")}:/traefik:ro`];
 	const flags = [
-		"global.checkNewVersion=false",
-		"global.sendAnonymousUsage=false",
-		"entryPoints.web.address=:9080",
-		`providers.file.filename=${routes}`,
+		"--global.checkNewVersion=false",
+		"--global.sendAnonymousUsage=false",
+		"--entryPoints.web.address=:9080",
+		"--providers.file.filename=/routes.yaml",
 	];
+	await at(machine).docker("run", "-d", ...options, `-v${routes}:/routes.yaml`, baseImage, "/traefik", ...flags);
+	await eventually("Traefik", async () => (await ask(machine, "load", { port: 9080 })) === 200);
+}
 
-	await at(1).docker(
-		"run",
-		"-d",
-		"--name=traefik",
-		"--network=host",
-		"-u0",
-		...mounts,
-		"haproxy:3.2-trixie",
-		programPath("traefik"),
-		...flags.map((flag) => `--${flag}`),
-	);
-	await eventually("Traefik", async () => (await ask(1, "load", { port: 9080 })) === 200);
+/**
+ * Compares the mTLS link with Traefik, which reaches the container over TLS at a published port. The container then
+ * decrypts the requests itself, so its CPU time counts for all contenders.
+ */
+async function throughput(): Promise<void> {
+	const { ca } = writeCertificate(dir.path, ["load.example.org"]);
+	const tlsListener = " bind :8443 ssl crt /site.pem alpn http/1.1\n";
+	const config = file("load.cfg", readFileSync(application, "utf8") + tlsListener);
+	const options = ["-p8443:8443", "-eSERVICE_8443_IGNORE=true", `-v${dir.path}/site.pem:/site.pem`];
+	const container = await create(1, "load", config, options);
+	await Promise.all([at(1).docker("start", container), servedByAll("load")]);
 
+	const address = await at(1).docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", container);
+	await startTraefik(0, `https://${addressOf(1)}:8443`, ca);
+	await startTraefik(1, `http://${address.trim()}:8000`, ca);
+
+	const contender = async (target: string, ...balancers: readonly (readonly [number, string])[]) => {
+		const pids = await Promise.all([...balancers, [1, container] as const].map((each) => pidsOf(...each)));
+		return { target, pids: pids.flat(), rates: [] as number[] };
+	};
+	const link = await contender(addressOf(0), [0, "disco"], [1, "disco"]);
+	const remote = await contender(`${addressOf(0)}:9080`, [0, "traefik"]);
+	const local = await contender(`${addressOf(1)}:9080`, [1, "traefik"]);
+
+	for (let round = 0; round < rounds; round++)
+		for (const { target, pids, rates } of [link, remote, local]) rates.push(await requestsPerCpuSecond(target, pids));
+
+	report({
+		name: "Across machines",
+		head: ["Traefik's container is", "disco-edge, across machines", "Traefik", "disco is"],
+		rows: [
+			["on another machine, with TLS", ...comparison("/CPU s", link.rates, remote.rates)],
+			["on the same machine, without TLS", ...comparison("/CPU s", link.rates, local.rates)],
+		],
+	});
+	for (const machine of [0, 1]) await at(machine).docker("rm", "-f", "traefik");
+}
+
+async function requestsPerCpuSecond(target: string, pids: readonly number[]): Promise<number> {
 	const script = file(
 		"varied.lua",
 		'local n = 0\nrequest = function() n = n + 1; return wrk.format("GET", "/items/" .. n .. "?page=" .. n % 7) end',
 	);
-	const own = await pidsOf(1, "disco");
-	const contenders = [
-		{ name: "across the link, both machines", target: addressOf(0), pids: [...(await pidsOf(0, "disco")), ...own] },
-		{ name: "on the container's machine", target: addressOf(1), pids: own },
-		{ name: "Traefik on that machine", target: `${addressOf(1)}:9080`, pids: await pidsOf(1, "traefik") },
-	].map((each) => ({ ...each, rates: [] as number[] }));
+	const usedMs = () => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
 
-	for (let round = 0; round < rounds; round++) {
-		for (const { name, target, pids, rates } of contenders) {
-			const usedMs = () => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
-			const beforeMs = usedMs();
-			const output = await succeed("wrk", [
-				"-t1",
-				"-c32",
-				"-d3s",
-				"-HHost: load.example.org",
-				"-s",
-				script,
-				`http://${target}/`,
-			]);
-			if (/Non-2xx|Socket errors/.test(output)) throw new Error(`failed requests ${name}:\n${output}`);
-			rates.push((1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (usedMs() - beforeMs));
-		}
-	}
-
-	for (const { name, rates } of contenders)
-		console.log(`requests per CPU second, ${name}: ${formatSpread(spread(rates))}`);
-	await at(1).docker("rm", "-f", "traefik");
+	const beforeMs = usedMs();
+	const load = ["-t1", "-c32", "-d3s", "-HHost: load.example.org", "-s", script];
+	const output = await succeed("wrk", [...load, `http://${target}/`]);
+	if (/Non-2xx|Socket errors/.test(output)) throw new Error(`failed requests at ${target}:\n${output}`);
+	return (1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (usedMs() - beforeMs);
 }
 
 async function starts(): Promise<void> {
@@ -198,7 +209,7 @@ async function starts(): Promise<void> {
 		const [, servedMs] = await Promise.all([at(count % 3).docker("start", id), servedByAll(`new${count}`)]);
 		times.push(servedMs - beganMs);
 	}
-	console.log(`docker start until all machines serve it, ms: ${formatSpread(spread(times))}`);
+	rows.push(["`docker start` until all machines serve the container", figure("ms", times)]);
 }
 
 async function replacements(): Promise<void> {
@@ -217,9 +228,8 @@ async function replacements(): Promise<void> {
 		const logs = await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)));
 		const orders = logs.join("").match(/^\/\d+$/gm) ?? [];
 		const [failed, doubled] = [statuses.filter((each) => each !== 200).length, orders.length - new Set(orders).size];
-		console.log(
-			`the only container is ${name}: ${statuses.length} POSTs, ${orders.length} logged, ${failed} failed, ${doubled} doubled`,
-		);
+		const result = `${failed} failed and ${doubled} duplicated, of ${statuses.length.toLocaleString("en-US")}`;
+		rows.push([`POSTs while the only container is ${name === "moved" ? "moved to another machine" : name}`, result]);
 	}
 }
 
@@ -260,7 +270,14 @@ async function power(): Promise<void> {
 		returned.push(performance.now() - startedMs);
 	}
 
-	console.log(`a machine loses its power: until the others send nothing to it, ms: ${formatSpread(spread(unused))}`);
-	console.log(`a machine loses its power: until it has left DNS, ms: ${formatSpread(spread(unlisted))}`);
-	console.log(`it starts again: until it votes, serves and is in DNS, ms: ${formatSpread(spread(returned))}`);
+	const seconds = (timesMs: readonly number[]) =>
+		figure(
+			"s",
+			timesMs.map((ms) => ms / 1_000),
+		);
+	rows.push(
+		["a machine loses power: until the others send nothing to it", seconds(unused)],
+		["the same, until it has left DNS", seconds(unlisted)],
+		["it starts again: until it votes, serves and is in DNS", seconds(returned)],
+	);
 }

@@ -1,6 +1,6 @@
 /**
- * Compares a route without options with a minimal configuration of the same HAProxy. Needs h2load (Debian's
- * nghttp2-client).
+ * Compares a route without options with a minimal configuration of the same HAProxy. Needs
+ * `npm run tools -- bench`.
  *
  *   npm run bench -- plain-route
  */
@@ -11,9 +11,11 @@ import { discoWords, startDevAgent } from "../test/support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
 import { type Contender, contenderCpuMs } from "./edge/balancers.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { comparison } from "./report/cells.ts";
+import { report } from "./report/table.ts";
+import { measureAlternately } from "./table/rows.ts";
 
-const rounds = Number(process.env["BENCH_ROUNDS"] ?? 7);
+const rounds = Number(process.env["BENCH_ROUNDS"] ?? 5);
 const requests = 40_000;
 const host = "127.32.0.1";
 const haproxy = programPath("haproxy-3.2");
@@ -37,20 +39,20 @@ try {
 	const args = [`-program=${haproxy}`, `-certificates=${certificates}`];
 	const balancer = await startBalancer({ host, agent: agent.address, dataDir: join(dir.path, "data"), args });
 	running.push(balancer);
-	const ours = { name: "disco", httpPort: balancer.httpPort, httpsPort: balancer.httpsPort, programs: [balancer] };
-	const peer = { name: "minimal", httpPort: 9080, httpsPort: 9443, programs: [minimal] };
+	const ours = { name: "disco", httpPort: balancer.httpPort, httpsPort: balancer.httpsPort, pid: balancer.child.pid };
+	const peer = { name: "minimal", httpPort: 9080, httpsPort: 9443, pid: minimal.child.pid };
 	for (const each of [ours, peer])
 		await eventually(
 			each.name,
 			async () => (await send({ host, ...each }, "https://shop.example.com/", { ca })).status === 200,
 		);
+
+	const rows: (readonly string[])[] = [];
 	for (const protocol of ["HTTP", "HTTPS", "HTTP/2"]) {
-		const ratios: number[] = [];
-		for (let round = 0; round < rounds; round++)
-			ratios.push((await usedMs(peer, protocol)) / (await usedMs(ours, protocol)));
-		const percent = formatSpread(spread(ratios.map((ratio) => 100 * ratio)));
-		console.log(`${protocol}: requests per CPU second, in percent of the minimal configuration's: ${percent}`);
+		const rates = await measureAlternately(rounds, { disco: ours, peer }, (each) => perCpuSecond(each, protocol));
+		rows.push([protocol, ...comparison("/CPU s", rates.disco, rates.peer)]);
 	}
+	report({ name: "A plain route", head: ["requests", "disco's route", "minimal configuration", "disco is"], rows });
 } finally {
 	for (const program of running.toReversed()) await program.stop();
 	dir.remove();
@@ -65,12 +67,12 @@ function startHaproxy(name: string, lines: string): Background {
 	return program;
 }
 
-async function usedMs(contender: Contender, protocol: string): Promise<number> {
+async function perCpuSecond(contender: Contender, protocol: string): Promise<number> {
 	const [scheme, port] = protocol === "HTTP" ? ["http", contender.httpPort] : ["https", contender.httpsPort];
 	const urls = Array.from({ length: 500 }, (_, at) => `${scheme}://shop.example.com/items/${at}?page=${at % 7}`);
 	const options = [`-n${requests}`, "-c32", `--connect-to=${host}:${port}`, ...(protocol === "HTTP/2" ? [] : ["--h1"])];
 	const beforeMs = contenderCpuMs(contender);
 	const output = await succeed("h2load", [...options, ...urls]);
 	if (!output.includes(` ${requests} 2xx`)) throw new Error(`${contender.name} has failed requests:\n${output}`);
-	return contenderCpuMs(contender) - beforeMs;
+	return (1_000 * requests) / (contenderCpuMs(contender) - beforeMs);
 }

@@ -249,5 +249,5 @@ function cpuMs(pid: number): number {
 	return (Number(fields[11]) + Number(fields[12])) * 10;
 }
 
-if (!isInsideEngine()) insidePrivateEngine(42, ["scripts/docker-images.sh"], ["bench/registrator.ts", String(rounds)]);
+if (!isInsideEngine()) insidePrivateEngine(["bench/registrator.ts", String(rounds)]);
 else for (const name of ["disco", "consul"] as const) await measure(name);

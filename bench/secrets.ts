@@ -10,7 +10,8 @@ import { join } from "node:path";
 import { privateNetwork, rootToken, startVault } from "../test/secrets/servers.ts";
 import { succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { comparison, type Unit } from "./report/cells.ts";
+import { report } from "./report/table.ts";
 
 // Node 20 reads these certificates at each start, which takes about 50 ms. The measured programs use no TLS.
 delete process.env["NODE_EXTRA_CA_CERTS"];
@@ -26,6 +27,10 @@ function readCpuMs(pid: number | undefined, of: "itself" | "children"): number {
 
 const rounds = Number(process.argv[2] ?? 15);
 const programs = [[process.execPath, "dist/disco-template.js"], [programPath("consul-template")]] as const;
+const rows: (readonly string[])[] = [];
+const addRow = (label: string, unit: Unit, [disco = [], peer = []]: readonly (readonly number[])[]) =>
+	rows.push([label, ...comparison(unit, disco, peer)]);
+
 const network = await privateNetwork();
 try {
 	const vault = await startVault(network);
@@ -42,11 +47,14 @@ try {
 		return used.join();
 	};
 	use(20);
+	const requests: number[][] = [];
 	for (const [program, ...before] of programs) {
 		vault.traffic.requests.length = 0;
 		await succeed(program, [...before, ...args], { env: { VAULT_ADDR: vault.address, VAULT_TOKEN: rootToken } });
-		console.log(`20 secrets, ${before[0] ?? "consul-template"}: ${vault.traffic.requests.length} requests`);
+		requests.push([vault.traffic.requests.length]);
 	}
+	addRow("20 secrets: requests", "", requests);
+
 	for (const count of [200, 0]) {
 		const expected = use(count);
 		const times = programs.map((): number[] => []);
@@ -67,16 +75,16 @@ try {
 				if (readFileSync(destination, "utf8") !== expected) throw new Error(`${words.join(" ")} failed: ${stderr}`);
 			}
 		}
-		const [ours, theirs] = [spread(times[0] ?? []), spread(times[1] ?? [])];
-		const ratio = (ours.median / theirs.median).toFixed(2);
-		console.log(
-			`${count} secrets: disco ${formatSpread(ours, " ms")}, consul-template ${formatSpread(theirs, " ms")}, ratio ${ratio}`,
-		);
-		for (const { words, ownMs, vaultMs } of runs)
-			console.log(
-				`  CPU time of ${words[1] ?? "consul-template"}: ${Math.round(ownMs / rounds)} ms, and ${Math.round(vaultMs / rounds)} ms in Vault`,
-			);
+
+		const title = count === 0 ? "no secret" : `${count} secrets`;
+		addRow(`${title}: time`, "ms", times);
+		if (count === 0) continue;
+
+		const mean = (key: "ownMs" | "vaultMs") => runs.map((run) => [run[key] / rounds]);
+		addRow(`${title}: mean CPU time of the program`, "ms", mean("ownMs"));
+		addRow(`${title}: mean CPU time of Vault`, "ms", mean("vaultMs"));
 	}
 } finally {
 	await network.close();
 }
+report({ name: "Secrets", head: ["", "disco-template", "consul-template", "disco is"], rows });

@@ -1,24 +1,25 @@
 /**
  * Measures the time of `disco kv get x`, compared with a script that uses only node:http and with `consul kv get x`, in
- * alternating runs. Then measures what an idle agent of disco and of Consul needs: CPU time, and resident and
- * proportional memory. It only prints the results.
+ * alternating runs. Then measures the CPU time and the memory of an idle server of disco and of Consul.
  *
- *   node --import tsx bench/start.ts [idle]     BENCH_ROUNDS=15 BENCH_SECONDS=60
+ *   npm run bench -- start     BENCH_ROUNDS=15 BENCH_SECONDS=30
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Agent, exchange, startAgent, toolsDir } from "./agents.ts";
-import { cpuMs } from "./process-figures.ts";
-import { formatSpread, spread } from "./statistics.ts";
+import { comparison, figure } from "./report/cells.ts";
+import { report } from "./report/table.ts";
+import { cpuMs, residentMb } from "./template-agents.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 15);
-const seconds = Number(process.env["BENCH_SECONDS"] ?? 60);
+const seconds = Number(process.env["BENCH_SECONDS"] ?? 30);
 const host = "127.0.55.4";
 
-const bareScript = `import { get } from "node:http";
+/** This is CommonJS, because importing node:http as an ES module also loads the code of `fetch`. */
+const bareScript = `const { get } = require("node:http");
 get("http://" + process.env.CONSUL_HTTP_ADDR + "/v1/kv/x", (answer) => {
 	const chunks = [];
 	answer.on("data", (chunk) => chunks.push(chunk));
@@ -33,66 +34,61 @@ function runMs(program: string, args: readonly string[]): number {
 	return performance.now() - startMs;
 }
 
-async function coldStart(): Promise<void> {
+async function coldStart(): Promise<readonly (readonly string[])[]> {
 	const dir = mkdtempSync(join(tmpdir(), "bench-start-"));
-	const bare = join(dir, "bare.mjs");
+	const bare = join(dir, "bare.cjs");
 	writeFileSync(bare, bareScript);
 
 	const agent = await startAgent("disco", host);
 	try {
 		await exchange(host, "PUT", "/v1/kv/x", "1");
-		const commands: Readonly<Record<string, () => number>> = {
-			"node:http alone": () => runMs(process.execPath, [bare]),
-			"disco kv get x": () => runMs(process.execPath, ["dist/disco.js", "kv", "get", "x"]),
-			"consul kv get x": () => runMs(join(toolsDir, "consul"), ["kv", "get", "x"]),
-		};
-		const figures = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]));
+
+		const [alone, disco, consul]: [number[], number[], number[]] = [[], [], []];
 		for (let round = 0; round < rounds; round++) {
-			for (const [name, run] of Object.entries(commands)) figures.get(name)?.push(run());
+			alone.push(runMs(process.execPath, [bare]));
+			disco.push(runMs(process.execPath, ["dist/disco.js", "kv", "get", "x"]));
+			consul.push(runMs(join(toolsDir, "consul"), ["kv", "get", "x"]));
 		}
-		for (const [name, values] of figures) console.log(`${name.padEnd(16)} ${formatSpread(spread(values), " ms")}`);
-		const bareMs = figures.get("node:http alone") ?? [];
-		const above = (figures.get("disco kv get x") ?? []).map((ms, round) => ms - (bareMs[round] ?? Number.NaN));
-		console.log(`disco above node:http, pair by pair: ${formatSpread(spread(above), " ms")}`);
+		return [
+			["`kv get`", ...comparison("ms", disco, consul)],
+			["the same request in a minimal Node script", figure("ms", alone), "", ""],
+		];
 	} finally {
 		await agent.close();
 		rmSync(dir, { recursive: true, force: true });
 	}
 }
 
-async function idle(name: Agent["name"], address: string): Promise<void> {
+async function idle(name: Agent["name"], address: string) {
 	const agent = await startAgent(name, address);
 	try {
-		const atStart = memory(agent);
 		await setTimeout(5_000);
 		// In its first minute, Node compiles the periodic tasks and shrinks its heap.
-		const early = await share(agent, 20);
+		const early = await percentOfCore(agent, 20);
 		await setTimeout(35_000);
-		const later = await share(agent, seconds);
-		console.log(`${name.padEnd(7)} idle ${early} of a core in seconds 5 to 25, ${later} after the first minute`);
-		console.log(`${name.padEnd(7)} memory at start ${atStart}, then ${memory(agent)}`);
+		const later = await percentOfCore(agent, seconds);
+		return { early: [early], later: [later], memory: [residentMb(agent.process)] };
 	} finally {
 		await agent.close();
 	}
 }
 
-/** Returns the share of a core that an agent uses over the next `durationS` seconds. */
-async function share({ process: { pid } }: Agent, durationS: number): Promise<string> {
-	const beforeMs = cpuMs(pid);
+async function percentOfCore(agent: Agent, durationS: number): Promise<number> {
+	const beforeMs = cpuMs(agent.process);
 	await setTimeout(durationS * 1_000);
-	return `${((cpuMs(pid) - beforeMs) / durationS / 10).toFixed(2)} %`;
+	return (cpuMs(agent.process) - beforeMs) / durationS / 10;
 }
 
-/**
- * Returns the resident memory and the proportional memory (PSS), which divides shared pages among the processes that
- * share them.
- */
-function memory({ process: { pid } }: Agent): string {
-	const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
-	const mib = (field: string) => (Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024).toFixed(0);
-	return `${mib("Rss")} MiB resident, ${mib("Pss")} proportional, ${mib("Private_Dirty")} private`;
-}
-
-if (process.argv[2] !== "idle") await coldStart();
-await Promise.all([idle("disco", "127.0.55.5"), idle("consul", "127.0.55.6")]);
+const startRows = await coldStart();
+const [disco, consul] = await Promise.all([idle("disco", "127.0.55.5"), idle("consul", "127.0.55.6")]);
+report({
+	name: "Start and idle server",
+	head: ["", "disco", "Consul", "disco is"],
+	rows: [
+		...startRows,
+		["idle server: share of a core in seconds 5 to 25", ...comparison("%", disco.early, consul.early)],
+		["idle server: share of a core in its second minute", ...comparison("%", disco.later, consul.later)],
+		["idle server: resident memory afterwards", ...comparison("MB", disco.memory, consul.memory)],
+	],
+});
 process.exit(0);

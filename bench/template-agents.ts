@@ -71,14 +71,13 @@ export function residentMb(child: ChildProcess): number {
 	return (pages * 4_096) / 1e6;
 }
 
-/** Resolves when the program has used almost no CPU time for half a second. */
+/** Resolves when the program has used almost no CPU time for half a second. Fails after two minutes. */
 export async function waitUntilIdle(child: ChildProcess): Promise<void> {
-	for (let before = -1, now = cpuMs(child); before !== now; ) {
-		before = now;
+	await until(`${child.spawnfile} is idle`, async () => {
+		const beforeMs = cpuMs(child);
 		await new Promise((resolve) => setTimeout(resolve, 500));
-		now = cpuMs(child);
-		if (now - before <= 10) return;
-	}
+		return cpuMs(child) - beforeMs <= 10;
+	});
 }
 
 /** Polls the condition every 2 ms until it holds. Fails after two minutes. */

@@ -19,6 +19,8 @@ const largeHeap = ["--max-old-space-size=12000", "--max-semi-space-size=64"];
 
 const groups: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
 	bench: {
+		all: script("bench/all.ts", "all figures of docs/reference/benchmarks.md and the README"),
+		mission: script("bench/mission/main.ts", "from Docker's event to HAProxy, compared with Consul and its tools"),
 		agent: script("bench/main.ts", "HTTP, DNS, memory and templates, compared with Consul and consul-template"),
 		cluster: script("bench/cluster.ts", "three servers and a client agent, compared with Consul"),
 		checks: script("bench/checks.ts", "10,000 health checks at one agent"),

@@ -1,5 +1,5 @@
 /**
- * Prints the tables in docs/reference/benchmarks.md: how fast an event reaches 1,000 simulated members with different
+ * Prints how fast an event reaches 1,000 simulated members with different
  * packet loss, compared with the curve that Serf publishes; and how often other members are wrongly reported as failed
  * when some members are overloaded, with and without Lifeguard. `npm run sim -- scale [convergence|jams] [nodes]` needs
  * several minutes, and 5 GB for 10,000 members (`convergence 10000`).

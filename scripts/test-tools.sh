@@ -13,7 +13,8 @@
 #   disco-0.2.0.deb   the released package, from which that test upgrades
 #
 # `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest
-# etcd as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl.
+# etcd as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl. `npm run tools -- bench` adds those of
+# the benchmarks: wrk, dnsperf, h2load and Caddy.
 #
 # The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is
 # still missing at the end.
@@ -27,7 +28,8 @@ mkdir -p "$bin"
 case ${1:-} in
 "") suite= ;;
 release | long) suite=release ;;
-*) echo "usage: npm run tools [-- release]" >&2 && exit 2 ;;
+bench) suite=bench ;;
+*) echo "usage: npm run tools [-- release | bench]" >&2 && exit 2 ;;
 esac
 
 say() { printf 'tools: %s\n' "$*"; }
@@ -40,6 +42,7 @@ packages=(
 	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server"
 )
 if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry"); fi
+if [ "$suite" = bench ]; then packages+=("wrk wrk" "dnsperf dnsperf" "h2load nghttp2-client"); fi
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
 zookeeper_jar=/usr/share/java/zookeeper.jar
 
@@ -371,6 +374,8 @@ if [ "$suite" = release ]; then
 		say "Docker 29 could not be built"
 fi
 
+if [ "$suite" = bench ]; then from_conda caddy=2.11.2 || say "Caddy could not be installed"; fi
+
 PATH=$bin:$PATH:/usr/sbin:/sbin:/usr/lib/nagios/plugins
 missing=()
 version() {
@@ -450,6 +455,12 @@ if [ "$suite" = release ]; then
 	version weed weed version
 	version rclone rclone version
 	version grpcurl grpcurl -version
+fi
+if [ "$suite" = bench ]; then
+	version wrk wrk --version
+	version dnsperf dpkg-query -W dnsperf
+	version h2load h2load --version
+	version caddy caddy version
 fi
 
 if [ ${#missing[@]} -gt 0 ]; then

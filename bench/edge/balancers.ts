@@ -1,45 +1,42 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Background, background } from "../../test/support/programs.ts";
+import { edgeMachine } from "../../test/docker/edge-machine.ts";
+import { background, succeed } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
-import { cpuMs } from "../process-figures.ts";
+import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "../idle/processes.ts";
 
-/** A running balancer with everything that it needs to follow Docker. */
+/** A running balancer. */
 export interface Contender {
 	readonly name: string;
 	readonly httpPort: number;
 	readonly httpsPort: number;
-	readonly programs: readonly Background[];
+	/** The root of its tree of processes. */
+	readonly pid: number | undefined;
 }
 
-const node = (program: string, ...args: string[]) => background(process.execPath, [`dist/${program}.js`, ...args]);
+export interface Stoppable extends Contender {
+	stop(): Promise<void>;
+}
 
-/**
- * Starts the programs of the disco-edge image, with its version of HAProxy. `certificates` is a directory that contains
- * site.pem.
- */
-export function startDisco(dir: string, certificates: string): Contender {
-	const agent = ["-server", "-bootstrap", `-data-dir=${dir}/agent`, "-bind=127.0.0.1"];
-	const balancer = [
-		`-data-dir=${dir}/balancer`,
-		`-program=${programPath("haproxy-3.2")}`,
-		"-http-port=8080",
-		"-https-port=8443",
-		`-certificates=${certificates}`,
-	];
+/** Starts the disco-edge image as the guides do. */
+export async function startDisco(): Promise<Stoppable> {
+	const machine = edgeMachine();
+	await machine.start();
 	return {
 		name: "disco",
-		httpPort: 8080,
-		httpsPort: 8443,
-		programs: [
-			node("disco", "agent", ...agent),
-			node("disco-registrator", "-internal", "-explicit", "-cleanup", "-retry-attempts=-1", "consul://127.0.0.1:8500"),
-			node("disco-template", "balancer", ...balancer, "-http=9480"),
-		],
+		httpPort: 80,
+		httpsPort: 443,
+		pid: await containerPid("disco"),
+		stop: () => machine.remove(),
 	};
 }
 
-export function startTraefik(dir: string, certificates: string): Contender {
+export async function containerPid(name: string): Promise<number> {
+	return Number(await succeed("docker", ["inspect", "-f", "{{.State.Pid}}", name]));
+}
+
+/** `certificates` is a directory that contains site.pem. */
+export function startTraefik(dir: string, certificates: string): Stoppable {
 	const pem = join(certificates, "site.pem");
 	const file = join(dir, "traefik.yaml");
 	const dynamic = {
@@ -61,11 +58,12 @@ export function startTraefik(dir: string, certificates: string): Contender {
 		"--providers.docker.exposedByDefault=false",
 	];
 
-	return { name: "Traefik", httpPort: 9080, httpsPort: 9443, programs: [background(programPath("traefik"), args)] };
+	const { child, stop } = background(programPath("traefik"), args);
+	return { name: "Traefik", httpPort: 9080, httpsPort: 9443, pid: child.pid, stop };
 }
 
 /** Caddy does not follow Docker, so it gets the address of one container. */
-export function startCaddy(dir: string, certificates: string, host: string, upstream: string): Contender {
+export function startCaddy(dir: string, certificates: string, host: string, upstream: string): Stoppable {
 	const pem = join(certificates, "site.pem");
 	const file = join(dir, "Caddyfile");
 	const proxy = `\treverse_proxy ${upstream}\n`;
@@ -75,35 +73,22 @@ export function startCaddy(dir: string, certificates: string, host: string, upst
 	);
 
 	const env = { XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
-	return {
-		name: "Caddy",
-		httpPort: 7080,
-		httpsPort: 7443,
-		programs: [background(programPath("caddy"), ["run", "--config", file], { env })],
-	};
+	const { child, stop } = background(programPath("caddy"), ["run", "--config", file], { env });
+	return { name: "Caddy", httpPort: 7080, httpsPort: 7443, pid: child.pid, stop };
 }
 
-/** Returns the CPU time of all of a contender's processes. */
-export function contenderCpuMs(contender: Contender): number {
-	return processesOf(contender).reduce((sum, pid) => sum + cpuMs(pid), 0);
+/** Returns the CPU time of all of a contender's processes, including those that have exited. */
+export function contenderCpuMs(contender: Pick<Contender, "pid">): number {
+	return processesOf(contender).reduce((sum, { cpuMs }) => sum + cpuMs, 0);
 }
 
-/**
- * Returns the memory of all of a contender's processes in MB, with shared pages divided among the processes that use
- * them (PSS).
- */
-export function proportionalMb(contender: Contender): number {
-	const kilobytesOf = (pid: number) =>
-		Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]);
-	return (processesOf(contender).reduce((sum, pid) => sum + kilobytesOf(pid), 0) * 1024) / 1e6;
+/** Returns the memory of all of a contender's processes in MB, with shared pages divided among their users (PSS). */
+export function proportionalMb(contender: Pick<Contender, "pid">): number {
+	return processesOf(contender).reduce((sum, sample) => sum + pssMb(sample), 0);
 }
 
-function processesOf({ programs }: Contender): readonly number[] {
-	const tree = (pid: number): number[] => {
-		const children = readdirSync(`/proc/${pid}/task`).map((task) =>
-			readFileSync(`/proc/${pid}/task/${task}/children`, "utf8"),
-		);
-		return [pid, ...children.join(" ").split(" ").filter(Boolean).map(Number).flatMap(tree)];
-	};
-	return programs.flatMap(({ child }) => tree(child.pid ?? 0));
+function processesOf({ pid }: Pick<Contender, "pid">): readonly ProcessSample[] {
+	const processes = processTrees(sampleProcesses(), (sample) => sample.pid === pid);
+	if (processes.length === 0) throw new Error(`process ${pid} has exited`);
+	return processes;
 }

@@ -1,23 +1,24 @@
 /**
- * Compares disco's balancer with Traefik at 500 and 5,000 routes, on loopback. disco reads services from an agent that
- * is already running, and Traefik reads a file. With certificates, each host has its own pair in a file.
+ * Compares disco's balancer with Traefik at 500 and 5,000 routes. disco's programs run from the disco-edge image, and
+ * Traefik in its base image. disco reads services from an agent that is already running, and Traefik reads a file. With
+ * certificates, each host has its own pair in a file. Needs root and `npm run tools`.
  *
- *   npm run bench -- edge-scale [-- 500 5000 5000-tls]
+ *   npm run bench -- edge-scale [500] [5000] [5000-tls]
  */
 import { mkdirSync, mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "../../client/index.ts";
+import { lowMemoryNodeFlags } from "../../images/child.ts";
 import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
-import { freePort } from "../../test/agent/support.ts";
 import { newDir, send, startApplication } from "../../test/routes/support.ts";
-import { newHost } from "../../test/support/addresses.ts";
-import { type Background, background, whileRunning } from "../../test/support/programs.ts";
+import { eventually, succeed } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
-import { cpuMs } from "../process-figures.ts";
-import { formatSpread, spread } from "../statistics.ts";
-import { type Contender, contenderCpuMs, proportionalMb } from "./balancers.ts";
+import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "../private-engine.ts";
+import { comparison, figure, type Unit } from "../report/cells.ts";
+import { report } from "../report/table.ts";
+import { type Contender, containerPid, contenderCpuMs, proportionalMb } from "./balancers.ts";
 
 const additions = 5;
 /** Pause before each route is added, so that the work for the previous one can finish. */
@@ -29,16 +30,31 @@ const patienceMs = 120_000;
  */
 const secureStep = 25;
 
+const host = "127.0.0.1";
+const [httpPort, httpsPort] = [8080, 8443];
+
 /** A balancer that is ready to be started with its routes. */
 interface Prepared {
 	readonly name: string;
-	readonly agent?: Background;
-	start(httpPort: number, httpsPort: number): Background;
+	readonly agent?: Container;
+	start(): Promise<Container>;
 	/** Returns the step that adds this route. */
 	adding(number: number): () => unknown;
+	/** Returns how long HAProxy needs to check the file, which it does before each reload. */
+	checkMs?(): Promise<number>;
 }
 
-const host = newHost();
+interface Container {
+	readonly pid: number;
+	/** A `Date.now` value. */
+	readonly startedAtMs: number;
+}
+
+if (!isInsideEngine()) {
+	insidePrivateEngine(["bench/edge/scale.ts", ...process.argv.slice(2)]);
+	process.exit(0);
+}
+
 const dir = newDir();
 const certificates = join(dir.path, "certificates");
 const validity = { days: 30, nowMs: Date.now() };
@@ -46,20 +62,24 @@ const ca = createCa({ commonName: "Benchmark" }, validity);
 const { Address, Port, close } = await startApplication(host, "app");
 const client = createClient({ address: `${host}:8500` });
 const connections = new Agent({ keepAlive: true });
-const running: Background[] = [];
+const running: string[] = [];
 const nameOf = (number: number) => `app${number}.example.com`;
 const pairOf = (number: number) => join(certificates, `${nameOf(number)}.pem`);
 const upTo = (length: number) => Array.from({ length }, (_, number) => number);
 
 try {
+	await provideEdgeImage();
+
+	const rows: (readonly string[])[] = [];
 	for (const size of process.argv.length > 2 ? process.argv.slice(2) : ["500", "5000", "5000-tls"]) {
 		const [count, isSecure] = [Number.parseInt(size, 10), size.endsWith("-tls")];
 		if (isSecure) writePairs(count + additions);
-		for (const prepare of [prepareDisco, prepareTraefik]) {
-			await measure(await prepare(count, isSecure), count, isSecure);
-			await stopAll();
-		}
+
+		const disco = await measure(await prepareDisco(count, isSecure), count, isSecure).finally(stopAll);
+		const traefik = await measure(prepareTraefik(count, isSecure), count, isSecure).finally(stopAll);
+		rows.push(...tableRows(`${count.toLocaleString("en-US")}${isSecure ? " with certificates" : ""}`, disco, traefik));
 	}
+	report({ name: "Thousands of routes", head: ["routes", "disco", "Traefik", "disco is"], rows });
 } finally {
 	await stopAll();
 	client.close();
@@ -69,13 +89,23 @@ try {
 
 async function stopAll(): Promise<void> {
 	connections.destroy();
-	for (const program of running.splice(0).reverse()) await program.stop();
+	for (const name of running.splice(0).reverse()) await succeed("docker", ["rm", "-f", "-v", name]);
 }
 
-function run(program: string, args: readonly string[]): Background {
-	const started = background(programPath(program), args);
-	running.push(started);
-	return started;
+/** Runs a program in a container in this network. `words` are more options of Docker, the image and the arguments. */
+async function run(name: string, program: string, words: readonly string[]): Promise<Container> {
+	const options = [`--name=${name}`, "--network=host", "-u0", "--no-healthcheck", `-v${dir.path}:${dir.path}`];
+	await succeed("docker", ["run", "-d", ...options, `--entrypoint=${program}`, ...words]);
+	running.push(name);
+
+	const startedAt = await succeed("docker", ["inspect", "-f", "{{.State.StartedAt}}", name]);
+	return { pid: await containerPid(name), startedAtMs: Date.parse(startedAt.trim()) };
+}
+
+/** Runs one of disco's programs with the flags that the image gives Node. */
+function runDisco(program: string, args: readonly string[]): Promise<Container> {
+	const flags = [...(program === "disco" ? ["--optimize-for-size"] : []), ...lowMemoryNodeFlags];
+	return run(program, "node", ["disco-edge", ...flags, `/opt/disco/${program}.js`, ...args]);
 }
 
 function writePairs(count: number): void {
@@ -98,8 +128,8 @@ async function forAll(numbers: readonly number[], work: (number: number) => Prom
 async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared> {
 	const data = mkdtempSync(join(dir.path, "disco-"));
 	const words = ["-server", "-bootstrap", `-data-dir=${data}/agent`, `-bind=${host}`, `-client=${host}`];
-	const agent = run("node-shipped", ["dist/disco.js", "agent", ...words]);
-	await whileRunning([agent], "a leader", async () => (await client.catalog.nodes()).value.length > 0);
+	const agent = await runDisco("disco", ["agent", ...words]);
+	await eventually("a leader", async () => (await client.catalog.nodes()).value.length > 0);
 
 	const register = (number: number) => {
 		const Meta = { route: `${isSecure ? "https" : "http"}://${nameOf(number)}` };
@@ -111,14 +141,20 @@ async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared>
 	return {
 		name: "disco",
 		agent,
-		start: (httpPort, httpsPort) =>
-			run("node-shipped", [
-				...["dist/disco-template.js", "balancer", `-data-dir=${data}/balancer`, `-consul-addr=${host}:8500`],
+		start: () =>
+			runDisco("disco-template", [
+				...["balancer", `-data-dir=${data}/balancer`, `-consul-addr=${host}:8500`],
 				...[`-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`],
-				`-program=${programPath("haproxy-3.2")}`,
+				// As in the image, only Node has a single malloc arena.
+				"-exec-env-denylist=MALLOC_ARENA_MAX",
 				...(isSecure ? [`-certificates=${certificates}`] : []),
 			]),
 		adding: (number) => () => register(number),
+		async checkMs() {
+			const script = `TIMEFORMAT=%R; { time haproxy -c -q -f ${data}/balancer/run/haproxy.cfg; } 2>&1`;
+			const seconds = await succeed("docker", ["exec", "disco-template", "bash", "-ec", script]);
+			return 1_000 * Number(seconds);
+		},
 	};
 }
 
@@ -141,8 +177,9 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 	adding(count - 1)();
 	return {
 		name: "Traefik",
-		start: (httpPort, httpsPort) =>
-			run("traefik", [
+		start: () =>
+			run("traefik", "/traefik", [
+				...[`-v${programPath("traefik")}:/traefik:ro`, "haproxy:3.2-trixie"],
 				"--global.checkNewVersion=false",
 				"--global.sendAnonymousUsage=false",
 				`--entryPoints.web.address=${host}:${httpPort}`,
@@ -173,36 +210,55 @@ async function waitForRoute(contender: Contender, number: number, isSecure: bool
 	}
 }
 
-async function measure({ name, agent, start, adding }: Prepared, count: number, isSecure: boolean): Promise<void> {
-	const [httpPort, httpsPort] = [await freePort(host), await freePort(host)];
-	const agentMs = () => (agent === undefined ? 0 : cpuMs(agent.child.pid));
-	const [beforeMs, beganMs] = [agentMs(), performance.now()];
-	const contender = { name, httpPort, httpsPort, programs: [start(httpPort, httpsPort)] };
+async function measure({ name, agent, start, adding, checkMs }: Prepared, count: number, isSecure: boolean) {
+	const agentMs = () => (agent === undefined ? 0 : contenderCpuMs(agent));
+	const beforeMs = agentMs();
+	const { pid, startedAtMs } = await start();
+	const contender = { name, httpPort, httpsPort, pid };
 	const usedMs = () => contenderCpuMs(contender) + agentMs() - beforeMs;
-	const seconds = (ms: number) => (ms / 1_000).toFixed(1);
 
 	await waitForRoute(contender, count - 1, isSecure);
-	const firstMs = performance.now() - beganMs;
 	const asked = upTo(count).filter((number) => !isSecure || number % secureStep === 0);
 	await forAll(asked, (number) => waitForRoute(contender, number, isSecure));
+	const startMs = Date.now() - startedAtMs;
 
-	const allMs = performance.now() - beganMs;
 	await sleep(2 * settleMs);
 	const startCpuMs = usedMs();
-	const times: number[] = [];
-
+	const additionMs: number[] = [];
 	for (let number = count; number < count + additions; number++) {
 		const add = adding(number);
 		const addedAtMs = performance.now();
 		await add();
 		await waitForRoute(contender, number, isSecure);
-		times.push(performance.now() - addedAtMs);
+		additionMs.push(performance.now() - addedAtMs);
 		await sleep(settleMs);
 	}
 
-	const agentMb = agent && ` and ${proportionalMb({ ...contender, programs: [agent] }).toFixed(0)} MB of the agent`;
-	console.log(`${name}, ${count} routes${isSecure ? " with certificates" : ""}
-  start: one answers after ${seconds(firstMs)} s, all after ${seconds(allMs)} s; ${seconds(startCpuMs)} processor s
-  one more route: ${formatSpread(spread(times))} ms; ${((usedMs() - startCpuMs) / additions).toFixed(0)} processor ms
-  memory (PSS): ${proportionalMb(contender).toFixed(0)} MB${agentMb ?? ""}`);
+	return {
+		startS: [startMs / 1_000],
+		startCpuS: [startCpuMs / 1_000],
+		additionMs,
+		additionCpuMs: [(usedMs() - startCpuMs) / additions],
+		memoryMb: [proportionalMb(contender)],
+		agentMb: agent === undefined ? [] : [proportionalMb(agent)],
+		checkMs: checkMs === undefined ? [] : [await checkMs(), await checkMs(), await checkMs()],
+	};
+}
+
+type Result = Awaited<ReturnType<typeof measure>>;
+
+function tableRows(size: string, disco: Result, traefik: Result): readonly (readonly string[])[] {
+	const compared = (label: string, unit: Unit, key: keyof Result) => [
+		`${size}: ${label}`,
+		...comparison(unit, disco[key], traefik[key]),
+	];
+	return [
+		compared("first start until all respond", "s", "startS"),
+		compared("CPU time of that start", "s", "startCpuS"),
+		compared("one more route until it responds", "ms", "additionMs"),
+		compared("CPU time of one more route", "ms", "additionCpuMs"),
+		compared("memory (PSS) without the agent", "MB", "memoryMb"),
+		[`${size}: memory (PSS) of the agent`, figure("MB", disco.agentMb), "", ""],
+		[`${size}: \`haproxy -c\` before a reload`, figure("ms", disco.checkMs), "", ""],
+	];
 }

@@ -2,34 +2,35 @@
  * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and
  * all run at the same time. Needs root and `npm run tools`.
  *
- *   npm run bench -- idle [-- ten many cluster]
+ *   npm run bench -- idle [ten] [many] [cluster]
  *
- * BENCH_IMAGE names an archive of `docker save disco-edge` to use instead of a build. BENCH_SECONDS sets the duration.
+ * BENCH_SECONDS sets the duration.
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { ThreeMachines } from "../../test/docker/edge-cluster.ts";
 import { type EdgeMachine, edgeMachine } from "../../test/docker/edge-machine.ts";
 import { type DockerEngine, startEngine } from "../../test/support/docker-engine.ts";
 import { eventually, succeed } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
-import { insidePrivateEngine, isInsideEngine } from "../private-engine.ts";
+import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "../private-engine.ts";
+import { comparison } from "../report/cells.ts";
+import { report } from "../report/table.ts";
 import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./processes.ts";
 
 const settleMs = 90_000;
-const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 120);
+const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 60);
 const containerCount = 10;
 const baseImage = "haproxy:3.2-trixie";
 const slow = { timeoutMs: 600_000 };
 
-/** The columns of the result. Docker and the applications are the remainder. */
-const programs = {
-	"process 1": /disco-start/,
-	agent: /\/disco\.js/,
-	balancer: /disco-template\.js/,
-	proxy: /^\S*?(?:haproxy|traefik)\0/,
-};
+const measures = [
+	["container", "share of a core, in the balancer's container", "%"],
+	["machine", "share of a core, with Docker and the applications", "%"],
+	["memory", "memory (PSS) of the balancer's container", "MB"],
+] as const;
 
 interface Setup {
 	readonly name: string;
@@ -38,7 +39,7 @@ interface Setup {
 }
 
 if (!isInsideEngine()) {
-	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/idle/main.ts", ...process.argv.slice(2)]);
+	insidePrivateEngine(["bench/idle/main.ts", ...process.argv.slice(2)]);
 	process.exit(0);
 }
 
@@ -46,9 +47,7 @@ const isWanted = (name: string) => process.argv.length === 2 || process.argv.inc
 const engines: DockerEngine[] = [];
 const cluster = new ThreeMachines("203.0.113");
 try {
-	const archive = process.env["BENCH_IMAGE"];
-	const build = ["build", "--network=host", "--target=edge", "-t", "disco-edge", "."];
-	await succeed("docker", archive === undefined ? build : ["load", "-i", archive], slow);
+	await provideEdgeImage();
 
 	const starts = [
 		startTraefik(),
@@ -102,7 +101,7 @@ async function startDisco(routesPerContainer: number): Promise<readonly Setup[]>
 	await startApplications(machine, routesPerContainer, discoLabels).catch(async (cause: unknown) => {
 		throw new Error(`disco-edge does not serve its routes:\n${await machine.logs()}`, { cause });
 	});
-	return [{ name: `disco-edge, ${containerCount * routesPerContainer} routes`, machine, container: "disco" }];
+	return [{ name: `${containerCount * routesPerContainer} routes`, machine, container: "disco" }];
 }
 
 /** Each machine runs one replica of each of the ten services. */
@@ -112,7 +111,7 @@ async function startCluster(): Promise<readonly Setup[]> {
 
 	await Promise.all(cluster.all.map((machine) => startApplications(machine, 1, discoLabels)));
 	await cluster.allVote();
-	return cluster.all.map((machine, at) => ({ name: `machine ${at + 1} of 3`, machine, container: "disco" }));
+	return cluster.all.map((machine) => ({ name: "one of three machines", machine, container: "disco" }));
 }
 
 function discoLabels(name: string, port: number): readonly string[] {
@@ -153,23 +152,27 @@ async function measure(setups: readonly Setup[]): Promise<void> {
 		return (100 * (usedMs(after) - usedMs(before))) / measureMs;
 	};
 
-	let traefikPercent: number | undefined;
-	for (const { name, machine, container } of setups) {
-		const total = percent((all) => processTrees(all, ({ command }) => command.includes(engineDirectory(machine))));
-		traefikPercent ??= total;
+	const results = await Promise.all(
+		setups.map(async ({ name, machine, container }) => {
+			const top = await machine.docker("top", container, "-o", "pid");
+			const pids = new Set(top.split("\n").map(Number));
+			const inContainer = (all: readonly ProcessSample[]) => all.filter(({ pid }) => pids.has(pid));
 
-		const top = await machine.docker("top", container, "-o", "pid");
-		const pids = new Set(top.split("\n").map(Number));
-		const inContainer = (all: readonly ProcessSample[]) => all.filter(({ pid }) => pids.has(pid));
-		const memoryMb = inContainer(after).reduce((sum, sample) => sum + pssMb(sample), 0);
-		const shares = Object.entries(programs).map(([program, pattern]) => {
-			const share = percent((all) => inContainer(all).filter(({ command }) => pattern.test(command)));
-			return `${program} ${share.toFixed(2)}`;
-		});
+			return {
+				name,
+				machine: percent((all) => processTrees(all, ({ command }) => command.includes(engineDirectory(machine)))),
+				container: percent(inContainer),
+				memory: inContainer(after).reduce((sum, sample) => sum + pssMb(sample), 0),
+			};
+		}),
+	);
 
-		const ratio = (total / traefikPercent).toFixed(1);
-		console.log(
-			`${name}: ${total.toFixed(2)} % of a core, ratio ${ratio} (${shares.join(", ")}); container ${memoryMb.toFixed(0)} MB PSS`,
-		);
-	}
+	const [traefik = [], ...disco] = groupBy(results, ({ name }) => name).values();
+	const rows = measures.flatMap(([key, label, unit]) =>
+		disco.map((group) => {
+			const values = (some: typeof results) => some.map((each) => each[key]);
+			return [`${label}: ${group[0]?.name}`, ...comparison(unit, values(group), values(traefik))];
+		}),
+	);
+	report({ name: "An idle machine", head: ["", "disco-edge", "Traefik with 10 routes", "disco is"], rows });
 }

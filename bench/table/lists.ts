@@ -8,10 +8,7 @@ interface ListRow extends Row {
 }
 
 function listRow(name: string, label: string, path: string): ListRow {
-	return {
-		...{ name: `wait-${name}`, label: `longest wait of another request during ${label}`, unit: "ms" },
-		...{ durationS: 60, path },
-	};
+	return { name: `wait-${name}`, label: `longest wait of another request during ${label}`, unit: "ms", path };
 }
 
 const rows: readonly ListRow[] = [
@@ -26,7 +23,6 @@ const rows: readonly ListRow[] = [
  */
 export const lists: Stage = {
 	rows,
-	pinned: false,
 	async measure(wanted, run) {
 		const open: Agent[] = [];
 		const start = async (name: Agent["name"], host: string) => {
@@ -39,7 +35,7 @@ export const lists: Stage = {
 		try {
 			const sides = { disco: await start("disco", "127.31.0.1"), peer: await start("consul", "127.31.0.2") };
 			for (const row of rows) {
-				if (!wanted.includes(row) || !run.hasTime(row)) continue;
+				if (!wanted.includes(row)) continue;
 				let changes = 0;
 				const measure = async ({ host }: Agent) => {
 					// Without a change, disco would serve the cached response.
@@ -47,7 +43,7 @@ export const lists: Stage = {
 					await putAll(host, 1, () => ({ path: "/v1/kv/app/change", body: String(changes) }));
 					return { value: (await worstLatencyDuringRead(host, row.path)).slowestMs };
 				};
-				await run.measure(row, () => measureAlternately(shortTimeFactor * run.rounds, sides, measure));
+				run.record(row, await measureAlternately(shortTimeFactor * run.rounds, sides, measure));
 			}
 		} finally {
 			await Promise.all(open.map((agent) => agent.close()));

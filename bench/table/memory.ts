@@ -1,6 +1,6 @@
 import { type Agent, startAgent } from "../agents.ts";
 import { instancePut, keysPut, putAll } from "../fill.ts";
-import { cpuMs, residentMb } from "../process-figures.ts";
+import { residentMb } from "../process-figures.ts";
 import { measureAlternately, type Row, type Sample, type Stage } from "./rows.ts";
 
 /**
@@ -16,11 +16,11 @@ interface FillRow extends Row {
 const loadKeys = (host: string) => putAll(host, Math.ceil(100_000 / 64), keysPut);
 
 const rows: readonly FillRow[] = [
-	{ name: "load-keys", label: "loading 100,000 keys with transactions", unit: "ms", durationS: 45, fill: loadKeys },
-	{ ...memoryRow("start", "the start", 45), async fill() {} },
-	{ ...memoryRow("keys", "loading 100,000 keys of 100 bytes", 75), fill: loadKeys },
+	{ name: "load-keys", label: "loading 100,000 keys with transactions", unit: "ms", fill: loadKeys },
+	{ ...memoryRow("start", "the start"), async fill() {} },
+	{ ...memoryRow("keys", "loading 100,000 keys of 100 bytes"), fill: loadKeys },
 	{
-		...memoryRow("services", "loading 10,000 services on 100 nodes", 100),
+		...memoryRow("services", "loading 10,000 services on 100 nodes"),
 		fill: (host) =>
 			putAll(host, 10_000, (number) =>
 				instancePut({ node: number % 100, service: `svc-${number}`, id: `svc-${number}`, port: 8_000 }),
@@ -28,19 +28,18 @@ const rows: readonly FillRow[] = [
 	},
 ];
 
-function memoryRow(name: string, label: string, durationS: number): Row {
-	return { name: `memory-${name}`, label: `resident memory 5 s after ${label}`, unit: "MB", durationS };
+function memoryRow(name: string, label: string): Row {
+	return { name: `memory-${name}`, label: `resident memory 5 s after ${label}`, unit: "MB" };
 }
 
 /** Measures how long it takes to fill a new server, and its memory after that. */
 export const memory: Stage = {
 	rows,
-	pinned: false,
 	async measure(wanted, run) {
 		const sides = { disco: "disco", peer: "consul" } as const;
 		for (const row of rows) {
-			if (!wanted.includes(row) || !run.hasTime(row)) continue;
-			await run.measure(row, () => measureAlternately<Agent["name"]>(run.rounds, sides, (name) => sample(name, row)));
+			if (!wanted.includes(row)) continue;
+			run.record(row, await measureAlternately<Agent["name"]>(run.rounds, sides, (name) => sample(name, row)));
 		}
 	},
 };
@@ -49,9 +48,9 @@ async function sample(name: Agent["name"], { unit, fill }: FillRow): Promise<Sam
 	const agent = await startAgent(name, "127.31.2.1");
 	try {
 		const { pid } = agent.process;
-		const [startMs, startCpuMs] = [performance.now(), cpuMs(pid)];
+		const startMs = performance.now();
 		await fill(agent.host);
-		if (unit === "ms") return { value: performance.now() - startMs, processorMs: cpuMs(pid) - startCpuMs };
+		if (unit === "ms") return { value: performance.now() - startMs };
 		await new Promise((resolve) => setTimeout(resolve, restMs));
 		return { value: residentMb(pid) };
 	} finally {

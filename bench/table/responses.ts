@@ -1,7 +1,6 @@
 import { type Agent, startAgent } from "../agents.ts";
 import { instancePut, putAll } from "../fill.ts";
 import { getsPerSecond, putsPerSecond, questionsPerSecond } from "../load.ts";
-import { cpuMs } from "../process-figures.ts";
 import { wake } from "../wake.ts";
 import { measureAlternately, type Row, type Sample, type Stage, shortTimeFactor } from "./rows.ts";
 
@@ -13,14 +12,7 @@ interface ResponseRow extends Row {
 }
 
 function rate(name: string, label: string, perSecond: (host: string, seconds: number) => Promise<number>): ResponseRow {
-	return {
-		...{ name, label, unit: "per second", durationS: 15 },
-		async measure({ host, process: { pid } }, seconds) {
-			const beforeMs = cpuMs(pid);
-			const value = await perSecond(host, seconds);
-			return { value, processorMs: (cpuMs(pid) - beforeMs) / (value * seconds) };
-		},
-	};
+	return { name, label, unit: "/s", measure: async ({ host }, seconds) => ({ value: await perSecond(host, seconds) }) };
 }
 
 const connections = [1, 16, 64] as const;
@@ -31,11 +23,7 @@ function woken(count: number): ResponseRow {
 		name: `wake-${count}`,
 		label: `a PUT wakes ${count.toLocaleString("en-US")} blocking queries, until the last one`,
 		unit: "ms",
-		durationS: 90,
-		async measure(agent) {
-			const { lastMs, cpuMs: processorMs } = await wake(agent, count);
-			return { value: lastMs, processorMs };
-		},
+		measure: async (agent) => ({ value: (await wake(agent, count)).lastMs }),
 	};
 }
 
@@ -71,13 +59,11 @@ const rows: readonly ResponseRow[] = [
 /** Measures the responses of a single server with a data directory. */
 export const responses: Stage = {
 	rows,
-	pinned: true,
 	async measure(wanted, run) {
-		const { measured } = run.cores;
 		const open: Agent[] = [];
 
 		const start = async (name: Agent["name"], host: string) => {
-			const agent = await startAgent(name, host, { cores: measured });
+			const agent = await startAgent(name, host);
 			open.push(agent);
 			await fill(host);
 			return agent;
@@ -86,9 +72,9 @@ export const responses: Stage = {
 		try {
 			const sides = { disco: await start("disco", "127.31.0.1"), peer: await start("consul", "127.31.0.2") };
 			for (const row of rows) {
-				if (!wanted.includes(row) || !run.hasTime(row)) continue;
+				if (!wanted.includes(row)) continue;
 				const rounds = row.unit === "ms" ? shortTimeFactor * run.rounds : run.rounds;
-				await run.measure(row, () => measureAlternately(rounds, sides, (agent) => row.measure(agent, run.seconds)));
+				run.record(row, await measureAlternately(rounds, sides, (agent) => row.measure(agent, run.seconds)));
 			}
 		} finally {
 			for (const agent of open) await agent.close();

@@ -1,23 +1,19 @@
-import type { Cores } from "./cores.ts";
+import type { Unit } from "../report/cells.ts";
 
 /** One line of the table. */
 export interface Row {
 	readonly name: string;
 	readonly label: string;
 	readonly unit: Unit;
-	/** Estimated duration, so that a run ends in time. */
-	readonly durationS: number;
 }
 
 /** Single timings of a few milliseconds vary much more than rates, so their rows run this many times more rounds. */
 export const shortTimeFactor = 5;
 
-export type Unit = "per second" | "ms" | "MB";
-
 /** One measurement of one program. */
 export interface Sample {
 	readonly value: number;
-	/** CPU time of the measured program for one response or one run. Memory rows do not have it. */
+	/** CPU time of the measured program for one response, if it is measured. */
 	readonly processorMs?: number;
 	/** The 99th percentile latency, if it is measured. */
 	readonly p99Ms?: number;
@@ -32,20 +28,14 @@ export interface Figures<Result = Sample> {
 /** Rows that need the same agents and the same data. */
 export interface Stage {
 	readonly rows: readonly Row[];
-	/** Whether the rows are measured for each number of cores, or only with all cores. */
-	readonly pinned: boolean;
-	/** Measures these rows with `run.measure`. */
+	/** Measures these rows, and passes their figures to `run.record`. */
 	measure(rows: readonly Row[], run: Run): Promise<void>;
 }
 
 export interface Run {
-	readonly cores: Cores;
 	readonly rounds: number;
 	readonly seconds: number;
-	/** Returns whether there is time for this row. Otherwise the next run measures it. */
-	hasTime(row: Row): boolean;
-	/** Measures a row and stores its figures. A failure is printed and does not stop the other rows. */
-	measure(row: Row, figures: () => Promise<Figures>): Promise<void>;
+	record(row: Row, figures: Figures): void;
 }
 
 /** Measures a row by alternating between the programs, so that changes in the machine's speed affect both equally. */

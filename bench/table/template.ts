@@ -3,11 +3,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } f
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Agent, exchange, onCores, startAgent } from "../agents.ts";
+import { succeed } from "../../test/support/programs.ts";
+import { type Agent, exchange, startAgent } from "../agents.ts";
 import { putAll } from "../fill.ts";
 import { spread } from "../statistics.ts";
 import { cpuMs, dist, residentMb, stopProgram, tool, until, waitUntilIdle } from "../template-agents.ts";
-import { type Figures, measureAlternately, type Row, type Run, type Sample, type Stage } from "./rows.ts";
+import { measureAlternately, type Row, type Run, type Sample, type Stage } from "./rows.ts";
 
 const watches = 1_000;
 const instances = 10;
@@ -57,8 +58,8 @@ interface Trial {
 }
 
 function onceTrial(agent: Trial["agent"], source: Trial["source"]): Trial {
-	const label = `\`disco-template -once\`, 1,000 ${source}, ${agent === "disco" ? "disco" : "Consul"} agent`;
-	const rows = [{ name: `template-${source}-${agent}`, label, unit: "ms", durationS: 15, figure: "time" }] as const;
+	const label = `\`-once\` with 1,000 ${source}, from a ${agent === "disco" ? "disco" : "Consul"} agent`;
+	const rows = [{ name: `template-${source}-${agent}`, label, unit: "ms", figure: "time" }] as const;
 	return { agent, source, measure: once, rows };
 }
 
@@ -68,11 +69,11 @@ const changesTrial: Trial = {
 	measure: changes,
 	rows: (
 		[
-			["processor", "ms", "`disco-template`, CPU time per change among 10,000 instances, two a second, Consul agent"],
-			["time", "ms", "the same, from the change to the file"],
-			["memory", "MB", "the same, resident memory afterwards"],
+			["processor", "ms", "one change among 10,000 instances: CPU time"],
+			["time", "ms", "one change among 10,000 instances: until the file is written"],
+			["memory", "MB", "resident memory after these changes"],
 		] as const
-	).map(([figure, unit, label]) => ({ name: `template-change-${figure}`, label, unit, durationS: 90, figure })),
+	).map(([figure, unit, label]) => ({ name: `template-change-${figure}`, label, unit, figure })),
 };
 
 const trials: readonly Trial[] = [
@@ -88,9 +89,8 @@ const trials: readonly Trial[] = [
  */
 export const template: Stage = {
 	rows: trials.flatMap((trial) => trial.rows),
-	pinned: true,
 	async measure(wanted, run) {
-		const isDue = (trial: Trial) => trial.rows.some((row) => wanted.includes(row) && run.hasTime(row));
+		const isDue = (trial: Trial) => trial.rows.some((row) => wanted.includes(row));
 		for (const kind of ["consul", "disco"] as const) {
 			const chosen = trials.filter((trial) => trial.agent === kind && isDue(trial));
 			if (chosen.length === 0) continue;
@@ -98,7 +98,7 @@ export const template: Stage = {
 			try {
 				await putAll(agent.host, watches * instances, (each) => instancePut(each, 1_000));
 				await putAll(agent.host, watches, (number) => ({ path: `/v1/kv/bench/${number}`, body: "x".repeat(100) }));
-				for (const trial of chosen) if (isDue(trial)) await measureTrial(trial, wanted, agent, run);
+				for (const trial of chosen) await measureTrial(trial, wanted, agent, run);
 			} finally {
 				await agent.close();
 			}
@@ -112,17 +112,14 @@ async function measureTrial(trial: Trial, wanted: readonly Row[], agent: Agent, 
 		const { text, lines } = sources[trial.source];
 		const files = { source: join(dir, "t.ctmpl"), destination: join(dir, "out"), lines };
 		writeFileSync(files.source, text);
-		let measured: Promise<Figures<Samples>> | undefined;
+
+		const { disco, peer } = await measureAlternately(run.rounds, programs, (command) => {
+			rmSync(files.destination, { force: true });
+			return trial.measure(command, agent, files, run);
+		});
 		for (const row of trial.rows.filter((each) => wanted.includes(each))) {
-			await run.measure(row, async () => {
-				measured ??= measureAlternately(run.rounds, programs, (command) => {
-					rmSync(files.destination, { force: true });
-					return trial.measure(command, agent, files, run);
-				});
-				const { disco, peer } = await measured;
-				const figureOf = (samples: Samples) => samples[row.figure] as Sample;
-				return { disco: disco.map(figureOf), peer: peer.map(figureOf) };
-			});
+			const figureOf = (samples: Samples) => samples[row.figure] as Sample;
+			run.record(row, { disco: disco.map(figureOf), peer: peer.map(figureOf) });
 		}
 	} finally {
 		rmSync(dir, { recursive: true, force: true });
@@ -143,29 +140,14 @@ function commandLine({ program, words }: Program, { host }: Agent, files: Files)
 	return [program, ...words, ...options, "-log-level", "err"];
 }
 
-/**
- * Runs the program with `-once`. Bash reports its CPU time, because Node cannot get that for a child that has exited.
- */
-async function once(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
-	const line = ["-c", 'TIMEFORMAT="%3U %3S"; time "$@"', "bash", ...commandLine(command, agent, files), "-once"];
-	const child = spawn(...onCores(run.cores.measured, "bash", line), { stdio: ["ignore", "ignore", "pipe"] });
+async function once(command: Program, agent: Agent, files: Files): Promise<Samples> {
+	const [program = "", ...words] = commandLine(command, agent, files);
 	const beganMs = performance.now();
-	let errors = "";
-
-	child.stderr?.on("data", (chunk: Buffer) => {
-		errors += chunk.toString();
-	});
-
-	const code = await new Promise((resolve, reject) => {
-		child.once("error", reject);
-		child.once("close", resolve);
-	});
+	await succeed(program, [...words, "-once"]);
 
 	const value = performance.now() - beganMs;
-	if (code !== 0 || !isComplete(files)) throw new Error(`${command.program} -once: exit status ${code}\n${errors}`);
-	const [userS = Number.NaN, systemS = Number.NaN] = (errors.trim().split("\n").at(-1) ?? "").split(" ").map(Number);
-
-	return { time: { value, processorMs: (userS + systemS) * 1_000 } };
+	if (!isComplete(files)) throw new Error(`${program} -once has written an incomplete file`);
+	return { time: { value } };
 }
 
 /** Each change uses a port that no instance has had before. */
@@ -177,7 +159,7 @@ let lastPort = 2_000;
  */
 async function changes(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
 	const [program = "", ...words] = commandLine(command, agent, files);
-	const child = spawn(...onCores(run.cores.measured, program, words), { stdio: ["ignore", "ignore", "inherit"] });
+	const child = spawn(program, words, { stdio: ["ignore", "ignore", "inherit"] });
 	let replacedMs: number | undefined;
 
 	const watcher = watch(dirname(files.destination), (_event, name) => {

@@ -9,7 +9,7 @@ import { measureAlternately, type Stage } from "./rows.ts";
  * A snapshot or a full garbage collection in either program slows down one or two rounds, which would skew a median of
  * only three.
  */
-const roundsFactor = 3;
+const extraRounds = 2;
 
 /** Measures various requests with a token while the catalog changes, both on a server and through a client agent. */
 export const workload: readonly Stage[] = [
@@ -30,13 +30,11 @@ function stage(
 	const rows = kinds.map((requests) => ({
 		name: `${prefix}-${requests.name}`,
 		label: `${place}: ${requests.label}`,
-		unit: "per second" as const,
-		durationS: 45,
+		unit: "/s" as const,
 		requests,
 	}));
 	return {
 		rows,
-		pinned: false,
 		async measure(wanted, run) {
 			const open: SetUp[] = [];
 			const started = async (name: Agent["name"]) => {
@@ -50,13 +48,11 @@ function stage(
 				const [ours, theirs] = [await started("disco"), await started("consul")];
 				const [disco, peer] = await Promise.all([filled(ours), filled(theirs)]);
 				for (const row of rows) {
-					if (!wanted.includes(row) || !run.hasTime(row)) continue;
+					if (!wanted.includes(row)) continue;
 					const sides = { disco: createMeasurer(row.requests, ...disco), peer: createMeasurer(row.requests, ...peer) };
-					await run.measure(row, async () => {
-						// The first round is not counted, because Node compiles the code while it runs.
-						await measureAlternately(1, sides, (measure) => measure(run.seconds));
-						return measureAlternately(run.rounds * roundsFactor, sides, (measure) => measure(run.seconds));
-					});
+					// The first round is not counted, because Node compiles the code while it runs.
+					await measureAlternately(1, sides, (measure) => measure(run.seconds));
+					run.record(row, await measureAlternately(run.rounds + extraRounds, sides, (measure) => measure(run.seconds)));
 				}
 			} finally {
 				await Promise.all(open.map((setUp) => setUp.close()));

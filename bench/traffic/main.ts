@@ -1,21 +1,30 @@
 /**
- * Measures how many requests suffer from one bad replica. Needs Traefik and Caddy. The scenarios run side by side as
- * sites of one balancer, and the balancers one after the other, for about a minute each.
+ * Measures how many requests suffer from one bad replica. Needs `npm run tools -- bench`. The scenarios run side
+ * by side as sites of one balancer, and the balancers one after the other, for about a minute each.
  *
  *   npm run bench -- traffic [-- disco traefik traefik-tuned caddy caddy-tuned]
  */
-import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../client/index.ts";
 import { newDir } from "../../test/routes/support.ts";
 import { eventually } from "../../test/support/programs.ts";
+import { figure } from "../report/cells.ts";
+import { report } from "../report/table.ts";
 import { contenders, port, type Running } from "./contenders.ts";
 import { openWebSockets, type Site, scenarios, sendLoad, startSite, type Visit, visit } from "./scenarios.ts";
 
 const warmUpMs = 5_000;
 const statusWaitMs = 40_000;
 
-for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(contenders)) {
+/** What one balancer did in one scenario. Only disco has details. */
+interface Result {
+	readonly badShare: string;
+	readonly details: string;
+}
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(contenders);
+const results = new Map<string, readonly Result[]>();
+for (const name of names) {
 	const start = contenders[name];
 	if (start === undefined) throw new Error(`unknown balancer ${name}; give ${Object.keys(contenders).join(", ")}`);
 
@@ -23,8 +32,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 	const sites = await Promise.all(scenarios.map(startSite));
 	const running = await start(sites, directory.path);
 	try {
-		const lines = await measureAll(sites, running);
-		console.log(`${name} (load average ${loadavg()[0]?.toFixed(1)})\n${lines.join("\n")}\n`);
+		results.set(name, await measureAll(sites, running));
 	} finally {
 		for (const replica of sites.flatMap(({ replicas }) => replicas)) await replica.close();
 		for (const program of running.programs) await program.stop();
@@ -32,17 +40,27 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 	}
 }
 
-async function measureAll(sites: readonly Site[], { client }: Running): Promise<readonly string[]> {
+report({
+	name: "One bad replica",
+	head: ["fault", ...names, "what disco did"],
+	rows: scenarios.map(({ title }, at) => [
+		title,
+		...names.map((name) => results.get(name)?.[at]?.badShare ?? ""),
+		results.get("disco")?.[at]?.details ?? "",
+	]),
+});
+
+async function measureAll(sites: readonly Site[], { client }: Running): Promise<readonly Result[]> {
 	for (const site of sites) await eventually(site.title, () => visit(site, port));
 	const sockets = await Promise.all(sites.map((site) => openWebSockets(site, port)));
 
-	const lines = await Promise.all(sites.map((site) => measure(site, client)));
+	const measured = await Promise.all(sites.map((site) => measure(site, client)));
 	for (const socket of sockets.flat()) socket.destroy();
-	return lines;
+	return measured;
 }
 
-async function measure(site: Site, client: Client | undefined): Promise<string> {
-	const { title, fault, affectsAll, replicas } = site;
+async function measure(site: Site, client: Client | undefined): Promise<Result> {
+	const { fault, affectsAll, replicas } = site;
 	// The random delay keeps the fault from starting in sync with a balancer's timers.
 	await sendLoad(site, port, warmUpMs + 3_000 * Math.random());
 
@@ -53,14 +71,15 @@ async function measure(site: Site, client: Client | undefined): Promise<string> 
 	]);
 
 	const bad = visits.filter(({ isGood }) => !isGood);
-	const figures = [
-		`${((100 * bad.length) / Math.max(1, visits.length)).toFixed(1)} % bad`,
-		`requests by replica ${replicas.map(({ received }) => received).join(":")}`,
+	const details = [
 		client && visits.length > 0 && (await describeEjections(site, client, bad)),
-		client && `${replicas.flatMap(({ probes }) => probes).length} probes`,
+		client && `probes: ${replicas.flatMap(({ probes }) => probes).length}`,
 		status,
 	];
-	return `  ${title}: ${figures.filter(Boolean).join(", ")}`;
+	return {
+		badShare: visits.length === 0 ? "" : figure("%", [Number(((100 * bad.length) / visits.length).toFixed(1))]),
+		details: details.filter(Boolean).join("; "),
+	};
 }
 
 async function describeEjections({ name }: Site, client: Client, bad: readonly Visit[]): Promise<string> {
@@ -69,9 +88,9 @@ async function describeEjections({ name }: Site, client: Client, bad: readonly V
 	if (ejections === undefined) throw new Error(`the balancer has no history of ${name}`);
 
 	const [first] = ejections;
-	if (first === undefined) return "0 ejections";
+	if (first === undefined) return "no ejection";
 	const before = bad.filter(({ atMs }) => atMs <= first.TimeMs).length;
-	return `${ejections.length} ejections, the first after ${before} bad requests, ${bad.length - before} later`;
+	return `bad requests before the ejection: ${before}, after it: ${bad.length - before}`;
 }
 
 async function timeUntilDown({ name }: Site, client: Client): Promise<string> {
