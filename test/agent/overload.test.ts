@@ -70,8 +70,10 @@ it("refuses a part of a busy client's requests, but none of another client's, an
 
 	const load = Array.from({ length: 600 }, async () => {
 		while (!isOver) {
-			// Each filter is different, so that the agent has to apply it to all services.
-			const filter = encodeURIComponent(`Service == "service-${count++}"`);
+			// Each filter is different, so that the agent has to apply it to all services. With a single comparison, a fast
+			// agent serves all 600 requests within the time that they may wait, and rightly refuses none.
+			const comparisons = Array.from({ length: 8 }, () => `Service == "service-${count++}"`);
+			const filter = encodeURIComponent(comparisons.join(" or "));
 			const outcome = await ask("GET", `/v1/agent/services?filter=${filter}`, { from: busy });
 			if (outcome.status !== 200) refused.push(outcome);
 		}
