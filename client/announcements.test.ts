@@ -156,7 +156,7 @@ it.each([
 	[100, 15],
 	[40_000, 3],
 	[240_000, 2],
-])("sends a state of %i bytes that keeps changing %i times in three seconds", async (bytes, times) => {
+])("sends a constantly changing state of %i bytes %i times in three seconds", async (bytes, times) => {
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
 	opened.push(() => vi.useRealTimers());
 	let sent = 0;

@@ -145,7 +145,7 @@ async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared>
 			runDisco("disco-template", [
 				...["balancer", `-data-dir=${data}/balancer`, `-consul-addr=${host}:8500`],
 				...[`-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`],
-				// As in the image, only Node has a single malloc arena.
+				// The image limits Node to one malloc arena. HAProxy must not inherit that limit.
 				"-exec-env-denylist=MALLOC_ARENA_MAX",
 				...(isSecure ? [`-certificates=${certificates}`] : []),
 			]),

@@ -15,7 +15,7 @@ const patienceMs = 120_000;
 /** The pause for the reload that follows the last file, so that it does not count for the next start. */
 const reloadMsMax = 1_000;
 
-/** What one start of one or more containers has cost. The times are for each container, from its `start` event. */
+/** The results of starting some containers together. Each container's times count from its `start` event. */
 export interface Start {
 	readonly writtenMs: readonly number[];
 	readonly servedMs: readonly number[];

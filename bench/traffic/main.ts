@@ -16,7 +16,7 @@ import { openWebSockets, type Site, scenarios, sendLoad, startSite, type Visit, 
 const warmUpMs = 5_000;
 const statusWaitMs = 40_000;
 
-/** What one balancer did in one scenario. Only disco has details. */
+/** A balancer's result in one scenario. `details` is empty for the peers. */
 interface Result {
 	readonly badShare: string;
 	readonly details: string;

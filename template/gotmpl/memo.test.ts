@@ -22,6 +22,7 @@ function world(text: string) {
 
 	const functions = new Map([
 		["list", goFunc("func(string) []Instance", list, { Instance: instance })],
+		["many", goFunc("func() []any", () => Array.from({ length: 65 }, () => "word"))],
 		["words", goFunc("func(string) []any", (word: string) => [word, "more"])],
 		[
 			"ask",
@@ -152,6 +153,13 @@ describe("remembered texts of loops", () => {
 		lists.set("b", three(1));
 		expect(cachedByTurns()).toBe(cachedByTurns());
 		expect(said()).toBe(3);
+	});
+
+	it("are not used if the loop reads a long list from outside, which each of them would have to copy", () => {
+		const { lists, cachedByTurns, said } = world('{{$w := many}}{{range list "a"}}{{say .Name}}{{len $w}}{{end}}');
+		lists.set("a", three(1));
+		expect([cachedByTurns(), cachedByTurns()]).toEqual(["X65Y65Z65", "X65Y65Z65"]);
+		expect(said()).toBe(6);
 	});
 
 	it.each(['{{range list "a"}}{{.Name}}{{end}}', '{{range list "a"}}{{.Name}}{{with list "b"}}{{end}}{{end}}'])(

@@ -64,8 +64,8 @@ export type CachedLoop = {
 };
 
 /**
- * Values of the outer variables: primitives, or the raw data of structs. A list of strings is captured as its type and
- * its JSON, so that it matches an equal list that a later execution has built.
+ * Values of the outer variables: primitives, or the raw data of structs. A short list of strings is captured as its
+ * type and its JSON, so that it matches an equal list that a later execution has built.
  */
 export type Captured = readonly unknown[];
 
@@ -148,7 +148,7 @@ export function capturedValues(
 
 		if (typeof value !== "object" || value === null) values.push(value);
 		else if (value instanceof Typed && isImmutable(value)) values.push(value.raw);
-		else if (isStringList(rawOf(value))) values.push(typeOf(value), JSON.stringify(rawOf(value)));
+		else if (isShortStringList(rawOf(value))) values.push(typeOf(value), JSON.stringify(rawOf(value)));
 		else {
 			const field = dotAt < 0 ? undefined : plainField(value, name.slice(dotAt + 1));
 			if (field === undefined) return undefined;
@@ -162,8 +162,15 @@ export function capturedValues(
 /** Returns a field of an immutable record if it is a primitive or a list of strings. */
 function plainField(value: GoValue, name: string): unknown {
 	const raw = (immutableRecord(value) as Readonly<Record<string, unknown>> | undefined)?.[name];
-	if (isStringList(raw)) return JSON.stringify(raw);
-	return ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
+	if (isShortStringList(raw)) return JSON.stringify(raw);
+	return isStringList(raw) || ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
+}
+
+/** Each cached loop keeps its own copy of a list's JSON, so only lists up to this length are compared that way. */
+const shortListMax = 64;
+
+function isShortStringList(value: unknown): boolean {
+	return Array.isArray(value) && value.length <= shortListMax && isStringList(value);
 }
 
 function isStringList(value: unknown): value is readonly string[] {
