@@ -58,9 +58,13 @@ function installBuildTools() {
 		return;
 	}
 
-	const global = /^npm_config_(global|location|prefix|local_prefix|global_prefix|globalconfig)$/i;
+	// npm passes the options of the user's installation on as variables. These are invalid for a project.
+	const global = /^npm_config_(global|location|prefix|local_prefix|global_prefix|globalconfig|allow_scripts)$/i;
 	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !global.test(name)));
-	execFileSync("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], { stdio: "inherit", env, shell: windows });
+
+	// The build needs esbuild and its optional binary, even with NODE_ENV=production or --omit.
+	const options = ["--include=dev", "--include=optional", "--ignore-scripts", "--no-audit", "--no-fund"];
+	execFileSync("npm", ["ci", ...options], { stdio: "inherit", env, shell: windows });
 }
 
 function buildPackage() {

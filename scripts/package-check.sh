@@ -33,11 +33,19 @@ check "the package needs no other package" bash -c "tar -xzOf '$package' package
 	process.exit(dependencies === undefined ? 0 : 1);'"
 check "packing leaves package.json as it was" cmp package.json "$checkout/package.json"
 
-# check_global NAME SPECIFICATION: checks that `npm install -g` installs the four programs and nothing else.
+# without_warning COMMAND...: fails if the command fails, or if npm prints a warning.
+without_warning() {
+	local output
+	output=$("$@" 2>&1) && ! grep -qi '^npm warn' <<<"$output" && return
+	echo "$output"
+	return 1
+}
+
+# check_global NAME ARGUMENT...: checks that `npm install -g` installs the four programs and nothing else.
 check_global() {
 	local prefix=$folder/global
 	rm -rf "$prefix" && mkdir "$prefix"
-	check "npm install -g from $1" npm install -g --prefix "$prefix" --no-audit --no-fund "$2"
+	check "npm install -g from $1" without_warning npm install -g --prefix "$prefix" --no-audit --no-fund "${@:2}"
 	check "it is one package from $1" test "$(find "$prefix/lib/node_modules" -name package.json -not -path '*/examples/*' -not -path '*/dist/*' | wc -l)" = 1
 	for program in disco disco-registrator disco-template disco-env; do
 		check "$program runs from $1" "$prefix/bin/$program" --version
@@ -45,7 +53,10 @@ check_global() {
 }
 check_global "the packed file" "$package"
 # npm clones the repository, which has no dist/, and builds it. That takes longer than all other checks.
-[ -z "${DISCO_LONG:-}" ] || DISCO_BUILT=0 DISCO_BUILD_TOOLS=$PWD/node_modules check_global "a git URL" "git+file://$PWD"
+if [ -n "${DISCO_LONG:-}" ]; then
+	url=git+file://$PWD
+	DISCO_BUILT=0 NODE_ENV=production check_global "a git URL" --prefer-offline --allow-git=all --allow-scripts="$url" "$url"
+fi
 
 mkdir "$user"
 echo '{ "name": "user", "private": true, "type": "module" }' >"$user/package.json"
