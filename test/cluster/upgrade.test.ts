@@ -1,9 +1,11 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program } from "../agent/support.ts";
-import { newNetwork } from "../support/addresses.ts";
+import { rm } from "node:fs/promises";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { program, temporaryDir } from "../agent/support.ts";
+import { newHost, newNetwork } from "../support/addresses.ts";
 import { isLong, longIt } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
-import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
+import { ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
+import { fillCluster, readStoredState } from "./former-data.ts";
 import { PatientWriters } from "./patient-writers.ts";
 import { previousBuild, releases } from "./previous-build.ts";
 
@@ -79,6 +81,31 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 		}
 	});
 });
+
+// A single server has no peer that could replace the data that it fails to read.
+for (const [version, commit] of Object.entries(releases))
+	longIt(`a single server opens the whole data directory of ${version} after a crash`, async () => {
+		const dir = temporaryDir();
+		const earlySnapshot = ["-hcl", "raft_snapshot_threshold = 40 raft_trailing_logs = 10"];
+		const server = new ClusterAgent("s1", newHost(), ["-server", "-bootstrap", `-data-dir=${dir}`, ...earlySnapshot]);
+		onTestFinished(async () => {
+			server.client.close();
+			await server.end("SIGKILL");
+			await rm(dir, { recursive: true, force: true });
+		});
+
+		server.build = await previousBuild(commit);
+		server.start();
+		await eventually("the server accepts writes", () => server.client.kv.put("before", version));
+		await fillCluster(server.client);
+		const stored = await readStoredState(server.client);
+		await server.end("SIGKILL");
+
+		server.build = program;
+		server.start();
+		await expect.poll(() => readStoredState(server.client)).toEqual(stored);
+		expect(await server.client.kv.put("after", "the upgrade")).toBe(true);
+	});
 
 longIt("a cluster of 0.1.0 gets its first tokens only when every server can store them", async () => {
 	const build = await previousBuild();

@@ -3,15 +3,9 @@ import { eventually, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { Edge } from "./invariants/edge.ts";
 import { containerEvents, edgeEvents, powerCut } from "./invariants/events.ts";
-import {
-	expectStateOfFreshStart,
-	killEachProcess,
-	observe,
-	releasedImage,
-	runSequence,
-	startSites,
-} from "./invariants/sequence.ts";
+import { expectStateOfFreshStart, killEachProcess, observe, runSequence, startSites } from "./invariants/sequence.ts";
 import { image, System } from "./invariants/system.ts";
+import { releasedImage } from "./released-image.ts";
 
 // Tests the four invariants of ARCHITECTURE.md in a cluster, which is first upgraded from the last release.
 

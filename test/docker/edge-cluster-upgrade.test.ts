@@ -1,7 +1,6 @@
 import { chmodSync } from "node:fs";
 import { hashSync } from "bcryptjs";
-import { beforeAll, expect, it } from "vitest";
-import { releases } from "../cluster/previous-build.ts";
+import { expect, it } from "vitest";
 import { newDir } from "../routes/support.ts";
 import { startLoad } from "../support/load.ts";
 import { startPebble } from "../support/pebble.ts";
@@ -9,13 +8,12 @@ import { eventually, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { waitForLog } from "./edge-upgrade.ts";
+import { releasedImage } from "./released-image.ts";
 
-beforeAll(async () => {
-	const build = `git archive ${releases["0.3.0"]} | docker build --network=host --target=edge -t disco-edge:0.3.0 -`;
-	await succeed("sh", ["-ec", build], { timeoutMs: 600_000 });
-}, 600_000);
+const versions = ["0.3.0", "0.4.0", "0.5.0"] as const;
 
-it("a single machine keeps the certificates, routes, owners and keys in a volume of 0.3.0", async (test) => {
+it.for(versions)("a volume of %s keeps its certificates, routes, owners and keys", async (version, test) => {
+	const released = await releasedImage(version);
 	const [machine, dir] = [edgeMachine(), newDir()];
 	const { docker, disco } = machine;
 	chmodSync(dir.path, 0o755);
@@ -34,7 +32,7 @@ it("a single machine keeps the certificates, routes, owners and keys in a volume
 	const certificate = () => curl("shop.example.com", "-o", "/dev/null", "-w", "%{certs}");
 	const keys = async () => (await disco("kv", "get", "-recurse", "")).split("\n");
 
-	await docker("run", "-d", "--name=disco", "--network=host", "-vdisco:/data", ...options, "disco-edge:0.3.0");
+	await docker("run", "-d", "--name=disco", "--network=host", "-vdisco:/data", ...options, released);
 	const shop = await machine.run("shop", "-eSERVICE_5000_ROUTE=shop.example.com");
 	await machine.answers("shop.example.com", shop);
 	await disco("kv", "put", "disco/routes/users/staff", `ann:${hashSync("secret", 4)}`);
@@ -55,16 +53,17 @@ it("a single machine keeps the certificates, routes, owners and keys in a volume
 	expect(await curl("wiki.test", "-o", "/dev/null", "-w", "%{http_code}")).toBe("401");
 	await expect.poll(keys).toEqual(expect.arrayContaining(lasting));
 	expect(pebble.counts().certificates).toBe(1);
-}, 300_000);
+});
 
 it("a cluster of 0.3.0 with published ports upgrades one machine at a time, while the other two serve", async (test) => {
+	const released = await releasedImage("0.3.0");
 	const cluster = new ThreeMachines("10.79.0");
 	const { all, at, addressOf } = cluster;
 	test.onTestFinished(() => cluster.stop(), 180_000);
 	await cluster.start("disco-demo-api");
 	for (const { docker } of all) {
 		await docker("tag", "disco-edge", "disco-edge:new");
-		await docker("tag", "disco-edge:0.3.0", "disco-edge");
+		await docker("tag", released, "disco-edge");
 	}
 	await cluster.formCluster();
 	const route = "-eSERVICE_5000_ROUTE=shop.test,http://plain.test";

@@ -8,12 +8,12 @@ import {
 	expectStateOfFreshStart,
 	killEachProcess,
 	observe,
-	releasedImage,
 	restartDocker,
 	runSequence,
 	startSites,
 } from "./invariants/sequence.ts";
 import { image, System } from "./invariants/system.ts";
+import { releasedImage } from "./released-image.ts";
 
 // Tests the four invariants of ARCHITECTURE.md. The long version begins with a handover from the last release.
 

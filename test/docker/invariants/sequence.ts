@@ -1,18 +1,8 @@
 import fc from "fast-check";
 import { expect } from "vitest";
-import { releases } from "../../cluster/previous-build.ts";
-import { succeed } from "../../support/programs.ts";
 import { type Event, edgeEvents } from "./events.ts";
 import type { Model, Replica } from "./model.ts";
 import { image, type System } from "./system.ts";
-
-/** Builds the image of the last release from the git history, and returns its name. */
-export async function releasedImage(): Promise<string> {
-	const name = "disco-edge:0.4.0";
-	const build = `git archive ${releases["0.4.0"]} | docker build --network=host --target=edge -t ${name} -`;
-	await succeed("sh", ["-ec", `docker image inspect ${name} || ${build}`], { timeoutMs: 600_000 });
-	return name;
-}
 
 /**
  * Starts a public site with two replicas, a protected one with two, and one with a single replica and a health check.
