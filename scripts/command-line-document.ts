@@ -56,11 +56,27 @@ function prose(text: string): string {
 		.join("");
 }
 
-function optionList(text: string): string {
-	return [...text.matchAll(/^ {2}(-\S+(?: <.*?>)?)\s+(\S.*)$/gm)]
-		.map(([, option, usage = ""]) => `- \`${option}\`: ${prose(usage)}`)
-		.join("\n");
+interface Option {
+	/** The flag with its placeholder, such as `-token <token>`. */
+	readonly name: string;
+	readonly usage: string;
 }
+
+function parseOptions(text: string): Option[] {
+	return [...text.matchAll(/^ {2}(-\S+(?: <.*?>)?)\s+(\S.*)$/gm)].map(([, name = "", usage = ""]) => ({ name, usage }));
+}
+
+function optionList(options: readonly Option[]): string {
+	return options.map(({ name, usage }) => `- \`${name}\`: ${prose(usage)}`).join("\n");
+}
+
+/** Dozens of commands have these options, so the page describes them once. `acl policy list` has all four. */
+const sharedOptions = parseOptions(await discoHelp(["acl", "policy", "list", "-h"])).filter(({ name }) =>
+	/^-(datacenter|stale|format|meta)\b/.test(name),
+);
+
+const isShared = (option: Option) =>
+	sharedOptions.some(({ name, usage }) => name === option.name && usage === option.usage);
 
 /** Matches a line of a list of commands, with the name and the summary. */
 const commandLine = /^ {2}([a-z][\w-]*) {2,}(\S.*)$/gm;
@@ -83,11 +99,11 @@ function paragraph(text: string): string {
 			lines.map((line) => line.slice("Usage: ".length)),
 		);
 
-	if (text.startsWith("Options for the connection"))
-		return "It has the [options for the connection](#options-for-the-connection).";
-
 	const options = /^(?:(Options|[\w ]+ options):\n)? {2}-/.exec(text);
-	if (options !== null) return `${options[1] ?? "Options"}:\n\n${optionList(text)}`;
+	if (options !== null) {
+		const own = parseOptions(text).filter((option) => !isShared(option));
+		return own.length === 0 ? "" : `${options[1] ?? "Options"}:\n\n${optionList(own)}`;
+	}
 
 	const [first = "", ...rest] = lines;
 	const unindented = (some: readonly string[]) => some.map((line) => line.slice(2));
@@ -98,7 +114,16 @@ function paragraph(text: string): string {
 }
 
 function section(heading: string, help: string): string {
-	return [heading, ...help.trim().split(/\n\n+/).map(paragraph)].join("\n\n");
+	const paragraphs = help.trim().split(/\n\n+/);
+	const own = paragraphs.filter((text) => !text.startsWith("Options for the connection"));
+
+	const shared = parseOptions(own.join("\n"))
+		.filter(isShared)
+		.map(({ name }) => `\`${name.split(" ")[0]}\``);
+	if (own.length < paragraphs.length) shared.push("[connection](#options-for-the-connection)");
+	const sharedLine = shared.length === 0 ? "" : `[Shared options](#shared-options): ${shared.join(", ")}.`;
+
+	return [heading, ...own.map(paragraph), sharedLine].filter((part) => part !== "").join("\n\n");
 }
 
 /** Returns the sections of a command of `disco` and of all its subcommands. */
@@ -123,7 +148,8 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 const topLevel = parseCommands(await discoHelp(["help", "-all"])).sort(([a], [b]) => (a < b ? -1 : 1));
 const sections = [
 	`## disco\n\n${commandList("disco", topLevel)}`,
-	`### Options for the connection\n\nNearly every command that talks to an agent has these options.\n\n${optionList(flagsHelp(clientFlags))}`,
+	`### Shared options\n\nEach command lists which of these it has.\n\n${optionList(sharedOptions)}`,
+	`### Options for the connection\n\nNearly every command that talks to an agent has these options.\n\n${optionList(parseOptions(flagsHelp(clientFlags)))}`,
 	...(await Promise.all(topLevel.map(([name]) => discoSections([name])))).flat(),
 	section("## disco-registrator", registratorHelp()),
 	section("## disco-template", templateHelp()),
