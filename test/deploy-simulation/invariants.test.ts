@@ -185,6 +185,34 @@ test("three releases are kept, and each rollback goes further back", async () =>
 	expect((await world.deploy(last, { isRollback: true }))?.Outcome).toBe("refused");
 });
 
+test.each([
+	{ addedWith: 1, last: 2, Outcome: "deployed", versions: [1] },
+	{ addedWith: 2, last: 2, Outcome: "refused", versions: [2] },
+	{ addedWith: 2, last: 3, Outcome: "deployed", versions: [2] },
+])("a rollback from $last leaves one version, if a host was added with $addedWith", async (row) => {
+	const world = new World({ ...plain, hosts: 2, hasWorker: true });
+	for (let number = 1; number <= row.last; number++) {
+		if (number <= row.addedWith) await world.deploy({ ...first, number }, { nodes: ["m1"] });
+		if (number >= row.addedWith) await world.deploy({ ...first, number });
+	}
+
+	const report = await world.deploy({ ...first, number: row.last }, { isRollback: true });
+	expect([report?.Outcome, world.versions()]).toEqual([row.Outcome, row.versions]);
+});
+
+test("a rollback names the services on a new host that it leaves alone", async () => {
+	const world = new World({ ...plain, hosts: 2 });
+	const second = { ...first, number: 2 };
+	for (const version of [first, second]) await world.deploy(version, { nodes: ["m1"] });
+	await world.deploy(first, { nodes: ["m2"] });
+
+	expect((await world.deploy(second, { isRollback: true }))?.Outcome).toBe("deployed");
+	expect(world.versions()).toEqual([1]);
+	expect(world.lines).toContainEqual(
+		expect.stringContaining("not rolling back web@m2, which that release did not run"),
+	);
+});
+
 test("a database goes back to its older image only if it is named", async () => {
 	const world = await runningWorld({ hasDatabase: true });
 	const version: Version = { number: 2, behaviour: "good", database: "good" };

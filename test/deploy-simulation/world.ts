@@ -22,6 +22,8 @@ export interface Interruption {
 
 interface CommandOptions extends Partial<UserOptions> {
 	readonly isRollback?: boolean;
+	/** The hosts that the command lists with -H (default: all). */
+	readonly nodes?: readonly string[];
 	readonly interruption?: Interruption | undefined;
 }
 
@@ -100,7 +102,7 @@ export class World {
 	/** Returns undefined if the command was killed. */
 	async deploy(
 		version: Version,
-		{ isRollback, interruption, ...choices }: CommandOptions = {},
+		{ isRollback, nodes, interruption, ...choices }: CommandOptions = {},
 	): Promise<Report | undefined> {
 		const { clock, cluster } = this;
 		const { project, registry } = describeProject(this.#shape, version);
@@ -116,7 +118,8 @@ export class World {
 				},
 			});
 
-		const hosts = this.dockers.map((docker) => ({
+		const listed = this.dockers.filter(({ node }) => nodes?.includes(node) ?? true);
+		const hosts = listed.map((docker) => ({
 			...{ node: docker.node, nodes: this.dockers.map(({ node }) => node), disco: undefined },
 			engine: killable(docker.engine()),
 			agent: killable(cluster.agent(docker)),

@@ -7,6 +7,7 @@ import type { Target } from "./steps/target.ts";
 
 const namesMax = 8;
 const outagesMax = 3;
+const unknownImageNote = "the image may change when it is built or pulled";
 
 /**
  * Returns the lines that announce an update: what changes, whether the two versions run at the same time, and what
@@ -22,6 +23,7 @@ export function describeTarget(target: Target, all: readonly Target[]): readonly
 	const previousNames = [...new Set(obsolete.map(serviceName))].filter((name) => name !== service.name);
 	const details = [
 		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the Compose file no longer defines`,
+		target.isImageUnknown && !target.hasNewImage && unknownImageNote,
 		changes.variables.length > 0 && `changed variables: ${formatShortList(changes.variables)}`,
 		changes.mounts.length > 0 && `changed mounts: ${formatShortList(changes.mounts)}`,
 		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
@@ -49,8 +51,7 @@ function describeFailureAction(target: Target): string {
 
 function describeChange(target: Target): string {
 	const { action, service, containers } = target;
-	if (target.isImageUnknown) return `${service.image}; the image may change when it is built or pulled`;
-	if (action === "none") return "unchanged";
+	if (action === "none") return target.isImageUnknown ? `${service.image}; ${unknownImageNote}` : "unchanged";
 	if (action === "job") return `${service.image}, runs to completion`;
 
 	const replicas = `${service.replicas} ${service.replicas === 1 ? "replica" : "replicas"}`;

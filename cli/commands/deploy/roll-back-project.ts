@@ -5,7 +5,14 @@ import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
 import { rollbackObstacle } from "./plan/plan.ts";
 import type { Project, Service } from "./plan/project.ts";
-import { differsFromRelease, type Release, type ReleasedImages, undoReleases } from "./plan/releases.ts";
+import {
+	differsFromRelease,
+	findLaterAdditions,
+	type LaterAdditions,
+	type Release,
+	type ReleasedImages,
+	undoReleases,
+} from "./plan/releases.ts";
 import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -32,15 +39,19 @@ export async function rollBackProject(session: Session): Promise<Report> {
 		);
 	}
 
-	output.line(`Rolling back to the release from ${release.Time}.`);
+	const origin = release.Author === "" ? "the images that were running at" : "the release from";
+	output.line(`Rolling back to ${origin} ${release.Time}.`);
 	if (releases.list[0]?.HasNewSettings)
-		output.warn("the last deployment changed only settings, which a rollback does not restore");
+		output.warn("settings have changed since the newest release, and a rollback does not restore them");
 
 	const onUnlistedHosts = releases.findOnUnlistedHosts();
 	if (onUnlistedHosts.length > 0)
 		output.warn(`not rolling back ${onUnlistedHosts.join(", ")}, because only the hosts listed with -H are changed`);
 
 	const plan = await planRollback(release, current, session);
+	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
+	checkLaterAdditions(findLaterAdditions(current, release, changed), session);
+
 	const { report, isCommitted } = await executePlan(plan, session);
 
 	// The rollback is itself a deployment, so it can fail and be rolled back in turn.
@@ -49,13 +60,22 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	if (!isCommitted) return report;
 
 	// Update the history, so that another rollback goes back one more release.
-	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
 	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
 
 	const reminder =
 		"Your Compose file still names the newer images, so the next deployment would start those images again.";
 	return report.Outcome === "deployed" ? { ...report, Text: `${report.Text} ${reminder}` } : report;
+}
+
+/** Refuses a rollback that would leave a service with two versions, and warns about other services that it skips. */
+function checkLaterAdditions({ conflicting, unaffected }: LaterAdditions, { output }: Session): void {
+	if (conflicting.length > 0)
+		throw deployError(
+			`cannot roll back ${conflicting.join(", ")}: that release did not run there, so the newer version would keep serving. Deploy the older source or image instead, or first remove those containers with: docker -H HOST compose rm -fs SERVICE`,
+		);
+
+	if (unaffected.length > 0) output.warn(`not rolling back ${unaffected.join(", ")}, which that release did not run`);
 }
 
 /**

@@ -70,6 +70,29 @@ export function differsFromRelease(images: ReleasedImages, { Images }: Release):
 	return Object.entries(images).some(([key, { Id }]) => (Images[key]?.Id ?? Id) !== Id);
 }
 
+/** The services (`SERVICE@NODE`) that were added after a release, so that it has no image for them. */
+export interface LaterAdditions {
+	/** These would keep a newer image while the same service is rolled back on another host. */
+	readonly conflicting: readonly string[];
+	readonly unaffected: readonly string[];
+}
+
+/** Finds the services that a rollback cannot change. `restoredKeys` are those that it does change. */
+export function findLaterAdditions(
+	current: ReleasedImages,
+	{ Images }: Release,
+	restoredKeys: readonly string[],
+): LaterAdditions {
+	const added = Object.keys(current).filter((key) => Images[key] === undefined);
+
+	const conflicting = added.filter((key) => {
+		const [service] = key.split("@");
+		const restoredIds = restoredKeys.filter((each) => each.startsWith(`${service}@`)).map((each) => Images[each]?.Id);
+		return restoredIds.length > 0 && !restoredIds.includes(current[key]?.Id);
+	});
+	return { conflicting, unaffected: added.filter((key) => !conflicting.includes(key)) };
+}
+
 /**
  * Returns the history with `next` as its newest release. Services and hosts that `next` does not mention keep their
  * images from the last release, unless their keys are in `removed`. If no image has changed, the last release is

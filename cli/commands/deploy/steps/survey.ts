@@ -99,7 +99,7 @@ async function surveyHost(
 		onHost,
 		projectContainers: containers,
 		dependents: findDependents(project, update.service.name).map(({ name }) => name),
-		isImageUnknown: userOptions.isDryRun && update.action === "none" && mayFetch(update.service, session),
+		isImageUnknown: userOptions.isDryRun && mayFetch(update.service, session),
 	}));
 
 	// Orphans that no service takes over are removed with -remove-orphans, and otherwise cause a warning.
