@@ -17,10 +17,13 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 	#containers: LocalContainers;
 	#isScheduled = false;
 
-	/** The list starts out empty, so the balancer trusts no local container until the first update. */
-	constructor(node: string) {
+	/**
+	 * The list starts out empty, so the balancer trusts no local container until the first update. It already has the
+	 * gateway, so that the ports of internal names open together with the public ones.
+	 */
+	constructor(node: string, gateway?: string) {
 		super();
-		this.#containers = { node, services: [] };
+		this.#containers = { node, services: [], gateway };
 	}
 
 	/** Schedules an update, so that changes that arrive together are batched. */

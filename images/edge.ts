@@ -1,5 +1,6 @@
 import { chownSync, existsSync, mkdirSync } from "node:fs";
 import { localContainersFile } from "../lib/catalog/container-instances.ts";
+import { gatewayAddress } from "../lib/node/bridges.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
 import type { SelfRestart } from "../registrator/outage/index.ts";
@@ -47,7 +48,7 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 	mkdirSync(balancerDir, { recursive: true, mode: 0o700 });
 	// A new agent has no node name yet. An empty owner is fine, because the agent has no registered containers either.
 	const owner = isNew ? "" : readNodeName();
-	const containers = new ContainerFeed(owner)
+	const containers = new ContainerFeed(owner, env["DISCO_GATEWAY"] || gatewayAddress())
 		.on("change", ({ services }) => fence.containersChanged(services))
 		.on("change", containersFileWriter(`${balancerDir}/${localContainersFile}`, log))
 		.on("confirmed", () => fence.balancerConfirmed());
