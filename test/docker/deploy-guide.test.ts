@@ -45,17 +45,15 @@ on_this_machine() { echo --hostname=$host; case $host in ${cases.join(" ")} esac
 	const firstMachine = `${common}
 host=m1
 ${section("toolkit", "Start disco").replace(/^docker build.*/m, "")}
-serving
 disco login -docker
 ${startShop}
 disco kv put shop/CURRENCY USD
 echo CURRENCY=USD >shop.env
 ${section("deploy", "From a laptop or CI")}
 
-${section("three-machines", "Form the cluster", { "docker run": "serving" })}
-shows '^3$' sh -c 'disco operator raft list-peers | grep -c " true "'
-soon disco status
+${section("three-machines", "Form the cluster")}
 ${section("three-machines", "Check the cluster")}
+if prints 'its port cannot be opened' docker logs disco; then exit 1; fi
 ${section("three-machines", "Deploy to all machines")}
 shows 'shop-web-.*@m2 *across the link from m1, m3' disco routes https://shop.localhost
 ${deployments("-H ssh://m1 -H ssh://m2 -H ssh://m3", "grep 'web on m3: .* untouched' ~/bad.log")}

@@ -5,6 +5,7 @@ import { postgres } from "./recipe-images.ts";
 
 /**
  * Adapts commands to a test. The domain is local and the ACME address is removed, so that no public CA is contacted.
+ * Loops end after the two minutes that the guides tell the reader to wait.
  * The script defines `on_this_machine`, which prints the options that disco-edge needs for the test's engine.
  */
 export function adapt(script: string): string {
@@ -14,7 +15,7 @@ export function adapt(script: string): string {
 		.replaceAll("-e DISCO_ACME_EMAIL=me@example.com", "")
 		.replaceAll("shop.example.com", "shop.test")
 		.replaceAll("/usr/local", "~/local")
-		.replaceAll(/^(.*) # works after a moment$/gm, "soon $1");
+		.replaceAll(/^until .*; do /gm, "deadline=$((SECONDS + 120))\n$&test $SECONDS -lt $deadline; ");
 }
 
 /** Returns the adapted blocks of a section. */
@@ -27,11 +28,10 @@ export function section(page: string, heading: string, checks: Readonly<Record<s
 	return withChecks(blocks(page, heading), checks);
 }
 
-/** Gives the reader a clone, and defines the functions that wait for disco-edge and keep visiting the shop. */
+/** Gives the reader a clone, and defines the functions that keep visiting the shop. */
 export const prelude = `
 ln -sfn "${process.cwd()}" ~/disco
 mkdir -p ~/local
-serving() { shows serving docker logs disco; }
 # curl writes the body and the status separately, and half a line would count as a failure.
 watch_visits() { (set +x; while sleep 0.1; do echo "$(date +%T.%3N) $(visit 2>&1 | tr -d '\\n')"; done >>~/visits) & disown; }
 no_visit_failed() { test -s ~/visits; if grep -v ' 200$' ~/visits; then return 1; fi; }
@@ -52,7 +52,7 @@ export const files = {
 /** Starts the shop, and uploads a file. */
 export const startShop = section("domains", "Add an application", {
 	"cp -r": "cp ~/compose.override.yaml .",
-	"soon curl": "shows 'version 1, prices in EUR, uploads: 0' visit",
+	"until curl": "shows 'version 1, prices in EUR, uploads: 0' visit",
 	"curl -k https://shop.localhost/uploads": `prints '^hello$' curl -sk https://shop.localhost/uploads/hello.txt
 		prints 'wrong password' curl -sk -u admin:guess -T hello.txt https://shop.localhost/uploads/
 		shows 'uploads: 1, processed: 1' visit`,

@@ -50,7 +50,6 @@ ${prelude}
 ${onThisMachine}
 PATH=~/local/bin:$PATH
 ${section("toolkit", "Start disco")}
-serving
 ${section("toolkit", "Install the programs")}
 ${section("toolkit", "Register a container")}
 ${section("toolkit", "Balance it with HAProxy")}
@@ -74,7 +73,7 @@ ${deployments()}`;
 });
 
 it("the README starts disco, and puts an application on a domain", options, () => {
-	const start = withChecks(readBlocks("README.md", "sh").slice(0, 1), { "docker run -d": "serving" });
+	const [start = ""] = readBlocks("README.md", "sh");
 	const inClone = start.replace("--target edge .", "--target edge ~/disco/");
 	return follow(`${inClone}\ndocker compose up -d; routed; ~/local/bin/disco kv put a b`);
 });

@@ -110,7 +110,7 @@ export class PeerWatch {
 			starting: ["HAProxy has not started yet", "wait; if this persists, check the balancer's log"] as const,
 			unloaded: [
 				"HAProxy has not loaded the peer's certificate",
-				"check the balancer's log. If your template was ejected from an older version, eject it again",
+				"if a machine has just joined, wait; otherwise, check the balancer's log. If your template was ejected from an older version, eject it again",
 			] as const,
 		}[this.#failure];
 
