@@ -16,7 +16,14 @@ import { selectReadings } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
-import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMsMax, timedObstacle } from "./readiness.ts";
+import {
+	findProbingObstacle,
+	findRotationObstacle,
+	notListeningObstacle,
+	type Obstacle,
+	routingMsMax,
+	timedObstacle,
+} from "./readiness.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
@@ -230,7 +237,7 @@ export class Monitor {
 		if (this.#routedInstances(container).length > 0) return undefined;
 		if (this.#target.hasRoute) return timedObstacle("has no route", routingMsMax, advice);
 
-		return (await this.#listensIfNeeded(candidate)) ? undefined : timedObstacle("does not listen", readyMs);
+		return (await this.#listensIfNeeded(candidate)) ? undefined : notListeningObstacle(readyMs);
 	}
 
 	#passesHealthCommand(candidate: Candidate): Promise<boolean> {

@@ -48,6 +48,11 @@ export function timedObstacle(kind: string, limitMs: number, detail?: string): O
 	return { kind, text: `${kind} after ${formatSeconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
 }
 
+export function notListeningObstacle(limitMs: number): Obstacle {
+	const obstacle = timedObstacle("does not listen", limitMs);
+	return { ...obstacle, text: `${obstacle.text}; check that it binds to 0.0.0.0, on the port that it declares` };
+}
+
 /** The observed state of one container's routed instances. */
 export interface RoutingState {
 	readonly target: Target;
@@ -88,7 +93,7 @@ function findFailedProbe(
 
 	const { kind, text } = obstacle;
 	const isConnectionRefused = kind === "silent" && /refused/.test(text);
-	if (isConnectionRefused) return timedObstacle("does not listen", readyMs);
+	if (isConnectionRefused) return notListeningObstacle(readyMs);
 
 	// How long each kind may last. A container that has passed its health check has finished starting, so it gets less
 	// time to respond.
@@ -107,7 +112,7 @@ function findFailedProbe(
 function findConnectionObstacle(readings: readonly Reading[], readyMs: number): Obstacle | undefined {
 	const isProbed = ({ ID }: Reading) => readings.some((other) => other.ID === ID && other.Probe !== undefined);
 	const unprobed = readings.filter((reading) => !isProbed(reading));
-	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
+	if (unprobed.some(({ Reachable }) => Reachable === false)) return notListeningObstacle(readyMs);
 
 	const wasReached = ({ ID }: Reading) => unprobed.some((other) => other.ID === ID && other.Reachable === true);
 	if (unprobed.every(wasReached)) return undefined;
@@ -122,7 +127,7 @@ export function findRotationObstacle({
 	readings,
 	readyMs,
 }: RoutingState): Obstacle | undefined {
-	if (readings.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
+	if (readings.some(({ Reachable }) => Reachable === false)) return notListeningObstacle(readyMs);
 
 	const { node } = target.host;
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
