@@ -79,9 +79,10 @@ test -z "$(docker ps -aq; docker volume ls -q | grep 'shop\\|disco')"
 ${common}
 host=m3
 ${section("operate", "Restore on another machine")}
+docker restart disco
 shows '^hello$' curl -sk https://shop.localhost/uploads/hello.txt
 shows 'version 2, prices in CHF, uploads: 1' visit
-prints CHF docker exec disco disco kv get shop/CURRENCY
+shows CHF docker exec disco disco kv get shop/CURRENCY
 # The previous CA can sign the site's certificate only if the identity has decrypted its key.
 curl -fsS --cacert ~/ca.pem https://shop.localhost/
 `;
