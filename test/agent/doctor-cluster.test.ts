@@ -323,11 +323,11 @@ describe("the verdict", () => {
 			expect(first.Status).toBeOneOf(first.Balancers?.length === 0 ? ["unknown"] : ["unknown", "ok"]);
 			await expectCodes(agent.client, []);
 			// A tool counts as missing only if it had been reporting for five seconds.
-			await eventually("ten seconds of the agent", async () =>
-				(await agent.client.agent.metrics()).Gauges.some(
-					({ Name, Value }) => Name.endsWith("uptime_seconds") && Value > 10,
-				),
-			);
+			await eventually("both tools are back", async () => (await agent.client.consumers.tools()).length === 2);
+			const readUptime = async () =>
+				Number((await agent.client.agent.metrics()).Gauges.find(({ Name }) => Name.endsWith("uptime_seconds"))?.Value);
+			const backAt = await readUptime();
+			await eventually("ten more seconds of the agent", async () => (await readUptime()) > backAt + 10);
 			await registrator.stop("SIGKILL");
 			await expectCodes(agent.client, ["registrator-silent"]);
 		} finally {

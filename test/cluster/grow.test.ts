@@ -65,11 +65,9 @@ describe("one server", () => {
 		const first = server("s1", `${network}.1`, ["-bootstrap", `-retry-join=${network}.2`]);
 		await waitUntilLeader(first);
 		await waitForVoters(first, [first]);
-		// A session needs the node and its check, which the leader registers after its election.
-		await soon(first, "it is in the catalog", async () => {
-			return (await first.client.health.node(first.name)).value.some(({ CheckID }) => CheckID === "serfHealth");
-		});
-		const session = await first.client.session.create({ TTL: "600s" });
+		// A session of the first server's own node would end as soon as gossip notices that the server was killed.
+		await first.client.catalog.register({ Node: "holder", Address: `${network}.9` });
+		const session = await first.client.session.create({ Node: "holder", NodeChecks: [], TTL: "600s" });
 		expect(await first.client.kv.put("lock", "held", { acquire: session })).toBe(true);
 		const { index } = await first.client.kv.get("awaited");
 		const woken = first.client.kv.raw("awaited", { index, waitMs: 120_000 });
