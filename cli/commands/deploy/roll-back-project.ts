@@ -42,7 +42,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	const origin = release.Author === "" ? "the images that were running at" : "the release from";
 	output.line(`Rolling back to ${origin} ${release.Time}.`);
 	if (releases.list[0]?.HasNewSettings)
-		output.warn("settings have changed since the newest release, and a rollback does not restore them");
+		output.warn("settings have changed since then, and a rollback does not restore them");
 
 	const onUnlistedHosts = releases.findOnUnlistedHosts();
 	if (onUnlistedHosts.length > 0)
