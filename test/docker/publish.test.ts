@@ -100,6 +100,7 @@ describe("publish:images", () => {
 		const socket = join(engine.dir, "docker.sock");
 		const other = edgeMachine(engine.inside, socket);
 		await registry.serve(engine.inside);
+		await other.docker(...registry.login);
 
 		const image = `${owner}/disco-edge`;
 		const line = local(findPageCommand("README.md", "docker run"), socket).replace(/disco-edge$/, image);
