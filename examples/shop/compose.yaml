@@ -2,7 +2,7 @@ name: shop
 
 x-shop: &shop
   build: .
-  env_file: shop.env
+  env_file: [{ path: shop.env, format: raw }]
   extra_hosts: ["db.internal:host-gateway"]
   environment:
     DATABASE_URL: postgres://postgres:${DB_PASSWORD:?}@db.internal:5432/postgres

@@ -63,12 +63,17 @@ ${section("domains", "Use your domain")}
 shows 'version 1' curl -sk --resolve shop.test:443:127.0.0.1 https://shop.test/
 shows shop.test disco routes
 
+awkward='"$2a$12$x" pa$$word #b'
+disco kv put shop/AWKWARD "$awkward"
+is_unchanged() { test "$(docker compose exec -T web printenv AWKWARD)" = "$awkward"; }
 ${section("settings", "Settings as variables")}
+is_unchanged
 shows 'prices in USD' visit
 ${section("settings", "Secrets without Vault")}
 shows stored ${upload}
 
-${deployments()}`;
+${deployments()}
+is_unchanged`;
 	return expectScript(script, { files, sharesNetwork: true, timeoutMs: 1_200_000 });
 });
 
