@@ -158,9 +158,11 @@ export async function listReleases({ project, hosts, journal, output }: Session)
 	const current = await releases.readCurrentImages();
 
 	for (const release of releases.list) {
+		// After a restore on another machine, the older releases have nothing in common with what is running.
+		const ranHere = Object.keys(current).some((key) => key in release.Images);
 		const marks = [
 			release.Author ? `by ${release.Author}` : "found running",
-			!differsFromRelease(current, release) && "current",
+			ranHere && !differsFromRelease(current, release) && "current",
 		];
 		output.line(`${release.Time}   ${marks.filter(Boolean).join(", ")}`);
 		for (const [key, { Name, Id }] of Object.entries(release.Images))
