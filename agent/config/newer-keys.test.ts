@@ -62,7 +62,7 @@ describe("keys of newer and older versions", () => {
 
 	it("accepts options that only Consul Enterprise uses", () => {
 		expect(load(["-dev", "-segment", "a", "-primary-gateway", "10.0.0.1:1"]).warnings).toHaveLength(2);
-		expect(load(["-server", "-non-voting-server", "-data-dir", "/tmp/x"]).cluster.readReplica).toBe(true);
+		expect(load(["-server", "-non-voting-server", "-data-dir", dir]).cluster.readReplica).toBe(true);
 	});
 
 	it("applies tls.defaults.verify_server_hostname to the connections between agents", () => {
