@@ -43,13 +43,21 @@ test("a change does not interrupt a reload, and causes another one", async () =>
 	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs");
 	await shows("runs", "1");
 
-	// The new file must be in place while the first reload still runs.
+	// The first reload is released promptly, because after five seconds it would count as a program and be restarted.
 	await put("2");
-	await shows("out", "2");
-	expect(content("runs")).toBe("1");
-
 	rmSync(path("hold"));
 	await shows("runs", "1.2.");
+
+	// A later one is held until a second disco-template has started and rendered the change.
+	file("hold", "");
+	await put("3");
+	await shows("runs", "1.2.3");
+	await put("4");
+	await run("-once", "-consul-addr", agent.address, "-template", `${path("t")}:${path("seen")}`);
+	expect([content("seen"), content("out"), content("runs")]).toEqual(["4", "3", "1.2.3"]);
+
+	rmSync(path("hold"));
+	await shows("runs", "1.2.3.4.");
 });
 
 test("a program with the option --reload is restarted, and disco-template ends with it", async () => {
