@@ -134,12 +134,13 @@ export function useMachines({ isFreshForEachTest = false } = {}) {
 		}
 	});
 	beforeEach(() => onTestFailed(() => console.error(m1.balancer.output(), m2.balancer.output())));
+	// Vitest runs these hooks in reverse order, so the balancers stop before their directory is removed.
+	afterAll(() => dir.remove());
 	after(async () => {
 		await Promise.all([m1.balancer?.stop(), m2.balancer?.stop()]);
 		await agent?.stop();
 		for (const machine of [m1, m2]) machine.reset();
 	});
-	afterAll(() => dir.remove());
 
 	/** Returns the causes in the request logs of both balancers. */
 	const causes = async (address: string) =>
