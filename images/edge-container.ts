@@ -116,7 +116,10 @@ export class EdgeContainer {
 			return storeMode(settings.mode);
 		};
 
+		const abandonUpgrade = new AbortController();
 		const onListening = async () => {
+			// HAProxy may finish starting after the upgrade was abandoned. The old container must then keep its listeners.
+			if (abandonUpgrade.signal.aborted) return;
 			hasListened = true;
 			await turn.onListening();
 			await becomeActive();
@@ -145,7 +148,6 @@ export class EdgeContainer {
 			log,
 		});
 
-		const abandonUpgrade = new AbortController();
 		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
 		const supervision = supervise(programs, { clock: nodeClock, log, stop, failures });
 		const failure = await watchUpgrade(currentStartMode, failures, stop);

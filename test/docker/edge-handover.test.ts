@@ -1,7 +1,10 @@
 import { once } from "node:events";
+import { existsSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed, onTestFinished } from "vitest";
+import { newDir } from "../routes/support.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
@@ -66,6 +69,33 @@ it("the old container continues if the new one has a wrong option, cannot start 
 		await waitForLog(machine, "disco-old", serving, 3);
 	});
 	expect(await machine.docker("exec", "disco-old", "disco", "kv", "get", "kept")).toBe("yes\n");
+}, 300_000);
+
+it("the old container keeps its ports if the upgrade fails while the new HAProxy is starting", async () => {
+	const dir = newDir();
+	onTestFinished(dir.remove);
+	const slowHaproxy = `#!/bin/sh
+		if [ "$1" = -x ]; then touch /slow/waiting; until [ -e /slow/go ]; do sleep 0.1; done; fi
+		exec haproxy "$@"`;
+	writeFileSync(join(dir.path, "haproxy"), slowHaproxy, { mode: 0o755 });
+	const pidOf = async (program: string) => {
+		const processes = await machine.docker("top", "disco", "-eo", "pid,args");
+		return new RegExp(`^ *(\\d+) .*${program}`, "m").exec(processes)?.[1];
+	};
+
+	await withoutFailedRequest(machine, site, async () => {
+		const options = [`--volume=${dir.path}:/slow`, "--env=DISCO_BALANCER_PROGRAM=/slow/haproxy"];
+		await machine.start([], [...machine.socketOptions, ...options]);
+		await eventually("HAProxy is starting", () => existsSync(join(dir.path, "waiting")), 90_000);
+		process.kill(Number(await pidOf("disco.js cluster")), "SIGKILL");
+		await eventually("the upgrade is abandoned", async () => (await pidOf("disco-template.js balancer")) === undefined);
+
+		writeFileSync(join(dir.path, "go"), "");
+		await waitForLog(machine, "disco", serving);
+		await waitForLog(machine, "disco", "failed to take over: the agent exited");
+		await waitForLog(machine, "disco-old", serving, 4);
+		await machine.docker("rm", "-f", "disco");
+	});
 }, 300_000);
 
 it("the old container finishes its requests after a handover", async () => {
