@@ -69,7 +69,8 @@ function startTool(tool: "env" | "template", way: Way, config: object, files: Re
 	if (way === "a terminal") words = ["script", "-qec", `exec ${words.join(" ")}`, "/dev/null"];
 	if (way === "nohup") words = ["setsid", "nohup", ...words];
 
-	const programs = ["flask", "gunicorn", "uvicorn", "npm", "nginx", "haproxy"];
+	// With a version manager such as pyenv, these programs are Bash scripts.
+	const programs = ["flask", "gunicorn", "uvicorn", "npm", "nginx", "haproxy", "bash"];
 	const env = {
 		PATH: way === "no ps" ? busyboxDirectory(programs) : process.env["PATH"],
 		// Bash sets this variable to the program that it starts.
