@@ -5,6 +5,8 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
+import { createClient } from "../../client/index.ts";
 import { longIt } from "../support/long.ts";
 import { type Background, eventually, outcome, whileRunning } from "../support/programs.ts";
 import { applicationMount, DeployProject, openStream, relayDocker, startVisitors } from "./deploy-project.ts";
@@ -42,6 +44,24 @@ function visit({ name }: DeployProject) {
 		get: (version: string) => eventually(`visitors get ${version}`, () => visitors.see(version)),
 		failures: async () => (await visitors.stop()).failures,
 	};
+}
+
+async function readToken(): Promise<string> {
+	return JSON.parse(await machine.docker("exec", "disco", "cat", "/data/agent/config/disco/profile.json")).token;
+}
+
+/** Visits a site until the balancer's history, from which a deployment takes its baseline, has the requests. */
+async function recordUsualTraffic(project: DeployProject): Promise<void> {
+	const client = createClient({ address: "127.0.0.1:8500", token: await readToken() });
+	onTestFinished(() => client.close());
+	const route = `http://${project.name}.test`;
+
+	const visitors = visit(project);
+	await eventually("the history has the requests", async () => {
+		const report = await client.consumers.traffic({ Routes: [route], View: "summary" });
+		return recentCounts(report, route).Responses >= 20;
+	});
+	expect(await visitors.failures()).toEqual([]);
 }
 
 const status = async () => (await outcome(...machine.command("docker", "exec", "disco", "disco", "status"))).stdout;
@@ -145,6 +165,8 @@ longIt(
 		shop.write({ web: shop.web("one") });
 		await shop.deploy();
 		const first = await shop.containers();
+		// Without earlier responses to compare with, a request may hang for 30 seconds instead of 5.
+		await recordUsualTraffic(shop);
 
 		const update = { monitor: "1m" };
 		const healthcheck = { test: "echo not well; exit 1", interval: "200ms", retries: 2 };
@@ -161,9 +183,10 @@ longIt(
 		] as const) {
 			const visitors = visit(shop);
 			shop.write({ web });
-			expect(await shop.failToDeploy("-timeout=8s")).toMatch(cause);
+			const output = await shop.failToDeploy("-timeout=8s");
+			expect(output).toMatch(cause);
 			expect(await shop.containers()).toEqual(first);
-			expect((await visitors.failures()).length, String(cause)).toBeLessThanOrEqual(failuresMax);
+			expect((await visitors.failures()).length, output).toBeLessThanOrEqual(failuresMax);
 		}
 	},
 	timeoutMs,
@@ -389,7 +412,7 @@ longIt(
 		});
 		expect(await shop.containers()).toEqual(first);
 
-		const { token } = JSON.parse(await machine.docker("exec", "disco", "cat", "/data/agent/config/disco/profile.json"));
+		const token = await readToken();
 		for (const replicas of [3, 1]) {
 			shop.write({ web: shop.web("one", { replicas }) });
 			await shop.deploy("-http-addr=127.0.0.1:8500", `-token=${token}`);
