@@ -27,7 +27,7 @@ trap cleanup EXIT
 start() {
 	# shellcheck disable=SC2086
 	docker run -d --name "disco-$1" "$web_image" $web_command >/dev/null
-	address=$(docker inspect -f '{{.NetworkSettings.IPAddress}}' "disco-$1")
+	address=$(docker inspect -f '{{.NetworkSettings.Networks.bridge.IPAddress}}' "disco-$1")
 	curl -sSf -X PUT "$api/agent/service/register" -d "{\"ID\": \"$1\", \"Name\": \"nginx\", \"Address\": \"$address\", \"Port\": 80,
 		\"Check\": {\"TCP\": \"$address:80\", \"Interval\": \"1s\", \"Timeout\": \"3s\"}}"
 }
