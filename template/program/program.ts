@@ -18,9 +18,10 @@ import {
 	parseCommandLine,
 	type RuntimeConfig,
 } from "../config/index.ts";
+import { exitCodes } from "./exit-codes.ts";
 import { createProgramLog } from "./logging.ts";
 import { createSecrets } from "./process-secrets.ts";
-import { exitCodes, prepareSession, type Session } from "./session.ts";
+import { prepareSession, type Session } from "./session.ts";
 import { createSignals } from "./signals.ts";
 
 /** Returns the version line in consul-template's format, so that existing scripts can parse it. */

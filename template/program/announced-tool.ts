@@ -1,0 +1,53 @@
+import type { AnnouncedTool } from "../../client/index.ts";
+import type { Activity } from "../../lib/env/index.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+import { announcedState } from "../report/announcement.ts";
+import type { ChangeTimes } from "../report/change-times.ts";
+import type { PreparedSession } from "./session-parts.ts";
+import { buildStatus } from "./session-status.ts";
+
+/**
+ * Returns whether the program announces itself to the agent. Only long-running programs do. With -compat, the agent
+ * must receive exactly the requests that consul-template would send.
+ */
+export function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig): boolean {
+	return announce !== "off" && !compat && !once && !dry && !parseOnly;
+}
+
+/**
+ * Creates the description of this program that is announced to the agent, which shows it in the web UI. `getSession`
+ * returns undefined while the session is still being prepared.
+ */
+export function createAnnouncedTool(
+	config: RuntimeConfig,
+	activity: Activity,
+	times: ChangeTimes | undefined,
+	getSession: () => PreparedSession | undefined,
+): AnnouncedTool {
+	// The announced state can be checked less often while the program is idle. Only the balancer reports when it is
+	// active, so this works only if there are no other templates.
+	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
+
+	return {
+		...(isOnlyBalancer && { activity }),
+		name: "disco-template",
+		// Imported lazily, because most runs do not need the version and start faster without it.
+		version: async () => (await import("../../lib/version.ts")).version,
+		state() {
+			const session = getSession();
+			if (session === undefined) return { Ready: false, Summary: "starting", Files: [] };
+
+			const includesDiffs = config.announce === "changes";
+			const state = announcedState(buildStatus(session), announcedReports(session), includesDiffs);
+			return times === undefined ? state : { ...state, Changes: times.log.changes };
+		},
+	};
+}
+
+/**
+ * Returns the templates' reports for the agent. The cause of a change is redacted, because a dependency's ID may be
+ * derived from a secret.
+ */
+function announcedReports({ runner, secrets }: PreparedSession) {
+	return runner.report().map((report) => ({ ...report, cause: report.cause && secrets.redactor.redact(report.cause) }));
+}

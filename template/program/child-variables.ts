@@ -1,0 +1,24 @@
+import { childEnvironment, type EnvironmentFilter } from "../../lib/process/environment.ts";
+import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+
+/** Returns the environment variables for a child process. */
+export type VariablesFor = (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
+
+/** Returns the environment of a child process. `connectionVariables` let the child connect to the agent and Vault. */
+export function buildChildVariables(
+	config: RuntimeConfig,
+	connectionVariables: Readonly<Record<string, string>>,
+	filter: EnvironmentFilter,
+): Readonly<Record<string, string>> {
+	const variables = Object.entries(visibleVariables(config) as Record<string, string>);
+	const added = Object.entries(connectionVariables);
+	return Object.fromEntries(childEnvironment({ variables, added, filter, globs: "shell" }));
+}
+
+/** Returns the environment variables that templates and child processes are allowed to see. */
+export function visibleVariables({ routes }: RuntimeConfig): NodeJS.ProcessEnv {
+	return routes === undefined
+		? process.env
+		: withoutBalancerSecrets(routes.acme?.dnsProvider ?? routes.dnsRecords?.provider, process.env);
+}

@@ -1,0 +1,61 @@
+import type { Client } from "../../client/index.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
+import type { Balancer } from "../balancer/main.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+import type { Dependency } from "../dependencies/index.ts";
+import type { Haproxy } from "../haproxy/index.ts";
+import type { Supervisor } from "../process/supervisor.ts";
+import type { SourceWatch } from "../render/hot-reload.ts";
+import type { RenderingDependencies } from "../render/recorder.ts";
+import type { ChangeTimes } from "../report/change-times.ts";
+import type { WatchHealth } from "../report/watch-health.ts";
+import type { Runner, Watches } from "../runner/index.ts";
+import type { Source } from "../sources/agent-client.ts";
+import type { Sharing } from "../sources/sharing.ts";
+import type { LoadedUnits } from "../units/load-units.ts";
+
+export interface SessionOptions {
+	/** Whether to fail if a template cannot be loaded. */
+	readonly strict: boolean;
+	readonly secrets: ProcessSecrets;
+	/** Receives the output of `-dry`. By default, it goes to standard output. */
+	readonly print?: (text: string) => void;
+	/** Called with every value that arrives. */
+	readonly onData?: (dependency: Dependency, value: unknown) => void;
+	/** Called when a balancer has started or reloaded its proxy. */
+	readonly onProxyLoaded?: () => void;
+}
+
+/** The objects that are needed to prepare a session. */
+export interface Dependencies {
+	readonly config: RuntimeConfig;
+	readonly log: Logger;
+	readonly client: Client;
+	readonly secrets: ProcessSecrets;
+	/** Wraps a client so that a list that is empty only because of the token's permissions becomes an error. */
+	readonly withHiddenReadCheck: Source["withHiddenReadCheck"];
+	/** Undefined if the configuration has no `haproxy` blocks. */
+	readonly haproxy: Haproxy | undefined;
+	/** Undefined if the configuration has no `routes` block. */
+	readonly balancer: Balancer | undefined;
+	/** Measures how long changes take. Undefined if this program does not report to an agent. */
+	readonly times: ChangeTimes | undefined;
+}
+
+/** Everything that a prepared session consists of. */
+export interface PreparedSession extends Dependencies, LoadedUnits {
+	readonly renderingDeps: RenderingDependencies;
+	readonly program: Supervisor;
+	readonly health: WatchHealth;
+	readonly watches: Watches;
+	readonly sharing: Sharing | undefined;
+	readonly runner: Runner;
+	/** Set while the template sources are being watched. */
+	hotReload?: SourceWatch;
+}
+
+/** Returns whether a template is reloaded when its source changes. */
+export function reloadsTemplates({ watchTemplates, once, parseOnly }: RuntimeConfig): boolean {
+	return watchTemplates && !once && !parseOnly;
+}

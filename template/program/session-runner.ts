@@ -1,0 +1,114 @@
+import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
+import { createExecMark } from "../process/exec-mark.ts";
+import type { Supervisor } from "../process/supervisor.ts";
+import { createWatchHealth } from "../report/watch-health.ts";
+import { createRunner, type Runner, type RunnerTemplate } from "../runner/index.ts";
+import { createSharing, type Sharing } from "../sources/sharing.ts";
+import type { Unit } from "../units/unit.ts";
+import { visibleVariables } from "./child-variables.ts";
+import { type Dependencies, type PreparedSession, reloadsTemplates, type SessionOptions } from "./session-parts.ts";
+import { formatWaitLines, reasonFor } from "./session-status.ts";
+import { createSessionWatches } from "./session-watches.ts";
+
+/** How long `-once` waits for HAProxy's servers to match the catalog. */
+const haproxySyncTimeoutMs = 10_000;
+
+/**
+ * Creates the runner and its two data sources: the watches, and deduplication (`sharing`), which receives data from
+ * other programs with the same templates.
+ */
+export function createRunnerAndWatches(
+	deps: Dependencies,
+	units: readonly Unit[],
+	templates: readonly RunnerTemplate[],
+	program: Supervisor,
+	options: SessionOptions,
+): Pick<PreparedSession, "health" | "watches" | "sharing" | "runner"> {
+	const { config, log, haproxy, balancer } = deps;
+
+	const health = createWatchHealth(nodeClock.nowMs);
+	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
+	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
+	const sharing = createSessionSharing(deps, templates, () => runner);
+
+	let hasNotifiedSystemd = false;
+	const runner = createRunner({
+		clock: nodeClock,
+		templates,
+		watches,
+		once: config.once,
+		parseOnly: config.parseOnly,
+		commandFatal: config.compat,
+		retriesCommands: config.retriesCommands,
+		execMark: createExecMark(config, nodeClock, (message) => log.warn(message)),
+		awaitsExec: config.exec?.mode === "command" || config.exec?.mode === "reload-word",
+		compat: config.compat,
+		onError: (error) => log.error(error.message),
+		async onRendered(changed, isSkipped = false) {
+			if (!hasNotifiedSystemd)
+				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
+			hasNotifiedSystemd = true;
+
+			if (config.once) await haproxy?.settled(haproxySyncTimeoutMs);
+			if (config.dry) return undefined;
+			if (isSkipped) program.skipStart();
+			return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
+		},
+		onWaiting: (_template, waits) => {
+			if (config.compat) return;
+			for (const line of formatWaitLines(waits, (id) => reasonFor(id, health, haproxy))) log.warn(line);
+		},
+		onStale({ name }, stale) {
+			if (stale) log.warn(`${name}: its data is older than max_age; applying on_stale`);
+			else log.warn(`${name}: its data is up to date again`);
+		},
+		reloads: reloadsTemplates(config),
+		onDebug: (message) => log.debug(`(runner) ${message}`),
+		...(sharing === undefined ? {} : { sharing: withoutGroups(sharing, config.templates.length) }),
+	});
+
+	return { health, watches, sharing, runner };
+}
+
+/** Returns the destinations of the templates that use `pkiCert`. */
+function certificateDestinations(units: readonly Unit[]): readonly string[] {
+	return units
+		.flatMap(({ members }) => members)
+		.filter(({ template, config }) => config.forEach === undefined && template.text.includes("pkiCert"))
+		.map(({ config }) => config.destination);
+}
+
+function createSessionSharing(
+	{ config, log, client }: Dependencies,
+	templates: readonly RunnerTemplate[],
+	runner: () => Runner,
+): Sharing | undefined {
+	if (config.dedup === undefined) return undefined;
+
+	return createSharing({
+		client,
+		clock: nodeClock,
+		config: config.dedup,
+		templates: config.templates,
+		contents: config.templates.map((_, position) => templates[position]?.template.text ?? ""),
+		waitMs: config.blockQueryWaitMs,
+		log,
+		onData(data) {
+			for (const [id, value] of data) runner().received(id, value);
+		},
+		onLeadershipChange: () => runner().refresh(),
+	});
+}
+
+/**
+ * Excludes groups from deduplication, so that each program queries their data itself. In the runner's list, groups come
+ * after the `templateCount` standalone templates.
+ */
+function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "isLeader" | "publish"> {
+	return {
+		isLeader: (position) => position >= templateCount || sharing.isLeader(position),
+		publish(position, data) {
+			if (position < templateCount) sharing.publish(position, data);
+		},
+	};
+}

@@ -1,0 +1,56 @@
+import { type Haproxy, isApplied } from "../haproxy/index.ts";
+import type { Reason } from "../report/reasons.ts";
+import { redactedStatus, type Status, templateStatus } from "../report/status.ts";
+import type { WatchHealth } from "../report/watch-health.ts";
+import type { Waiting } from "../runner/index.ts";
+import type { Unit } from "../units/unit.ts";
+import type { PreparedSession } from "./session-parts.ts";
+
+export function buildStatus({
+	client,
+	secrets,
+	haproxy,
+	balancer,
+	health,
+	runner,
+	units,
+	watches,
+}: PreparedSession): Status {
+	const reports = runner.report();
+	const blocks = haproxy?.status();
+	const routes = balancer?.status();
+	const expiries = secrets.expiries();
+
+	const status: Status = {
+		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []) && routes?.Ready !== false,
+		Agent: client.address,
+		Watches: watches.size(),
+		WatchRestarts: health.restarts(),
+		Failing: health.listFailing(watches.has),
+		Templates: reports.map((report, position) =>
+			templateStatus(report, describeDestination(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
+		),
+		...(blocks === undefined ? {} : { Haproxy: blocks }),
+		...(expiries.length === 0 ? {} : { Expiries: expiries }),
+		Balancer: routes,
+	};
+
+	return redactedStatus(status, (text) => secrets.redactor.redact(text));
+}
+
+export function describeDestination({ group, members }: Unit): string {
+	return group === undefined ? (members[0]?.config.destination ?? "") : `group "${group}"`;
+}
+
+export function formatWaitLines(waits: readonly Waiting[], getReason: (id: string) => Reason): readonly string[] {
+	return waits.map(({ dependency: { id }, at }) => `${at} waits for ${id}: ${getReason(id).text}`);
+}
+
+/**
+ * Returns the reason why the data of a dependency is missing. The HAProxy driver is checked first, because it is the
+ * source of server lines and knows why they are missing.
+ */
+export function reasonFor(id: string, health: WatchHealth, haproxy: Haproxy | undefined): Reason {
+	const text = haproxy?.waitsFor(id);
+	return text === undefined ? health.reasonFor(id) : { code: "asked", text };
+}
