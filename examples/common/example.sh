@@ -96,6 +96,7 @@ load_balancer() {
 		[ ! -s "$work/haproxy.pid" ] || kill "$(cat "$work/haproxy.pid")" 2>/dev/null || true
 	}
 	reload="haproxy -D -p $work/haproxy.pid -f $work/haproxy.cfg -sf \$(cat $work/haproxy.pid 2>/dev/null)"
+	export HAPROXY_SOCKET_DIR="$work"
 	start template disco-template -wait 50ms:500ms -template "$here/haproxy.ctmpl:$work/haproxy.cfg:$reload" "$@"
 	template=$pid
 }

@@ -2,17 +2,12 @@
 template: { source: haproxy.ctmpl, check: "haproxy -c -q -f {{.Src}}" }
 data:
   catalog.services: [{ Name: consul }, { Name: api, Tags: [metrics] }, { Name: web }, { Name: "bad name" }]
-  health.service(api|passing):
-    - { ID: api-1, Name: api, Node: n1, Address: 10.0.0.1, Port: 8001, Tags: [metrics], Weights: { Passing: 1, Warning: 1 } }
-    - { ID: "api:2", Name: api, Node: n2, Address: 10.0.0.2, Port: 8002, Weights: { Passing: 5, Warning: 1 } }
-  health.service(web|passing): [{ ID: web-1, Name: web, Node: n1, Address: 10.0.0.1, Port: 9001, Weights: { Passing: 1, Warning: 1 } }]
-  health.service("bad name"|passing):
-    - { ID: "odd 1", Name: "bad name", Node: n1, Address: "fd00::1", Port: 80 }
-    - { ID: odd2, Name: "bad name", Node: n1, Address: "10.0.0.1 10.0.0.2", Port: 80 }
-    - { ID: odd3, Name: "bad name", Node: n1, Address: 10.0.0.3, Port: 99999 }
+  haproxy.servers(api_backend=api): "\tserver api-1 10.0.0.1:8001 weight 1\n\tserver api:2 10.0.0.2:8002 weight 5"
+  haproxy.servers(web_backend=web): "\tserver web-1 10.0.0.1:9001 weight 1"
+  haproxy.servers(bad_name_backend=bad name): "\tserver odd [fd00::1]:80 weight 1"
 cases:
   - { name: two services, expect: expected.cfg, check: true }
   - name: no instances
-    data: { "health.service(api|passing)": [], "health.service(web|passing)": [] }
+    data: { "haproxy.servers(api_backend=api)": "", "haproxy.servers(web_backend=web)": "" }
     contains: [backend api_backend]
     check: true

@@ -80,6 +80,19 @@ function haproxyConfig(layer: HaproxyLayer): HaproxyConfig {
 		);
 	}
 
+	return withDefaults(layer, sockets, backends);
+}
+
+/** Returns the settings for a destination that has no `haproxy` block. Its socket is not known yet. */
+export function defaultHaproxyConfig(file: string): HaproxyConfig {
+	return withDefaults({ file }, [], []);
+}
+
+function withDefaults(
+	layer: HaproxyLayer,
+	sockets: readonly SocketAddress[],
+	backends: readonly HaproxyBackendConfig[],
+): HaproxyConfig {
 	return {
 		sockets,
 		file: layer.file,

@@ -3,6 +3,7 @@
 export { acmeDirectories } from "./acme.ts";
 export { withSource } from "./commands.ts";
 export { type CommandLine, commandNames, helpText, optionSpecs, parseCommandLine } from "./flags.ts";
+export { defaultHaproxyConfig } from "./haproxy.ts";
 export { loadConfig, loadConfigText } from "./load.ts";
 export { type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "./routes.ts";
 export type {

@@ -196,7 +196,7 @@ export type { SocketAddress };
  * (docs/reference/load-balancing.md).
  */
 export interface HaproxyConfig {
-	/** The sockets of the HAProxy processes; there is at least one. All processes get the same servers. */
+	/** The sockets of the HAProxy processes; a block has at least one. All processes get the same servers. */
 	readonly sockets: readonly SocketAddress[];
 	/**
 	 * The file that HAProxy reads, which one of the templates must write; undefined if disco-template does not write it.

@@ -14,10 +14,10 @@ export interface FunctionContext {
 	/** The program's environment variables, plus those that hold the agent's address (FUNCTIONS.md `env`). */
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	/**
-	 * Returns the dependency for the server lines of a HAProxy backend; absent if the configuration has no `haproxy`
-	 * blocks. Error: `HAPROXY_BACKEND_UNKNOWN`.
+	 * Returns the dependency for the server lines of a HAProxy backend in the file `destination`. Error:
+	 * `HAPROXY_BACKEND_UNKNOWN`.
 	 */
-	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
+	readonly haproxyServers?: ((backend: string, destination: string) => Dependency) | undefined;
 	/** Returns the balancer's functions; absent if the configuration has no `routes` block. */
 	readonly routes?: ((data: FunctionContext["data"]) => FunctionFamily) | undefined;
 	/** The text of the template and its partials, and the file that it is rendered to. */

@@ -4,9 +4,9 @@ import { fieldValue, stringValue } from "./values.ts";
 
 /**
  * Returns the `haproxyServers` function, which renders the `server` lines of a backend or route. For a backend, the
- * lines come from its `haproxy` block, which keeps them in sync with the servers in the running HAProxy.
+ * lines come from HAProxy's driver, which keeps them in sync with the servers in the running HAProxy.
  */
-export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
+export function haproxyFunctions({ data, haproxyServers, template }: FunctionContext): FunctionFamily {
 	return {
 		haproxyServers: goFunc("func(any) (string, error)", (backendOrRoute: GoValue) => {
 			const backend = stringValue(backendOrRoute);
@@ -17,9 +17,9 @@ export function haproxyFunctions({ data, haproxyServers }: FunctionContext): Fun
 			}
 
 			if (haproxyServers === undefined) {
-				throw new Error(`haproxyServers: the configuration has no haproxy block with the backend "${backend}"`);
+				throw new Error(`haproxyServers: cannot follow the backend "${backend}" in this kind of template`);
 			}
-			return (data(haproxyServers(backend)) as string | undefined) ?? "";
+			return (data(haproxyServers(backend, template?.destination ?? "")) as string | undefined) ?? "";
 		}),
 	};
 }

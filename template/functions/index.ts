@@ -8,6 +8,7 @@ export type { FunctionContext } from "./context.ts";
 export { countMatches, loadRegex } from "./regex.ts";
 export { createFunctions, functionNames, isPure, preloadFunctions } from "./registry.ts";
 export { mapSet, mapValues } from "./scratch.ts";
+export { mayServe, validateEndpoint } from "./targets/index.ts";
 export {
 	fieldValue,
 	numberValue,

@@ -3,21 +3,24 @@ import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { EmptyHold } from "./empty-hold.ts";
 
-export interface CatalogSettings {
+export interface FollowSettings {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly waitMs: number;
-	/** Reads the instances of the service. */
 	readonly dependency: Pick<Dependency, "fetch">;
+	readonly signal: AbortSignal;
+	/** Called with a message when a query has failed and will be retried, and with undefined when a query succeeds. */
+	readonly onError: (message: string | undefined) => void;
+}
+
+/** The settings for the instances of a service, which `dependency` reads. */
+export interface CatalogSettings extends FollowSettings {
 	/** How long to ignore an empty result after the agent has lost its data. */
 	readonly emptyHoldMs: number;
 	/** Whether HAProxy had servers for this service before the first result arrived. */
 	readonly hadServers: boolean;
-	readonly signal: AbortSignal;
 	readonly onInstances: (records: readonly ServiceInstanceRecord[], index: number) => void;
-	/** Called with a message when a query has failed and will be retried, and with undefined when a query succeeds. */
-	readonly onError: (message: string | undefined) => void;
 	/** Called when an empty result is held back because the agent may have lost its data (see `EmptyHold`). */
 	readonly onHeld: () => void;
 }
@@ -27,10 +30,20 @@ export interface CatalogSettings {
  * known instances in the meantime.
  */
 export async function followInstances(settings: CatalogSettings): Promise<void> {
-	const { client, clock, random, waitMs, signal, dependency } = settings;
-	const hold = new EmptyHold(clock, settings.emptyHoldMs, settings.hadServers);
+	const hold = new EmptyHold(settings.clock, settings.emptyHoldMs, settings.hadServers);
+	settings.signal.addEventListener("abort", () => hold.cancel(), { once: true });
 
-	const results = watch(
+	for await (const { value, index } of follow(settings)) {
+		const records = value as readonly ServiceInstanceRecord[];
+		if (hold.holdOrAccept(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
+	}
+}
+
+/** Yields each result of a dependency until `signal` is aborted, and retries after every failure. */
+export function follow(settings: FollowSettings) {
+	const { client, clock, random, waitMs, signal, dependency } = settings;
+
+	return watch(
 		async (query) => {
 			const result = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
 			settings.onError(undefined);
@@ -41,18 +54,13 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 			random,
 			signal,
 			waitMs,
-			// The backoff is short, because the load balancer sees no changes while we wait.
+			// The pauses are short, because the load balancer sees no changes while we wait.
 			backoff: { firstMs: 100, maxMs: 5_000 },
+			burstPauseMs: 50,
 			onError: ({ error }) => {
 				settings.onError(error.message);
 				return "retry";
 			},
 		},
 	);
-
-	signal.addEventListener("abort", () => hold.cancel(), { once: true });
-	for await (const { value, index } of results) {
-		const records = value as readonly ServiceInstanceRecord[];
-		if (hold.holdOrAccept(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
-	}
 }

@@ -2,17 +2,17 @@ import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { formatSocketAddress, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { formatSocketAddress, nodeHaproxyClient, type SocketAddress } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
-import type { Dependency } from "../dependencies/index.ts";
+import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { bytesToText } from "../gotmpl/index.ts";
 import { followInstances } from "./catalog.ts";
-import { detectFeatures } from "./features.ts";
-import { parseInfo, parseServers } from "./parse-replies.ts";
+import { type ExistingServers, readExistingServers, type Socket } from "./existing-servers.ts";
+import { ProtectionFilter } from "./protection.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
-import { findUnmanagedServers, parseSections, type Section } from "./section.ts";
+import { findUnmanagedServers } from "./section.ts";
 import { type Server, takesRequests } from "./server.ts";
 import { instancesDependency, namedInstancesDependency } from "./service-name.ts";
 import type { HaproxyStatus, SocketStatus } from "./status.ts";
@@ -36,6 +36,14 @@ export interface DriverDependencies {
 	readonly onApplied?: (change: AppliedChange) => void;
 	/** Reloads the HAProxy processes of this block; undefined if no reload command is configured. */
 	readonly reload: (() => Promise<void>) | undefined;
+	/**
+	 * Set if there is no `haproxy` block. The follower learns the result of each attempt to update HAProxy, and is
+	 * responsible for messages and reloads.
+	 */
+	readonly follower?: {
+		readonly onPass: (missingItems: readonly string[]) => void;
+		readonly onFailed: (socket: string, error: unknown) => void;
+	};
 }
 
 /**
@@ -49,9 +57,14 @@ export interface Driver {
 	start(): void;
 	/**
 	 * Adds a backend that a template has declared, and removes it when `signal` is aborted. The backend watches the
-	 * service with exactly this name, and uses the settings of the block's first backend.
+	 * service with exactly this name, and uses the settings of the block's first backend. It leaves out instances with a
+	 * protected route.
 	 */
 	declare(backend: string, service: string, signal: AbortSignal): void;
+	/** Replaces the sockets of the configuration. */
+	useSockets(addresses: readonly SocketAddress[]): void;
+	/** Makes all present and future backends use slots. */
+	useSlots(reason: string): void;
 	/**
 	 * Waits until a backend's server lines are newer than `version`, and returns them. Returns undefined after `waitMs`
 	 * or when `signal` is aborted.
@@ -72,21 +85,6 @@ export interface Driver {
 	close(): Promise<void>;
 }
 
-/** A socket of HAProxy's Runtime API. */
-interface Socket {
-	readonly name: string;
-	/** Sends one command and returns the reply. */
-	readonly ask: (command: string) => Promise<string>;
-}
-
-/** The servers that exist in the running HAProxy and in its configuration file, by backend. */
-interface ExistingServers {
-	readonly running: Awaited<ReturnType<typeof readFirstReachable>>;
-	readonly sections: ReadonlyMap<string, Section>;
-	/** The names of the servers that users added by hand next to ours, which we do not manage. */
-	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
-}
-
 /** Creates the driver of a `haproxy` block. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
 export function createDriver(config: HaproxyConfig, deps: DriverDependencies): Driver {
 	return new BlockDriver(config, deps);
@@ -97,9 +95,16 @@ class BlockDriver implements Driver {
 	readonly #deps: DriverDependencies;
 	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
 	readonly #writesServerLines: boolean;
-	readonly #sockets: readonly Socket[];
+	#sockets: readonly Socket[] = [];
 	readonly #backends = new Map<string, PublishedBackend>();
-	readonly #targets: readonly Target[];
+	/** The goal of each backend whose instances are known. */
+	readonly #goals = new Map<string, BackendGoal>();
+	#targets: readonly Target[] = [];
+	#areTargetsStarted = false;
+	#slotsReason: string | undefined;
+	readonly #protection: ProtectionFilter;
+	/** For each declared backend, a function that filters its latest instances again. */
+	readonly #protectionListeners = new Map<PublishedBackend, () => void>();
 	readonly #reloader: Reloader;
 	readonly #waiters: Waiters;
 	readonly #abort = new AbortController();
@@ -111,8 +116,11 @@ class BlockDriver implements Driver {
 	readonly #backgroundTasks = new Set<Promise<void>>();
 	/** The servers that existed at startup. */
 	#existingServers: Promise<ExistingServers> | undefined;
-	/** Whether a file has been rendered. Backends that are declared after that are new, so they adopt no servers. */
-	#isRendered = false;
+	/**
+	 * The servers that we do not manage in the last rendered file. Backends that are declared after the first rendering
+	 * are new, so they adopt no servers.
+	 */
+	#renderedOthers: ExistingServers["others"] | undefined;
 
 	constructor(config: HaproxyConfig, deps: DriverDependencies) {
 		const { clock, log } = deps;
@@ -120,10 +128,6 @@ class BlockDriver implements Driver {
 		this.#deps = deps;
 		this.#writesServerLines = config.file !== undefined;
 
-		this.#sockets = config.sockets.map((address) => ({
-			name: formatSocketAddress(address),
-			ask: (command: string) => nodeHaproxyClient.ask(address, command, config.timeoutMs),
-		}));
 		for (const backend of config.backends) this.#addBackend(backend, instancesDependency(backend.service));
 
 		this.#waiters = createWaiters(clock);
@@ -138,18 +142,52 @@ class BlockDriver implements Driver {
 			},
 		});
 
-		this.#targets = this.#sockets.map((socket) => createTarget(this.#targetSettings(socket)));
+		const onError = (message: string | undefined) => {
+			if (message === undefined) return;
+			for (const backend of this.#protectionListeners.keys()) {
+				if (backend.lines === undefined) backend.setCatalogError(message);
+			}
+		};
+		this.#protection = new ProtectionFilter({ ...deps, signal: this.#abort.signal, onError }, () => {
+			for (const update of this.#protectionListeners.values()) update();
+		});
+
+		this.useSockets(config.sockets);
+	}
+
+	useSockets(addresses: readonly SocketAddress[]): void {
+		const sockets = addresses.map((address) => ({
+			name: formatSocketAddress(address),
+			ask: (command: string) => nodeHaproxyClient.ask(address, command, this.config.timeoutMs),
+		}));
+		const listNames = (list: readonly Socket[]) => list.map(({ name }) => name).join("\n");
+		if (this.#abort.signal.aborted || listNames(sockets) === listNames(this.#sockets)) return;
+
+		for (const target of this.#targets) this.#runInBackground(target.close());
+		this.#canAddBySocket.clear();
+		this.#sockets = sockets;
+		this.#targets = sockets.map((socket) => createTarget(this.#targetSettings(socket)));
+
+		for (const backend of this.#backends.values()) backend.awaitSockets();
+		if (this.#areTargetsStarted) for (const target of this.#targets) target.start();
+	}
+
+	useSlots(reason: string): void {
+		this.#slotsReason = reason;
+		for (const backend of this.#backends.values()) if (backend.desired.disableAdding(reason)) this.#publish(backend);
 	}
 
 	#targetSettings({ name: socket, ask }: Socket): TargetSettings {
-		const { clock, log, reload } = this.#deps;
+		const { clock, log, reload, follower } = this.#deps;
+		const isCurrent = () => this.#sockets.some(({ name }) => name === socket);
+
 		return {
 			socket,
 			clock,
 			log,
 			ask,
 			pollMs: this.config.pollMs,
-			goals: () => this.#desiredBackends(),
+			goals: () => this.#goals,
 			others: async () => findUnmanagedServers(await this.#fileText()),
 
 			onServers: (servers) => {
@@ -184,8 +222,17 @@ class BlockDriver implements Driver {
 				this.#publish(backend);
 			},
 
-			onFailed: () => this.#waiters.wake(),
-			canReload: reload !== undefined,
+			onFailed: (error) => {
+				if (isCurrent()) follower?.onFailed(socket, error);
+				this.#waiters.wake();
+			},
+
+			onPass: (missingItems) => {
+				if (isCurrent()) follower?.onPass(missingItems);
+			},
+
+			isQuiet: follower !== undefined,
+			canReload: reload !== undefined || follower !== undefined,
 			onMissingItems: (missingItems) => void this.#reloader.reloadIfNeeded(socket, missingItems),
 		};
 	}
@@ -195,14 +242,14 @@ class BlockDriver implements Driver {
 		return this.#canAddBySocket.size === 0 ? undefined : [...this.#canAddBySocket.values()].every((can) => can);
 	}
 
-	#desiredBackends(): ReadonlyMap<string, BackendGoal> {
-		return new Map([...this.#backends].flatMap(([name, { goal }]) => (goal === undefined ? [] : [[name, goal]])));
-	}
-
 	/** Passes the new state of a backend on to the sockets and to the template that writes the configuration file. */
 	#publish(backend: PublishedBackend): void {
+		const { name } = backend.config;
+		if (this.#backends.get(name) !== backend) return;
+
 		const hasNewGoal = backend.publish();
-		if (hasNewGoal && !this.#deps.passive) for (const target of this.#targets) target.wake(backend.config.name);
+		if (backend.goal !== undefined) this.#goals.set(name, backend.goal);
+		if (hasNewGoal && !this.#deps.passive) for (const target of this.#targets) target.wake(name);
 		this.#waiters.wake();
 	}
 
@@ -226,31 +273,35 @@ class BlockDriver implements Driver {
 	}
 
 	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
-		const { clock, log, onApplied } = this.#deps;
-		const sockets = this.#sockets.map(({ name }) => name);
+		const { clock, log, onApplied, follower } = this.#deps;
 		const backend = new PublishedBackend({
 			config,
 			dependency,
 			owned: this.#writesServerLines,
-			sockets,
+			allowsHostNames: follower !== undefined,
+			sockets: () => this.#sockets.map(({ name }) => name),
 			clock,
 			log,
 			onApplied,
 		});
+		if (this.#slotsReason !== undefined) backend.desired.disableAdding(this.#slotsReason);
+
 		this.#backends.set(config.name, backend);
+		this.#goals.delete(config.name);
 		return backend;
 	}
 
 	start(): void {
 		if (this.#existingServers !== undefined) return;
 
-		this.#existingServers = this.#readExistingServers();
+		this.#existingServers = readExistingServers(this.#sockets, () => this.#fileText(), this.#deps.log);
 		for (const backend of this.#backends.values())
 			this.#adoptAndWatch(backend, this.#existingServers, this.#abort.signal);
 
 		this.#runInBackground(
 			this.#existingServers.then(() => {
-				if (!this.#deps.passive) for (const target of this.#targets) target.start();
+				this.#areTargetsStarted = !this.#deps.passive;
+				if (this.#areTargetsStarted) for (const target of this.#targets) target.start();
 			}),
 		);
 	}
@@ -265,22 +316,22 @@ class BlockDriver implements Driver {
 			removal.abort();
 			signal.removeEventListener("abort", remove);
 			this.#declaredCleanups.delete(remove);
+			this.#protectionListeners.delete(backend);
+
 			// The same backend name may have been declared again for another service, and that newer backend must not be
 			// removed.
-			if (this.#backends.get(name) === backend) this.#backends.delete(name);
+			if (this.#backends.get(name) !== backend) return;
+			this.#backends.delete(name);
+			this.#goals.delete(name);
 		};
 
 		signal.addEventListener("abort", remove);
 		this.#declaredCleanups.add(remove);
-		this.#adoptAndWatch(backend, this.#isRendered ? undefined : this.#existingServers, removal.signal);
-	}
-
-	/** Reads the existing servers from the running HAProxy and from its configuration file. */
-	async #readExistingServers(): Promise<ExistingServers> {
-		const running = await readFirstReachable(this.#sockets, this.#deps.log);
-		const file = await this.#fileText();
-		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
-		return { running, sections, others: findUnmanagedServers(file) };
+		this.#adoptAndWatch(
+			backend,
+			this.#renderedOthers === undefined ? this.#existingServers : undefined,
+			removal.signal,
+		);
 	}
 
 	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
@@ -294,7 +345,7 @@ class BlockDriver implements Driver {
 			Promise.resolve(existingServers).then((found) => {
 				const running = found?.running?.servers.get(name);
 				const section = found?.sections.get(name);
-				backend.desired.reserve(found?.others.get(name) ?? new Set());
+				backend.desired.reserve((found?.others ?? this.#renderedOthers)?.get(name) ?? new Set());
 				backend.desired.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
 
 				const servers: readonly Server[] = running ?? section?.servers ?? [];
@@ -312,7 +363,17 @@ class BlockDriver implements Driver {
 	}
 
 	#watchService(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
-		const { client, clock, random, waitMs, once, passive } = this.#deps;
+		const { client, clock, random, waitMs, once, passive, follower } = this.#deps;
+		// A backend with a block of its own serves whatever service the user has named there.
+		const isFiltered = !this.config.backends.includes(backend.config);
+
+		const update = (records: readonly ServiceInstanceRecord[], index: number) => {
+			const allowed = isFiltered ? this.#protection.filter(records) : { records, leftOut: [] };
+			if (allowed === undefined) return;
+			backend.setInstances(allowed, index);
+			this.#publish(backend);
+		};
+
 		return followInstances({
 			client,
 			clock,
@@ -320,12 +381,12 @@ class BlockDriver implements Driver {
 			waitMs,
 			dependency: backend.dependency,
 			emptyHoldMs: backend.config.emptyHoldMs,
-			// With `once` or `passive`, an empty first result is accepted immediately instead of being held back.
-			hadServers: hadServers && !once && !passive,
+			// Holding back an empty first result delays the whole file, so only a long-running block does it.
+			hadServers: hadServers && !once && !passive && follower === undefined,
 			signal,
 			onInstances: (records, index) => {
-				backend.setInstances(records, index);
-				this.#publish(backend);
+				if (isFiltered && !signal.aborted) this.#protectionListeners.set(backend, () => update(records, index));
+				update(records, index);
 			},
 			onError: (message) => backend.setCatalogError(message),
 			onHeld: () => backend.recordHeldResult(),
@@ -352,8 +413,8 @@ class BlockDriver implements Driver {
 	}
 
 	beforeConfigWrite(text: string): void {
-		this.#isRendered = true;
 		const others = findUnmanagedServers(text);
+		this.#renderedOthers = others;
 		for (const [name, backend] of this.#backends) {
 			if (backend.desired.reserve(others.get(name) ?? new Set())) this.#publish(backend);
 		}
@@ -388,21 +449,9 @@ class BlockDriver implements Driver {
 		this.#abort.abort();
 		for (const remove of this.#declaredCleanups) remove();
 		this.#waiters.wake();
-		await Promise.all([...this.#backgroundTasks, ...this.#targets.map((target) => target.close())]);
+		const closing = this.#targets.map((target) => target.close());
+		await Promise.all([...this.#backgroundTasks, ...closing, this.#protection.closed()]);
 	}
-}
-
-/** Returns the servers of the first HAProxy that replies; undefined if none does. */
-async function readFirstReachable(sockets: readonly Socket[], log: Logger) {
-	for (const { ask } of sockets) {
-		try {
-			const { addsServers } = detectFeatures(parseInfo(await ask("show info")).version);
-			return { addsServers, servers: parseServers(await ask("show servers state")) };
-		} catch (error) {
-			log.debug(errorMessage(error));
-		}
-	}
-	return undefined;
 }
 
 function socketStatus({ socket, process, error, restored, commands, missingItems }: TargetStatus): SocketStatus {

@@ -3,18 +3,18 @@ import type { HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { type ConfigFiles, createConfigFiles } from "./config-file.ts";
 import { createDriver, type Driver, type DriverDependencies } from "./driver.ts";
-import type { HaproxyStatus } from "./status.ts";
+import { type HaproxyStatus, isApplied } from "./status.ts";
 
-/** Manages all `haproxy` blocks of a configuration. */
+/** Manages the HAProxy processes of a configuration, with or without `haproxy` blocks. */
 export interface Haproxy {
 	/** Adopts the servers that HAProxy already has, and starts watching the catalog. */
 	start(): void;
 	/**
 	 * Returns the dependency that provides a backend's server lines for the configuration file. `text` is either the name
-	 * of a backend in a block, or `BACKEND=SERVICE` for a backend that exists only while a template uses it. Error:
-	 * `HAPROXY_BACKEND_UNKNOWN`.
+	 * of a backend in a block, or `BACKEND=SERVICE` for a backend that exists only while a template uses it.
+	 * `destination` is that of the calling template. Error: `HAPROXY_BACKEND_UNKNOWN`.
 	 */
-	dependency(text: string): Dependency;
+	dependency(text: string, destination: string): Dependency;
 	/**
 	 * Returns the reason why the dependency with this ID has no data yet. Returns undefined if it has data, or was not
 	 * created by `dependency`.
@@ -23,13 +23,18 @@ export interface Haproxy {
 	readonly files: ConfigFiles;
 	/** Called when the reload command for these files has succeeded. */
 	notifyReloaded(destinations: readonly string[]): void;
+	/** Called when `-exec` has run its command, or has started or reloaded its program. */
+	notifyExecSucceeded(): void;
+	/** Returns whether HAProxy's state allows the program to report that it is ready. */
+	isApplied(): boolean;
 	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
 	settled(timeoutMs: number): Promise<void>;
-	status(): readonly HaproxyStatus[];
+	/** Returns undefined if no HAProxy is managed. */
+	status(): readonly HaproxyStatus[] | undefined;
 	close(): Promise<void>;
 }
 
-export interface HaproxyDependencies extends Omit<DriverDependencies, "reload"> {
+export interface HaproxyDependencies extends Omit<DriverDependencies, "reload" | "follower"> {
 	/** Runs the `reload` command of a block. */
 	readonly reload: (config: HaproxyConfig) => Promise<void>;
 }
@@ -60,26 +65,9 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 			);
 		}
 
-		/**
-		 * The abort signal of the watch for which the backend was last declared. It is aborted when no template uses the
-		 * backend anymore, so a different signal means that the backend must be declared again.
-		 */
-		let declaredFor: AbortSignal | undefined;
-		return {
-			id: serversId(text),
-			// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
-			local: true,
-			async fetch(_context, { index, waitMs, signal }) {
-				if (definingDriver === undefined && service !== undefined && declaredFor !== signal) {
-					declaredFor = signal;
-					driver.declare(backend, service, signal);
-				}
-
-				// The first query must not block, so it returns no value if the lines are not known yet.
-				const lines = await driver.lines(backend, index, index === 0 ? 0 : waitMs, signal);
-				return { value: lines?.text, index: lines?.version ?? Math.max(1, index), lastContactMs: 0 };
-			},
-		};
+		return linesDependency(serversId(text), driver, backend, async (signal) => {
+			if (definingDriver === undefined && service !== undefined) driver.declare(backend, service, signal);
+		});
 	}
 
 	return {
@@ -110,6 +98,9 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 			}
 		},
 
+		notifyExecSucceeded() {},
+		isApplied: () => isApplied(drivers.map((driver) => driver.status())),
+
 		async settled(timeoutMs) {
 			await Promise.all(drivers.map((driver) => driver.settled(timeoutMs)));
 		},
@@ -121,8 +112,37 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 	};
 }
 
+/**
+ * Returns the dependency on a backend's server lines. `declare` is called before the first read of each watch, with a
+ * signal that is aborted when no template uses the lines any more.
+ */
+export function linesDependency(
+	id: string,
+	driver: Driver,
+	backend: string,
+	declare: (signal: AbortSignal) => Promise<void>,
+): Dependency {
+	let declaredFor: AbortSignal | undefined;
+
+	return {
+		id,
+		// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
+		local: true,
+		async fetch(_context, { index, waitMs, signal }) {
+			if (declaredFor !== signal) {
+				declaredFor = signal;
+				await declare(signal);
+			}
+
+			// The first query must not block, so it returns no value if the lines are not known yet.
+			const lines = await driver.lines(backend, index, index === 0 ? 0 : waitMs, signal);
+			return { value: lines?.text, index: lines?.version ?? Math.max(1, index), lastContactMs: 0 };
+		},
+	};
+}
+
 /** Parses `BACKEND` or `BACKEND=SERVICE`. Backend names cannot contain `=`, but service names can. */
-function parseServersText(text: string): { readonly backend: string; readonly service?: string } {
+export function parseServersText(text: string): { readonly backend: string; readonly service?: string } {
 	const equals = text.indexOf("=");
 	return equals < 0 ? { backend: text } : { backend: text.slice(0, equals), service: text.slice(equals + 1) };
 }
@@ -132,16 +152,10 @@ function parseServersText(text: string): { readonly backend: string; readonly se
  * Error: `HAPROXY_BACKEND_UNKNOWN`.
  */
 function findDriverForUnlisted(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
-	const backendError = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
-
 	if (service === undefined) {
 		throw backendError(`no haproxy block defines backend "${backend}"; add backend "${backend}" { } to a block`);
 	}
-	if (!/^[A-Za-z0-9_.:-]+$/.test(backend) || service === "") {
-		throw backendError(
-			`${JSON.stringify(`${backend}=${service}`)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
-		);
-	}
+	validateDeclaration(backend, service);
 
 	const [driver, another] = drivers.filter(({ config }) => config.file !== undefined);
 	if (driver === undefined || another !== undefined) {
@@ -150,4 +164,17 @@ function findDriverForUnlisted(drivers: readonly Driver[], backend: string, serv
 		);
 	}
 	return driver;
+}
+
+/** Error: `HAPROXY_BACKEND_UNKNOWN`. */
+export function validateDeclaration(backend: string, service: string): void {
+	if (/^[A-Za-z0-9_.:-]+$/.test(backend) && service !== "") return;
+
+	throw backendError(
+		`${JSON.stringify(`${backend}=${service}`)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
+	);
+}
+
+function backendError(text: string): DiscoError {
+	return new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
 }

@@ -4,6 +4,7 @@
  */
 
 export { RuntimeCertificates } from "./certificate-list.ts";
+export { createConfigFiles } from "./config-file.ts";
 export {
 	backendCountersCommand,
 	type Counters,
@@ -16,10 +17,12 @@ export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { selectInstances } from "./instances.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { parseServers } from "./parse-replies.ts";
+export type { AppliedChange } from "./published-backend.ts";
 export { extractStructure, findUnmanagedServers, sectionText } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
-export { formatHaproxyStatus, type HaproxyStatus, isApplied } from "./status.ts";
+export { formatHaproxyStatus, type HaproxyStatus } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";
 export type { BackendGoal } from "./target-backend.ts";
 export { createWaiters, type Waiters } from "./waiters.ts";
+export { createHaproxyWithoutBlocks } from "./without-blocks.ts";

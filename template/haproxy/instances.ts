@@ -1,6 +1,7 @@
 import { crc32 } from "../../lib/checksum/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
+import { validateEndpoint } from "../functions/index.ts";
 
 /** A service instance, reduced to the fields that a backend needs. */
 export interface Instance {
@@ -23,6 +24,7 @@ type InstanceRecord = Pick<ServiceInstanceRecord, "Node" | "ID" | "Address" | "P
 interface UsableRecord {
 	readonly record: InstanceRecord;
 	readonly address: string;
+	readonly isNamed: boolean;
 	readonly weight: number;
 }
 
@@ -48,12 +50,17 @@ const labelLengthMax = 100;
  * drained. Critical instances are omitted. If a weight exceeds 256, all weights are scaled so that the largest is 256.
  *
  * Set `agentChecked` if the servers use HAProxy's agent checks, which need larger weights (`agentWeightFactor`).
+ *
+ * The Runtime API accepts only IP addresses. With `allowsHostNames`, instances with a host name are returned in `named`
+ * instead of being left out.
  */
 export function selectInstances(
 	records: readonly InstanceRecord[],
 	agentChecked = false,
+	allowsHostNames = false,
 ): {
 	readonly instances: readonly Instance[];
+	readonly named: readonly Instance[];
 	readonly leftOut: readonly string[];
 } {
 	const leftOut: string[] = [];
@@ -62,30 +69,50 @@ export function selectInstances(
 		if (record.Status === "critical") continue;
 
 		const address = parseIpAddress(record.Address);
-		const isPortValid = record.Port >= 1 && record.Port <= portMax;
-		if (address === undefined || !isPortValid) {
-			leftOut.push(describeUnusableRecord(record, address === undefined ? "address" : "port"));
+		const problem = findEndpointProblem(record, address !== undefined, allowsHostNames);
+		if (problem !== undefined) {
+			leftOut.push(describeLeftOut(record, problem));
 			continue;
 		}
 
 		const { Status, Weights } = record;
 		const weight = Math.max(0, Status === "warning" ? Weights.Warning : Weights.Passing);
-		usable.push({ record, address: formatIpAddress(address), weight });
+		const isNamed = address === undefined;
+		usable.push({ record, address: isNamed ? record.Address : formatIpAddress(address), isNamed, weight });
 	}
 
 	const largestWeight = Math.max(1, ...usable.map(({ weight }) => weight));
 	const preferredScale = agentChecked ? agentWeightFactor : 1;
 	const scale = Math.min(preferredScale, weightMax / largestWeight);
 
-	return { instances: usable.map((entry) => toInstance(entry, scale)), leftOut };
+	const select = (isNamed: boolean) =>
+		usable.filter((entry) => entry.isNamed === isNamed).map((entry) => toInstance(entry, scale));
+	return { instances: select(false), named: select(true), leftOut };
 }
 
-function describeUnusableRecord({ Node, ID, Address, Port }: InstanceRecord, invalidField: "address" | "port"): string {
-	const reason =
-		invalidField === "address"
-			? `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts only IP addresses at run time`
-			: `its port ${Port} is not between 1 and ${portMax}`;
+function findEndpointProblem({ Address, Port }: InstanceRecord, isIp: boolean, allowsHostNames: boolean) {
+	if (!isIp && !allowsHostNames) {
+		return `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts only IP addresses at run time`;
+	}
+	if (!(Port >= 1 && Port <= portMax)) return `its port ${Port} is not between 1 and ${portMax}`;
+	if (isIp) return undefined;
+
+	const connection = validateEndpoint("host", Address, Port);
+	return "problem" in connection ? connection.problem : undefined;
+}
+
+export function describeLeftOut({ Node, ID }: Pick<InstanceRecord, "Node" | "ID">, reason: string): string {
 	return `service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${reason}`;
+}
+
+/**
+ * Returns the server line of an instance with a host name. It stands outside of our section, so changing it needs a
+ * reload. Its name ends with a checksum, which keeps it apart from the other servers.
+ */
+export function formatNamedServer({ key, address, port, weight, draining }: Instance): string {
+	// `none` lets HAProxy start even if the name cannot be resolved.
+	const options = `weight ${draining ? 0 : weight} init-addr last,libc,none`;
+	return `\tserver ${toServerName(key)} ${address}:${port} ${options}`;
 }
 
 function toInstance({ record, address, weight }: UsableRecord, weightScale: number): Instance {

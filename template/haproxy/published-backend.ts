@@ -2,10 +2,11 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
-import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
+import type { Dependency } from "../dependencies/index.ts";
 import { type Backend, createBackend } from "./backend.ts";
-import { selectInstances } from "./instances.ts";
+import { formatNamedServer, selectInstances } from "./instances.ts";
 import { createPropagation } from "./propagation.ts";
+import type { AllowedInstances } from "./protection.ts";
 import { parseServerOptions } from "./server-options.ts";
 import type { BackendStatus } from "./status.ts";
 import type { BackendGoal } from "./target-backend.ts";
@@ -25,8 +26,10 @@ interface Options {
 	readonly dependency: Dependency;
 	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
 	readonly owned: boolean;
-	/** Names of the sockets that must receive the servers. */
-	readonly sockets: readonly string[];
+	/** Whether instances with a host name get lines in the file, instead of being left out. */
+	readonly allowsHostNames: boolean;
+	/** Returns the names of the sockets that must receive the servers. */
+	readonly sockets: () => readonly string[];
 	readonly clock: Clock;
 	readonly log: Logger;
 	readonly onApplied: ((change: AppliedChange) => void) | undefined;
@@ -57,6 +60,8 @@ export class PublishedBackend {
 	readonly #propagation = createPropagation();
 	#goal: BackendGoal | undefined;
 	#lines: ServerLines | undefined;
+	/** The lines of the instances with a host name. */
+	#namedLines: readonly string[] = [];
 	/** The messages about instances that HAProxy cannot use. */
 	#leftOut: readonly string[] = [];
 	/** Messages that were already logged, so that an instance that comes and goes is not logged each time. */
@@ -91,14 +96,16 @@ export class PublishedBackend {
 	}
 
 	/** Updates the backend with the latest instances of the service. */
-	setInstances(records: readonly ServiceInstanceRecord[], index: number): void {
+	setInstances(allowed: AllowedInstances, index: number): void {
 		// Results that arrive while a change is still being applied count as part of that change.
 		if (this.#pendingSockets.size === 0) this.#indexBeforeChange = this.#latestIndex;
 		this.#latestIndex = index;
 
-		const { clock, log, config } = this.#options;
-		const { instances, leftOut } = selectInstances(records, parseServerOptions(config.serverLine).agentChecked);
-		this.#reportLeftOut(leftOut);
+		const { clock, log, config, allowsHostNames } = this.#options;
+		const { agentChecked } = parseServerOptions(config.serverLine);
+		const { instances, named, leftOut } = selectInstances(allowed.records, agentChecked, allowsHostNames);
+		this.#reportLeftOut([...allowed.leftOut, ...leftOut]);
+		this.#namedLines = named.map(formatNamedServer);
 		this.#catalogError = undefined;
 		this.#receivedAtMs = clock.monotonicMs();
 
@@ -141,8 +148,9 @@ export class PublishedBackend {
 	/** Updates the goal and the lines from the desired servers. Returns whether the sockets have a new goal. */
 	publish(): boolean {
 		const servers = this.desired.servers();
-		const text = this.desired.text();
-		if (servers === undefined || text === undefined) return false;
+		const section = this.desired.text();
+		if (servers === undefined || section === undefined) return false;
+		const text = [section, ...this.#namedLines].join("\n");
 
 		// The first version is 2, because the template's dependency reports index 1 while there are no lines yet.
 		if (this.#lines?.text !== text) this.#lines = { text, version: (this.#lines?.version ?? 1) + 1 };
@@ -156,8 +164,13 @@ export class PublishedBackend {
 		const options = parseServerOptions(this.config.serverLine);
 		this.#goal = { servers, mayAdd, options, generation: (previous?.generation ?? 0) + 1 };
 		this.#changedAtMs = this.#receivedAtMs;
-		this.#pendingSockets = new Set(this.#options.sockets);
+		this.awaitSockets();
 		return true;
+	}
+
+	/** Records that no socket has the current goal yet. */
+	awaitSockets(): void {
+		this.#pendingSockets = new Set(this.#options.sockets());
 	}
 
 	/**

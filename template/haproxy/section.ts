@@ -29,7 +29,7 @@ export interface Section {
 const markerPrefix = "# disco-template: ";
 const beginPattern =
 	/^\s*# disco-template: servers of (?<backend>\S+)(?: in (?<slots>\d+) slots)?(?:; each: (?<options>.*))?$/;
-const endPattern = /^\s*# disco-template: end of (?<backend>\S+)$/;
+const endPattern = /^\s*# disco-template: end of (?<backend>\S+)\s*$/;
 const serverPattern = /^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) weight (?<weight>\d+)(?<rest>(?:\D.*)?)$/;
 
 /** Returns the section as text. Lines are indented by a tab, and the last one has no newline. */
@@ -155,12 +155,36 @@ export function hasSections(text: string): boolean {
 	return text.includes("# disco-template: servers of ");
 }
 
-/** Matches the start of an HAProxy section that can contain servers. */
-const proxyHeader = /^(?:backend|listen)\s+(?<name>\S+)/;
-/** Matches the start of any HAProxy section, such as `global` or `frontend`. */
-const sectionHeader = /^[a-z][a-z0-9-]*(?:\s|$)/;
+/** Returns whether the file has our server lines for this backend. */
+export function hasSection(text: string, backend: string): boolean {
+	const marker = `${markerPrefix}end of ${backend}`;
+	return text.endsWith(marker) || text.includes(`${marker}\n`) || text.includes(`${marker}\r`);
+}
+
+/**
+ * Matches the start of an HAProxy section for proxies or with servers, and captures the name of a backend. Indentation
+ * means nothing to HAProxy.
+ */
+const serverHolderHeader = /^\s*(?:(?:backend|listen)\s+["']?(?<name>[^\s"']+)|(?:frontend|defaults|peers|ring)(?:\s|$))/;
+
+/** Returns each of our sections, with the backend of HAProxy that it is in as `home`. That is empty if there is none. */
+export function findSectionHomes(text: string): readonly { readonly backend: string; readonly home: string }[] {
+	const homes: { backend: string; home: string }[] = [];
+	let home = "";
+
+	for (const line of text.split("\n")) {
+		const header = serverHolderHeader.exec(line);
+		if (header !== null) home = header.groups?.["name"] ?? "";
+
+		const backend = line.includes(markerPrefix) ? beginPattern.exec(line)?.groups?.["backend"] : undefined;
+		if (backend !== undefined) homes.push({ backend, home });
+	}
+
+	return homes;
+}
+
 /** Matches `server NAME` and `server-template PREFIX [FIRST-]LAST`, which declares a numbered range of servers. */
-const serverDeclaration = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
+const serverDeclaration = /^\s*(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
 /** Limits the number of names that a `server-template` line is expanded to. */
 const serverTemplateMax = 10_000;
 
@@ -170,14 +194,15 @@ const serverTemplateMax = 10_000;
  * take over their servers when our lines are added.
  */
 export function findUnmanagedServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
-	const managedBackends = new Set(parseSections(text).map(({ backend }) => backend));
+	const managedBackends = new Set(findSectionHomes(text).map(({ backend }) => backend));
 	const found = new Map<string, Set<string>>();
 	if (managedBackends.size === 0) return found;
 
 	let backend = "";
 	let isInSection = false;
 	for (const line of text.split("\n")) {
-		if (sectionHeader.test(line)) backend = proxyHeader.exec(line)?.groups?.["name"] ?? "";
+		const header = serverHolderHeader.exec(line);
+		if (header !== null) backend = header.groups?.["name"] ?? "";
 		const marker = markerKind(line);
 		if (marker !== undefined) isInSection = marker === "begin";
 

@@ -73,7 +73,7 @@ const escapes: Readonly<Record<string, string>> = {
  * Splits a line into words the way HAProxy splits its configuration file (see the management guide and `parse_line` in
  * HAProxy's source). If the line is invalid or only works in the file, `problem` says why.
  */
-function splitConfigWords(text: string): { readonly words: readonly string[]; readonly problem?: string } {
+export function splitConfigWords(text: string): { readonly words: readonly string[]; readonly problem?: string } {
 	const words: string[] = [];
 	let word: string | undefined;
 	// This holds the quote character while we are inside quotes, and is empty otherwise.

@@ -60,6 +60,13 @@ export interface TargetSettings {
 	 * requested reload may still be in progress.
 	 */
 	readonly onMissingItems?: (missingItems: readonly string[]) => void;
+	/**
+	 * Called after each successful pass with the items that the process lacks. While a requested reload may still be in
+	 * progress, it is called only if there are none.
+	 */
+	readonly onPass?: (missingItems: readonly string[]) => void;
+	/** If set, failures and new processes are logged only at debug level, because the caller reports what matters. */
+	readonly isQuiet?: boolean;
 }
 
 /**
@@ -144,13 +151,13 @@ class PolledTarget implements Target {
 	}
 
 	async #run(): Promise<void> {
-		const { clock, log, socket, pollMs, idle } = this.#settings;
+		const { clock, pollMs, idle } = this.#settings;
 
 		while (!this.#isClosed) {
 			let pauseMs = pollMs;
 			try {
 				await this.#runPass();
-				if (this.#error !== undefined) log.info(`haproxy at ${socket}: the servers are now in sync`);
+				if (this.#error !== undefined) this.#log("info", "the servers are now in sync");
 				this.#error = undefined;
 				pauseMs = Math.max(0, this.#nextPollAtMs - clock.monotonicMs());
 			} catch (thrown) {
@@ -175,7 +182,7 @@ class PolledTarget implements Target {
 
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #runPass(): Promise<void> {
-		const { clock, goals: currentGoals, pollMs, idle, onMissingItems } = this.#settings;
+		const { clock, goals: currentGoals, pollMs, idle, onMissingItems, onPass } = this.#settings;
 
 		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#nextPollAtMs;
 		if (isPollDue) {
@@ -214,10 +221,14 @@ class PolledTarget implements Target {
 
 		const missingItems = this.#collectMissingItems();
 		// Do not report missing items while a reload is in progress, because the new process may have them.
-		if (isPollDue && missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs)
-			onMissingItems?.(missingItems);
+		const isMissingFinal = missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs;
+		if (isPollDue && isMissingFinal) onMissingItems?.(missingItems);
 
-		if (rejection === undefined) return;
+		if (rejection === undefined) {
+			if (missingItems.length === 0 || isMissingFinal) onPass?.(missingItems);
+			return;
+		}
+
 		this.#isAllDirty = true;
 		throw new DiscoError("HAPROXY_REFUSED", rejection);
 	}
@@ -227,7 +238,7 @@ class PolledTarget implements Target {
 	 * marks all backends for comparison.
 	 */
 	async #checkProcess(): Promise<void> {
-		const { log, socket, onServers, onProcess } = this.#settings;
+		const { onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
 		const servers = await this.#process.detectNewProcess();
 		const { info, features } = this.#process;
@@ -239,7 +250,7 @@ class PolledTarget implements Target {
 
 		if (!isFirst) {
 			this.#restoreCount++;
-			log.info(`haproxy at ${socket}: found a new process (pid ${info.pid}); restoring its servers`);
+			this.#log("info", `found a new process (pid ${info.pid}); restoring its servers`);
 		}
 
 		onServers?.(servers);
@@ -298,17 +309,21 @@ class PolledTarget implements Target {
 	}
 
 	#handleFailure(thrown: unknown): void {
-		const { log, socket, onFailed } = this.#settings;
 		const message = errorMessage(thrown);
 
 		// If HAProxy has never replied, this is logged only as information, because disco-template may be started before
 		// HAProxy, or may start HAProxy itself.
 		const isNotStarted = this.#process.info === undefined && errorCode(thrown) === "HAPROXY_UNREACHABLE";
-		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
+		if (this.#error !== message) this.#log(isNotStarted ? "info" : "warn", message);
 
 		this.#error = message;
 		this.#nextPollAtMs = Number.NEGATIVE_INFINITY;
-		onFailed?.(thrown);
+		this.#settings.onFailed?.(thrown);
+	}
+
+	#log(level: "info" | "warn", message: string): void {
+		const { log, socket, isQuiet } = this.#settings;
+		log[isQuiet === true ? "debug" : level](`haproxy at ${socket}: ${message}`);
 	}
 
 	/** Stops waiting for a new process after a reload, and warns if the old one is still replying. */

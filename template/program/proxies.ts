@@ -4,19 +4,22 @@ import { runCommand } from "../../lib/process/run-command.ts";
 import type { BalancerDependencies } from "../balancer/dependencies.ts";
 import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { createHaproxy, type Haproxy } from "../haproxy/index.ts";
+import {
+	type AppliedChange,
+	createConfigFiles,
+	createHaproxy,
+	createHaproxyWithoutBlocks,
+	type Haproxy,
+} from "../haproxy/index.ts";
 import type { VariablesFor } from "./child-variables.ts";
 import type { Dependencies } from "./session-parts.ts";
 
 export function createHaproxyDriver(
 	{ config, client, withHiddenReadCheck, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
-): Haproxy | undefined {
-	// A `routes` block needs the driver even without `haproxy` blocks, because the driver decides whether a new file
-	// requires a reload.
-	if (config.haproxy.length === 0 && config.routes === undefined) return undefined;
-
-	return createHaproxy(config.haproxy, {
+	onReloadDue: () => void,
+): Haproxy {
+	const deps = {
 		client: withHiddenReadCheck(client),
 		clock: nodeClock,
 		random: nodeRandom,
@@ -24,7 +27,23 @@ export function createHaproxyDriver(
 		waitMs: config.blockQueryWaitMs,
 		passive: config.dry || config.noCommands,
 		once: config.once,
-		...(times === undefined ? {} : { onApplied: (change) => times.recordApplied(change) }),
+		...(times === undefined ? {} : { onApplied: (change: AppliedChange) => times.recordApplied(change) }),
+	};
+
+	if (config.haproxy.length === 0) {
+		const otherFiles = config.routes === undefined ? undefined : createConfigFiles();
+		const passive = deps.passive || config.parseOnly;
+		return createHaproxyWithoutBlocks({
+			...deps,
+			passive,
+			hasExec: config.exec !== undefined,
+			otherFiles,
+			onReloadDue,
+		});
+	}
+
+	return createHaproxy(config.haproxy, {
+		...deps,
 		async reload({ reload, reloadTimeoutMs }) {
 			if (reload === undefined) return;
 			await runCommand(reload, { environment: variablesFor(passAllVariables), timeoutMs: reloadTimeoutMs });

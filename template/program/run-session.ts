@@ -17,7 +17,7 @@ export async function runSession(session: PreparedSession): Promise<number> {
 	}
 
 	sharing?.start();
-	if (!config.parseOnly) haproxy?.start();
+	if (!config.parseOnly) haproxy.start();
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
 
 	try {
@@ -47,7 +47,7 @@ export async function runSession(session: PreparedSession): Promise<number> {
 			program.stop(),
 			sharing?.close(),
 			session.hotReload?.close(),
-			haproxy?.close(),
+			haproxy.close(),
 			session.balancer?.close(),
 		]);
 		client.close();

@@ -35,8 +35,7 @@ export interface Dependencies {
 	readonly secrets: ProcessSecrets;
 	/** Wraps a client so that a list that is empty only because of the token's permissions becomes an error. */
 	readonly withHiddenReadCheck: Source["withHiddenReadCheck"];
-	/** Undefined if the configuration has no `haproxy` blocks. */
-	readonly haproxy: Haproxy | undefined;
+	readonly haproxy: Haproxy;
 	/** Undefined if the configuration has no `routes` block. */
 	readonly balancer: Balancer | undefined;
 	/** Measures how long changes take. Undefined if this program does not report to an agent. */

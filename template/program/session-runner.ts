@@ -31,7 +31,7 @@ export function createRunnerAndWatches(
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
 	const sharing = createSessionSharing(deps, templates, () => runner);
 
-	let hasNotifiedSystemd = false;
+	let hasRendered = false;
 	const runner = createRunner({
 		clock: nodeClock,
 		templates,
@@ -45,14 +45,19 @@ export function createRunnerAndWatches(
 		compat: config.compat,
 		onError: (error) => log.error(error.message),
 		async onRendered(changed, isSkipped = false) {
-			if (!hasNotifiedSystemd)
+			const isFirst = !hasRendered;
+			hasRendered = true;
+			if (isFirst)
 				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
-			hasNotifiedSystemd = true;
 
-			if (config.once) await haproxy?.settled(haproxySyncTimeoutMs);
+			if (config.once) await haproxy.settled(haproxySyncTimeoutMs);
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
-			return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
+
+			const error = await (balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program));
+			const hasRun = (isFirst || changed) && !isSkipped;
+			if (hasRun && error === undefined) haproxy.notifyExecSucceeded();
+			return error;
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;

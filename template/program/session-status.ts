@@ -1,4 +1,4 @@
-import { type Haproxy, isApplied } from "../haproxy/index.ts";
+import type { Haproxy } from "../haproxy/index.ts";
 import type { Reason } from "../report/reasons.ts";
 import { redactedStatus, type Status, templateStatus } from "../report/status.ts";
 import type { WatchHealth } from "../report/watch-health.ts";
@@ -17,12 +17,12 @@ export function buildStatus({
 	watches,
 }: PreparedSession): Status {
 	const reports = runner.report();
-	const blocks = haproxy?.status();
+	const blocks = haproxy.status();
 	const routes = balancer?.status();
 	const expiries = secrets.expiries();
 
 	const status: Status = {
-		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []) && routes?.Ready !== false,
+		Ready: reports.every(({ state }) => state === "rendered") && haproxy.isApplied() && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
@@ -50,7 +50,7 @@ export function formatWaitLines(waits: readonly Waiting[], getReason: (id: strin
  * Returns the reason why the data of a dependency is missing. The HAProxy driver is checked first, because it is the
  * source of server lines and knows why they are missing.
  */
-export function reasonFor(id: string, health: WatchHealth, haproxy: Haproxy | undefined): Reason {
-	const text = haproxy?.waitsFor(id);
+export function reasonFor(id: string, health: WatchHealth, haproxy: Haproxy): Reason {
+	const text = haproxy.waitsFor(id);
 	return text === undefined ? health.reasonFor(id) : { code: "asked", text };
 }

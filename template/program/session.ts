@@ -61,14 +61,16 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
 	const variablesFor: VariablesFor = (filter) => buildChildVariables(config, connectionVariables, filter);
 
-	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor);
+	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor, () =>
+		session?.runner.refresh(),
+	);
 	const balancer = await createBalancer(config, variablesFor, {
 		client: withHiddenReadCheck(client),
 		activity,
 		log,
 		onPartialsChanged: () => session?.hotReload?.reloadAll(),
 		onLoaded(file) {
-			haproxy?.notifyReloaded([file]);
+			haproxy.notifyReloaded([file]);
 			options.onProxyLoaded?.();
 		},
 	});
@@ -79,7 +81,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		nowMs: nodeClock.nowMs,
 		log,
 		compat: config.compat,
-		haproxyServers: haproxy?.dependency,
+		haproxyServers: haproxy.dependency,
 		routes: balancer?.functions,
 		dry: (config.dry || config.parseOnly) && !config.compat,
 		isolatesPartials: balancer !== undefined && !isPassive(config),

@@ -15,8 +15,7 @@ export interface RenderingDependencies {
 	readonly nowMs: () => number;
 	/** The log for messages from templates. */
 	readonly log: Logger;
-	/** Returns the dependency on a backend's server lines. Absent if the configuration has no `haproxy` blocks. */
-	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
+	readonly haproxyServers?: FunctionContext["haproxyServers"];
 	readonly routes?: FunctionContext["routes"];
 	/**
 	 * If set, a partial that fails or is waiting for data does not fail or delay the template that includes it. A

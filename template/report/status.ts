@@ -58,7 +58,7 @@ export interface Status {
 	readonly Templates: readonly TemplateStatus[];
 	/** The expiry times of the Vault token, leases and certificates. Absent if there are none. */
 	readonly Expiries?: readonly Expiry[];
-	/** Absent if the configuration has no `haproxy` blocks. */
+	/** Absent if no HAProxy is managed. */
 	readonly Haproxy?: readonly HaproxyStatus[];
 	/** Absent if the configuration has no `routes` block. */
 	readonly Balancer?: BalancerStatus | undefined;

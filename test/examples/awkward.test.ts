@@ -44,6 +44,7 @@ function expectTexts(read: (name: string) => unknown, except: readonly string[] 
 
 const checks: Readonly<Record<string, Check>> = {
 	"haproxy/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
+	"haproxy/plain.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"blue-green/haproxy.ctmpl": { ...haproxy, serves: "server good-web 10.9.9.9:87 weight 100" },
 	"etcd/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"nginx/nginx.ctmpl": { accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80;" },

@@ -79,7 +79,9 @@ async function renderExample(example: string, host: string): Promise<string> {
 	];
 	const env = { HOST: host, HAPROXY_BIND: `${host}:8080`, NGINX_LISTEN: `${host}:8080`, NGINX_PID: path("pid") };
 
-	await succeed(process.execPath, ["dist/disco-template.js", ...words], { env });
+	await succeed(process.execPath, ["dist/disco-template.js", ...words], {
+		env: { ...env, HAPROXY_SOCKET_DIR: path("") },
+	});
 	return content("out") ?? "";
 }
 
@@ -144,6 +146,7 @@ const haproxyNames = ["web.localhost", "WEB.localhost:8080", "web.localhost.", "
 
 test.each([
 	{ example: "haproxy/haproxy.ctmpl", names: haproxyNames },
+	{ example: "haproxy/plain.ctmpl", names: haproxyNames },
 	{ example: "-names-only", names: haproxyNames },
 	{ example: "blue-green/haproxy.ctmpl" },
 	{ example: "etcd/haproxy.ctmpl" },

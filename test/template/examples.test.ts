@@ -16,7 +16,7 @@ describe("the examples' own tests pass without a server", () => {
 		.filter((name) => name.endsWith(".test.yaml"))
 		.map((name) => join("examples", name))
 		.sort();
-	test("there are ten", () => expect(specs).toHaveLength(10));
+	test("there are eleven", () => expect(specs).toHaveLength(11));
 	for (const spec of specs) {
 		test(spec, async () => {
 			const { exitCode, stdout } = await run("test", spec);
@@ -88,7 +88,7 @@ describe("in front of real servers", () => {
 			command: "if [ -s PID ]; then kill -HUP $(cat PID); else nginx -c OUT; fi >/dev/null 2>&1",
 		},
 		haproxy: {
-			template: "examples/haproxy/haproxy.ctmpl",
+			template: "examples/haproxy/plain.ctmpl",
 			check: "haproxy -c -q -f {{.Src}}",
 			command:
 				"if [ -s PID ]; then haproxy -D -f OUT -p PID -sf $(cat PID); else haproxy -D -f OUT -p PID; fi >/dev/null 2>&1",
@@ -117,6 +117,7 @@ describe("in front of real servers", () => {
 		vi.stubEnv("NGINX_PID", path("pid"));
 		vi.stubEnv("NGINX_LISTEN", site);
 		vi.stubEnv("HAPROXY_BIND", site);
+		vi.stubEnv("HAPROXY_SOCKET_DIR", path(""));
 
 		const started = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
 		renderer = started;

@@ -36,7 +36,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	];
 	// The default service receives requests for an IP address or localhost. DISCO_COMPAT is cleared, so that the balancer
 	// does not inherit the user's value.
-	const env = { HAPROXY_BIND: address, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
+	const env = { HAPROXY_BIND: address, HAPROXY_SOCKET_DIR: dataDir, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
 
 	const readConfig = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
 	const stopping = new AbortController();

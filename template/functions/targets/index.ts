@@ -14,3 +14,5 @@ export const quoteFunctions: FunctionFamily = {
 		findQuoteFunction(target)(text),
 	),
 };
+export { validateEndpoint } from "./addresses.ts";
+export { mayServe } from "./protected.ts";

@@ -1,0 +1,141 @@
+import {
+	chmodSync,
+	cpSync,
+	existsSync,
+	mkdirSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	readlinkSync,
+	realpathSync,
+	rmSync,
+	symlinkSync,
+	writeFileSync,
+} from "node:fs";
+import { get, type IncomingMessage } from "node:http";
+import { tmpdir } from "node:os";
+import { delimiter, join, resolve } from "node:path";
+import { onTestFinished } from "vitest";
+import { errorCode } from "../../lib/errors.ts";
+import { signalProcess } from "../../lib/process/group.ts";
+import { newHost } from "../support/addresses.ts";
+import { startApplication } from "../support/application.mjs";
+import type { DevAgent } from "../support/dev-agents.ts";
+import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
+
+const program = resolve("dist/disco-template.js");
+export const readmeWords = ["-template", "haproxy.ctmpl:haproxy.cfg", "-exec", "reload"];
+
+/**
+ * Prepares a copy of examples/haproxy for the README's second line, until the end of the test. The directory's path is
+ * too long for a socket. `haproxy` is the program that `reload` starts.
+ */
+export function prepareExampleSite(agent: DevAgent, haproxy = programPath("haproxy")) {
+	const root = realpathSync(mkdtempSync(join(tmpdir(), "disco-example-")));
+	const dir = join(root, `my site ${"x".repeat(110)}`);
+	const path = (name: string) => join(dir, name);
+	const read = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : "");
+	const host = newHost();
+
+	cpSync("examples/haproxy", dir, { recursive: true });
+	mkdirSync(path("bin"));
+	symlinkSync(haproxy, path("bin/haproxy"));
+	writeFileSync(path("bin/reload"), "#!/bin/sh\n./reload && echo >>reloads\n");
+	chmodSync(path("bin/reload"), 0o755);
+
+	const env = {
+		PATH: [path("bin"), process.env["PATH"]].join(delimiter),
+		HAPROXY_BIND: `${host}:8080`,
+		CONSUL_HTTP_ADDR: agent.address,
+	};
+	const tools: Background[] = [];
+	const applications: { kill(): void }[] = [];
+	const processes = () => findHaproxies(dir);
+
+	onTestFinished(async () => {
+		await Promise.all(tools.map((tool) => tool.stop()));
+		for (const pid of processes()) signalProcess(pid, "SIGKILL");
+		for (const application of applications) application.kill();
+		await agent.client.catalog.deregister({ Node: host });
+		rmSync(root, { recursive: true, force: true });
+	});
+
+	/** Returns the instance that responds for a service, or the status if none does. */
+	async function ask(service = "api"): Promise<string | number | undefined> {
+		const response = await new Promise<IncomingMessage>((done, fail) => {
+			get({ host, port: 8080, agent: false, headers: { host: `${service}.localhost` } }, done).on("error", fail);
+		});
+		return response.resume().headers["x-instance"]?.toString() ?? response.statusCode;
+	}
+
+	return {
+		host,
+		path,
+		read,
+		ask,
+		processes,
+		reloads: () => read("reloads").length,
+		output: () => tools.map((tool) => tool.output()).join(""),
+		edit: (name: string, change: (text: string) => string) => writeFileSync(path(name), change(read(name))),
+		run: (...words: string[]) => outcome(process.execPath, [program, ...words], { cwd: dir, env }),
+
+		start(words: readonly string[] = readmeWords): Background {
+			tools.push(background(process.execPath, [program, ...words], { cwd: dir, env }));
+			return tools.at(-1) as Background;
+		},
+
+		/** Starts and registers an instance. `register` changes its registration. */
+		async addInstance(ID: string, { service = "api", ...fields }: Record<string, unknown> & { service?: string } = {}) {
+			const address = typeof fields["listen"] === "string" ? fields["listen"] : host;
+			const application = await startApplication({ host: address, instance: ID, service, finishesRequests: true });
+			applications.push(application);
+
+			const { listen: _, ...registered } = fields;
+			const register = (changed: object = {}) =>
+				agent.client.catalog.register({
+					Node: host,
+					Address: host,
+					Service: { ID, Service: service, Port: application.port, ...registered, ...changed },
+				});
+			await register();
+			return {
+				...application,
+				register,
+				deregister: () => agent.client.catalog.deregister({ Node: host, ServiceID: ID }),
+			};
+		},
+
+		/** Waits until exactly these instances or statuses are the responses for a service. */
+		async serves(wanted: readonly (string | number)[], service = "api"): Promise<void> {
+			await whileRunning(tools.slice(-1), `${service} responds with ${wanted.join(", ")}`, async () => {
+				const seen = new Set<unknown>();
+				for (let count = 0; count < 4 * wanted.length; count++) seen.add(await ask(service));
+				return seen.size === wanted.length && wanted.every((each) => seen.has(each));
+			});
+		},
+
+		fileLists: (ids: readonly string[]) =>
+			eventually(`the file lists ${ids.join(", ")}`, () => {
+				const listed = read("haproxy.cfg").match(/(?<=^\tserver )\S+(?= \S+ weight)/gm) ?? [];
+				return listed.join() === ids.join();
+			}),
+	};
+}
+
+/** Returns the HAProxy processes whose working directory is `dir`. */
+function findHaproxies(dir: string): readonly number[] {
+	return readdirSync("/proc")
+		.map(Number)
+		.filter((pid) => {
+			try {
+				return (
+					readlinkSync(`/proc/${pid}/cwd`) === dir && readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
+				);
+			} catch (error) {
+				// It is not a process, has ended, or belongs to another user.
+				if (["ENOENT", "ESRCH", "EACCES"].includes(errorCode(error) ?? "")) return false;
+				throw error;
+			}
+		});
+}
