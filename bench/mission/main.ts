@@ -1,78 +1,126 @@
 /**
- * Measures the path from Docker's event to a reloaded HAProxy, with disco and with Consul and consul-template. Needs
- * root and `npm run tools`.
+ * Measures the README's three lines, with disco and with Consul and consul-template: from Docker's event, and from a
+ * registration at the agent, until HAProxy serves an instance. Needs root and `npm run tools`.
  *
- *   npm run bench -- mission [one] [hundred]
+ *   npm run bench -- mission [docker] [agent] [one] [hundred] [service] [processes]
  */
 import type { Agent } from "../agents.ts";
 import { insidePrivateEngine, isInsideEngine } from "../private-engine.ts";
 import { comparison, type Unit } from "../report/cells.ts";
 import { report } from "../report/table.ts";
 import { spread } from "../statistics.ts";
-import { measureAlternately } from "../table/rows.ts";
+import { type Figures, measureAlternately } from "../table/rows.ts";
 import { residentMb } from "../template-agents.ts";
+import { type Change, countProcesses, measureChange, waitUntilServed } from "./changes.ts";
+import { createContainers, createRegistrations, type Instance, type InstanceSource } from "./instances.ts";
 import { startStack } from "./stack.ts";
-import { createContainer, measureStart, type Start } from "./starts.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
-const singleStartsPerRound = 5;
+const singleChangesPerRound = 5;
+const burstGapMs = 50;
 
 if (!isInsideEngine()) {
 	insidePrivateEngine(["bench/mission/main.ts", ...process.argv.slice(2)]);
 	process.exit(0);
 }
 
-const isWanted = (name: string) => process.argv.length === 2 || process.argv.includes(name);
-const hundredNames = Array.from({ length: isWanted("hundred") ? 100 : 0 }, (_, at) => `new${at}`);
-for (const name of ["api", ...hundredNames]) await createContainer(name);
+/** Returns the names that the command line has, or all of them if it has none. */
+function choose<Name extends string>(...names: readonly Name[]): readonly Name[] {
+	const chosen = names.filter((name) => process.argv.includes(name));
+	return chosen.length === 0 ? names : chosen;
+}
 
-const sides: Record<"disco" | "peer", Agent["name"]> = { disco: "disco", peer: "consul" };
-const results = await measureAlternately(rounds, sides, async (name) => {
+const parts = choose("one", "hundred", "service", "processes");
+const first: Instance = { name: "first", service: "api" };
+const ofNewService: Instance = { name: "shop", service: "shop" };
+const more = Array.from({ length: parts.includes("hundred") ? 100 : 10 }, (_, at) => ({
+	name: `api${at}`,
+	service: "api",
+}));
+
+const origins = {
+	docker: { name: "From Docker to HAProxy", create: createContainers },
+	agent: { name: "From the agent to HAProxy", create: createRegistrations },
+};
+
+for (const origin of choose("docker", "agent")) {
+	const source = await origins[origin].create([first, ofNewService, ...more]);
+	const sides: Record<"disco" | "peer", Agent["name"]> = { disco: "disco", peer: "consul" };
+	const results = await measureAlternately(rounds, sides, (name) => measureRound(name, source));
+	source.close();
+
+	const head = ["", "disco", "Consul and consul-template", "disco is"];
+	report({ name: origins[origin].name, head, rows: toRows(results, origin === "docker") });
+}
+
+type Round = Awaited<ReturnType<typeof measureRound>>;
+
+async function measureRound(name: Agent["name"], source: InstanceSource) {
 	const stack = await startStack(name);
-	try {
-		const one: Start[] = [];
-		while (isWanted("one") && one.length < singleStartsPerRound) one.push(await measureStart(stack, ["api"]));
+	const repeat = async (part: (typeof parts)[number], times: number, instances: readonly Instance[]) => {
+		const changes: Change[] = [];
+		while (parts.includes(part) && changes.length < times)
+			changes.push(await measureChange(stack, source, instances, burstGapMs));
+		return changes;
+	};
 
-		const hundred = isWanted("hundred") ? [await measureStart(stack, hundredNames)] : [];
-		return { one, hundred, memoryMb: sum(Object.values(stack.programs).map(residentMb)) };
+	try {
+		await source.start(first);
+		await waitUntilServed(first, 10);
+		// The first change is not measured, because the programs are still settling after their start.
+		await measureChange(stack, source, more.slice(0, 1));
+
+		const one = await repeat("one", singleChangesPerRound, more.slice(0, 1));
+		const service = await repeat("service", singleChangesPerRound, [ofNewService]);
+		const hundred = await repeat("hundred", 1, more);
+		const memoryMb = sum(Object.values(stack.programs).map(residentMb));
+		const processes = parts.includes("processes") ? [await countProcesses(stack, source, more.slice(0, 10))] : [];
+
+		await source.stop(first);
+		return { one, service, hundred, memoryMb, processes };
 	} finally {
 		await stack.stop();
 	}
-});
-
-type Round = (typeof results.disco)[number];
-
-const row = (label: string, unit: Unit, samples: (round: Round) => readonly number[]) => [
-	label,
-	...comparison(unit, results.disco.flatMap(samples), results.peer.flatMap(samples)),
-];
-
-function startRows(part: "one" | "hundred", title: string): readonly (readonly string[])[] {
-	if (!isWanted(part)) return [];
-
-	const each = (label: string, unit: Unit, value: (start: Start) => number) =>
-		row(`${title}: ${label}`, unit, (round) => round[part].map(value));
-	const slowest = each("the same for the slowest", "ms", ({ servedMs }) => spread(servedMs).max);
-	return [
-		each("until haproxy.cfg lists it", "ms", ({ writtenMs }) => spread(writtenMs).median),
-		each("until HAProxy serves it", "ms", ({ servedMs }) => spread(servedMs).median),
-		...(part === "hundred" ? [slowest] : []),
-		each("reloads", "", ({ reloads }) => reloads),
-		each("CPU time of the three programs", "ms", ({ cpuMs }) => sum(Object.values(cpuMs))),
-		each("CPU time of the agent", "ms", ({ cpuMs }) => cpuMs["agent"] ?? Number.NaN),
-		each("CPU time of the template program", "ms", ({ cpuMs }) => cpuMs["template"] ?? Number.NaN),
-	];
 }
 
-report({
-	name: "From Docker to HAProxy",
-	head: ["", "disco", "Consul and consul-template", "disco is"],
-	rows: [
-		...startRows("one", "one container"),
-		...startRows("hundred", "100 containers"),
-		row("resident memory of the three programs afterwards", "MB", ({ memoryMb }) => [memoryMb]),
-	],
-});
+function toRows(results: Figures<Round>, usesDocker: boolean): readonly (readonly string[])[] {
+	const row = (label: string, unit: Unit, samples: (round: Round) => readonly number[]) => [
+		label,
+		...comparison(unit, results.disco.flatMap(samples), results.peer.flatMap(samples)),
+	];
+
+	function changeRows(part: "one" | "hundred" | "service", title: string) {
+		if (!parts.includes(part)) return [];
+
+		const each = (label: string, unit: Unit, value: (change: Change) => number) =>
+			row(`${title}: ${label}`, unit, (round) => round[part].map(value));
+		// The commands' CPU time is counted in ticks of 10 ms, so each sample is the mean of a round.
+		const cpu = (label: string, value: (used: Change["cpuMs"]) => number) =>
+			row(`${title}: ${label}`, "ms", (round) => [
+				sum(round[part].map(({ cpuMs }) => value(cpuMs))) / round[part].length,
+			]);
+
+		return [
+			each("until HAProxy serves it", "ms", ({ servedMs }) => spread(servedMs).median),
+			...(part === "hundred" && usesDocker ? [each("Docker's time for the starts", "ms", ({ spanMs }) => spanMs)] : []),
+			cpu("CPU time", ({ agent, template, commands }) => agent + template + commands),
+			cpu("the agent's part", ({ agent }) => agent),
+			cpu("the template program's part", ({ template }) => template),
+			...(usesDocker ? [cpu("CPU time of the registrator", ({ registrator }) => registrator)] : []),
+			each("reloads", "", ({ reloads }) => reloads),
+		];
+	}
+
+	const processesRow = () =>
+		row("HAProxy processes after ten changes with open WebSockets", "", (round) => round.processes);
+	return [
+		...changeRows("one", "one more instance"),
+		...changeRows("hundred", "100 instances"),
+		...changeRows("service", "a new service"),
+		...(parts.includes("processes") ? [processesRow()] : []),
+		...(usesDocker ? [row("resident memory of the three programs", "MB", ({ memoryMb }) => [memoryMb])] : []),
+	];
+}
 
 function sum(values: readonly number[]): number {
 	return values.reduce((total, value) => total + value, 0);

@@ -1,13 +1,15 @@
-import { appendFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { signalProcess } from "../../lib/process/group.ts";
 import { newDir } from "../../test/routes/support.ts";
+import { findHaproxies } from "../../test/support/balancer.ts";
 import { type Background, background, whileRunning } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
 import { type Agent, startAgent } from "../agents.ts";
 import { instancePut, putAll } from "../fill.ts";
 import { dist, waitUntilIdle } from "../template-agents.ts";
 
-const host = "127.0.0.1";
+export const agentHost = "127.0.0.1";
 const otherServices = 100;
 const otherInstances = 1_000;
 
@@ -15,15 +17,20 @@ const otherInstances = 1_000;
 const replacements = [
 	["server {{ .SafeName }} {{ .HostPort }}", "server {{ .ID }} {{ .Address }}:{{ .Port }}"],
 	[' | entriesFor "haproxy"', ""],
+	[' | quoteFor "haproxy"', ""],
 	["instances .Name", "service .Name"],
 	[".SafeName", ".Name"],
 ] as const;
 
+/** Lets a request choose its server, so that it does not have to wait for the server's turn. */
+const chooseServer = "\tuse-server %[req.hdr(x-server)] if { req.hdr(x-server) -m found }\n";
+
 /** The three programs between Docker and HAProxy. */
 export interface Stack {
 	readonly programs: Readonly<Record<"agent" | "registrator" | "template", Background["child"]>>;
-	/** The copy of examples/haproxy, with haproxy.cfg. */
-	readonly dir: string;
+	/** Returns the text of haproxy.cfg. */
+	config(): string;
+	haproxyProcesses(): number;
 	reloads(): number;
 	stop(): Promise<void>;
 }
@@ -33,12 +40,12 @@ export async function startStack(name: Agent["name"]): Promise<Stack> {
 	const { path: dir, remove } = newDir();
 	copyExample(name, dir);
 
-	const agent = await startAgent(name, host);
+	const agent = await startAgent(name, agentHost);
 	const registrator = background(process.execPath, [
 		...[`${dist}/disco-registrator.js`, "-internal"],
-		`consul://${host}:8500`,
+		`consul://${agentHost}:8500`,
 	]);
-	await putAll(host, otherInstances, (number) =>
+	await putAll(agentHost, otherInstances, (number) =>
 		instancePut({ node: number % 50, service: `other${number % otherServices}`, id: `other-${number}`, port: 8_000 }),
 	);
 
@@ -47,12 +54,13 @@ export async function startStack(name: Agent["name"]): Promise<Stack> {
 	const stop = async () => {
 		await Promise.all([template.stop("SIGINT"), registrator.stop()]);
 		await agent.close();
-		if (read("reloads") !== "") process.kill(Number(read("haproxy.pid")));
+		for (const pid of findHaproxies(dir)) signalProcess(pid, "SIGKILL");
 		remove();
 	};
 
 	const programs = { agent: agent.process, registrator: registrator.child, template: template.child };
-	const isLoaded = () => read("haproxy.cfg").match(/^\tserver /gm)?.length === otherInstances && read("reloads") !== "";
+	const isLoaded = () =>
+		read("haproxy.cfg").match(/^\tserver other-/gm)?.length === otherInstances && read("reloads") !== "";
 	try {
 		await whileRunning([registrator, template], "HAProxy with the other instances", isLoaded);
 		await Promise.all(Object.values(programs).map(waitUntilIdle));
@@ -61,23 +69,32 @@ export async function startStack(name: Agent["name"]): Promise<Stack> {
 		throw error;
 	}
 
-	return { programs, dir, reloads: () => read("reloads").length, stop };
+	return {
+		programs,
+		config: () => read("haproxy.cfg"),
+		haproxyProcesses: () => findHaproxies(dir).length,
+		reloads: () => read("reloads").length,
+		stop,
+	};
 }
 
-/** Each reload adds one byte to the file `reloads`. */
+/** Copies the example, or its plain form for consul-template. Each reload adds one byte to the file `reloads`. */
 function copyExample(name: Agent["name"], dir: string): void {
 	cpSync("examples/haproxy", dir, { recursive: true });
+	const read = (file: string) => readFileSync(join(dir, file), "utf8");
 	writeFileSync(join(dir, "reloads"), "");
-	appendFileSync(join(dir, "reload"), "echo >>reloads\n");
-	if (name === "disco") return;
+	writeFileSync(join(dir, "reload"), read("reload").replace("set -eu\n", "$&echo >>reloads\n"));
 
-	const file = join(dir, "haproxy.ctmpl");
-	const text = replacements.reduce((all, [ours, theirs]) => all.replaceAll(ours, theirs), readFileSync(file, "utf8"));
-	writeFileSync(file, text);
+	const text =
+		name === "disco"
+			? read("haproxy.ctmpl")
+			: replacements.reduce((all, [ours, theirs]) => all.replaceAll(ours, theirs), read("plain.ctmpl"));
+	const serviceBackend = /^backend .*_backend\n/m;
+	writeFileSync(join(dir, "haproxy.ctmpl"), text.replace(serviceBackend, `$&${chooseServer}`));
 }
 
 function startTemplate(name: Agent["name"], dir: string): Background {
-	const options = { cwd: dir, env: { CONSUL_HTTP_ADDR: `${host}:8500` } };
+	const options = { cwd: dir, env: { CONSUL_HTTP_ADDR: `${agentHost}:8500` } };
 	if (name === "consul")
 		return background(programPath("consul-template"), ["-template", "haproxy.ctmpl:haproxy.cfg:./reload"], options);
 

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
@@ -73,6 +73,23 @@ export function haproxyPrograms(): readonly string[] {
 /** Returns the oldest HAProxy that routes support and the one in our images. The release suite gets all versions. */
 export function routeHaproxies(): readonly string[] {
 	return haproxyPrograms().filter((_, at, all) => isLong || at === 0 || at === all.length - 1);
+}
+
+/** Returns the HAProxy processes whose working directory is `dir`. */
+export function findHaproxies(dir: string): readonly number[] {
+	return readdirSync("/proc")
+		.map(Number)
+		.filter((pid) => {
+			try {
+				return (
+					readlinkSync(`/proc/${pid}/cwd`) === dir && readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
+				);
+			} catch (error) {
+				// It is not a process, has ended, or belongs to another user.
+				if (["ENOENT", "ESRCH", "EACCES"].includes(errorCode(error) ?? "")) return false;
+				throw error;
+			}
+		});
 }
 
 /** Returns the children that a process's main thread has started and not yet reaped. */

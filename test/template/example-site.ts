@@ -4,9 +4,7 @@ import {
 	existsSync,
 	mkdirSync,
 	mkdtempSync,
-	readdirSync,
 	readFileSync,
-	readlinkSync,
 	realpathSync,
 	rmSync,
 	symlinkSync,
@@ -16,10 +14,10 @@ import { get, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { onTestFinished } from "vitest";
-import { errorCode } from "../../lib/errors.ts";
 import { signalProcess } from "../../lib/process/group.ts";
 import { newHost } from "../support/addresses.ts";
 import { startApplication } from "../support/application.mjs";
+import { findHaproxies } from "../support/balancer.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -121,21 +119,4 @@ export function prepareExampleSite(agent: DevAgent, haproxy = programPath("hapro
 				return listed.join() === ids.join();
 			}),
 	};
-}
-
-/** Returns the HAProxy processes whose working directory is `dir`. */
-function findHaproxies(dir: string): readonly number[] {
-	return readdirSync("/proc")
-		.map(Number)
-		.filter((pid) => {
-			try {
-				return (
-					readlinkSync(`/proc/${pid}/cwd`) === dir && readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
-				);
-			} catch (error) {
-				// It is not a process, has ended, or belongs to another user.
-				if (["ENOENT", "ESRCH", "EACCES"].includes(errorCode(error) ?? "")) return false;
-				throw error;
-			}
-		});
 }
