@@ -295,9 +295,7 @@ export class ContainerTable {
 	}
 
 	overview(): Overview["containers"] {
-		return [...this.#containers]
-			.map(([id, { name, phase }]) => ({ id, name, phase }))
-			.sort((a, b) => (a.name < b.name ? -1 : 1));
+		return [...this.#containers].map(([id, { name, phase }]) => ({ id, name, phase }));
 	}
 
 	#put(containerId: string, record: ContainerRecord): void {

@@ -265,24 +265,22 @@ export class EntryTable {
 	}
 
 	overview(claims: ReadonlyMap<string, Winner>): Overview["services"] {
-		return [...claims.values()]
-			.map(({ service, entry, epoch, drainingUntilMs }) => {
-				const { id, name, address, port, health } = service;
-				const known = this.#known.get(entry.key);
+		return [...claims.values()].map(({ service, entry, epoch, drainingUntilMs }) => {
+			const { id, name, address, port, health } = service;
+			const known = this.#known.get(entry.key);
 
-				const isRegistered = known?.entry.fingerprint === entry.fingerprint && known.epoch >= epoch;
-				const unregisteredState = this.#rejectedEpochs.get(entry.key) === epoch ? "refused" : "pending";
-				const state = isRegistered ? "registered" : unregisteredState;
-				return {
-					id,
-					name,
-					address,
-					port,
-					state,
-					drainingUntilMs,
-					health: health?.status,
-				} as const;
-			})
-			.sort((a, b) => (a.id < b.id ? -1 : 1));
+			const isRegistered = known?.entry.fingerprint === entry.fingerprint && known.epoch >= epoch;
+			const unregisteredState = this.#rejectedEpochs.get(entry.key) === epoch ? "refused" : "pending";
+			const state = isRegistered ? "registered" : unregisteredState;
+			return {
+				id,
+				name,
+				address,
+				port,
+				state,
+				drainingUntilMs,
+				health: health?.status,
+			} as const;
+		});
 	}
 }

@@ -224,7 +224,7 @@ export interface ClaimedService {
  */
 export type ContainerPhase = "inspecting" | "up" | "kept";
 
-/** The reconciler's state. Containers are sorted by name, and services by ID. */
+/** The reconciler's state. The lists are not sorted. */
 export interface Overview {
 	readonly containers: readonly {
 		readonly id: string;

@@ -16,7 +16,7 @@ export function buildAnnouncedState(sources: readonly AnnouncedSource[]): Return
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	const containers = overviews.flatMap((overview) => overview.containers);
 	const services = overviews.flatMap((overview) => overview.services);
-	const unregistered = services.filter(({ state }) => state !== "registered");
+	const unregistered = services.filter(({ state }) => state !== "registered").sort((a, b) => (a.id < b.id ? -1 : 1));
 
 	// A rejected service returns to the state `pending` during each retry, so use the recorded rejections instead of its
 	// state.

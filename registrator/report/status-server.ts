@@ -97,11 +97,12 @@ function describeState({ version, registry, sources }: StatusServerOptions) {
 	};
 }
 
+/** Lists the containers of each source by name, and its services by ID. */
 function mergeOverviews(sources: StatusServerOptions["sources"]): Overview {
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	return {
-		containers: overviews.flatMap(({ containers }) => containers),
-		services: overviews.flatMap(({ services }) => services),
+		containers: overviews.flatMap(({ containers }) => [...containers].sort((a, b) => (a.name < b.name ? -1 : 1))),
+		services: overviews.flatMap(({ services }) => [...services].sort((a, b) => (a.id < b.id ? -1 : 1))),
 	};
 }
 
