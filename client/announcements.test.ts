@@ -1,11 +1,13 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
-import type { ToolFile } from "../lib/api/index.ts";
+import type { Announcement, ToolFile } from "../lib/api/index.ts";
 import { Activity } from "../lib/env/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
+import { ChangeLog } from "../lib/tools/change-log.ts";
 import { eventually } from "../test/support/programs.ts";
 import { withAnnouncements } from "./announcements.ts";
+import { HttpStatusError } from "./errors.ts";
 import type { Requester, RequestOptions } from "./http/request.ts";
 import { type AnnouncedTool, type Client, createClient } from "./index.ts";
 
@@ -170,4 +172,64 @@ it.each([
 	await withAnnouncements({ request, call: request } as unknown as Requester, tool).request({ path: "/" });
 	await vi.advanceTimersByTimeAsync(2_990);
 	expect(sent).toBe(times);
+});
+
+it("sends each change once if the agent accepts updates, and otherwise the whole history", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	opened.push(() => vi.useRealTimers());
+
+	let agent: "current" | "restarted" | "older" = "current";
+	const sent: number[][] = [];
+	const request = async ({ body }: RequestOptions) => {
+		const headers = { "x-disco-announce": "true", ...(agent !== "older" && { "x-disco-updatable": "true" }) };
+		if (body === undefined) return { status: 200, headers };
+
+		const { Changes = [], Kept } = JSON.parse(String(body)) as Announcement;
+		sent.push(Changes.map(({ Index }) => Index));
+		if (agent === "restarted" && Kept !== undefined) throw new HttpStatusError(409, "", "announce");
+		return { status: 200, headers };
+	};
+
+	const log = new ChangeLog(nodeClock);
+	const state = () => ({ Ready: true, Summary: "", Files: [], Changes: log.changes });
+	const tool = { name: "tool", version: async () => "1.0", state };
+	const requester = withAnnouncements({ request, call: request } as unknown as Requester, tool);
+
+	const sentAfterChange = async () => {
+		await requester.request({ path: "/" });
+		log.add({ Service: "web", Index: log.changes.length + 1 }, ["render"], [1, 2]);
+		await vi.advanceTimersByTimeAsync(300);
+		return sent.splice(0);
+	};
+
+	expect(await sentAfterChange()).toEqual([[1]]);
+	expect(await sentAfterChange()).toEqual([[2]]);
+
+	agent = "restarted";
+	expect(await sentAfterChange()).toEqual([[3], [1, 2, 3]]);
+
+	agent = "older";
+	expect(await sentAfterChange()).toEqual([[4], [1, 2, 3, 4]]);
+	expect(await sentAfterChange()).toEqual([[1, 2, 3, 4, 5]]);
+});
+
+it("reads an unchanged state only for renewals, and after a response", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	opened.push(() => vi.useRealTimers());
+	const request = async () => ({ status: 200, headers: { "x-disco-announce": "true", "x-disco-renewable": "true" } });
+	const state = vi.fn(() => ({ Ready: true, Summary: "", Files: [] }));
+	const tool = { name: "tool", version: async () => "1.0", state };
+	const requester = withAnnouncements({ request, call: request } as unknown as Requester, tool);
+	const readsIn = async (ms: number) => {
+		state.mockClear();
+		await vi.advanceTimersByTimeAsync(ms);
+		return state.mock.calls.length;
+	};
+
+	await requester.request({ path: "/" });
+	await readsIn(1_600);
+	expect(await readsIn(15_000)).toBe(10);
+
+	await requester.request({ path: "/" });
+	expect(await readsIn(200)).toBe(1);
 });

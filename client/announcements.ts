@@ -4,13 +4,14 @@ import type { Announcement } from "../lib/api/index.ts";
 import { Backoff } from "../lib/async/backoff.ts";
 import { untilNextTickMs } from "../lib/env/aligned-timers.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { areSameChanges, changesMax, keptSize, toUpdate } from "../lib/tools/state-update.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
 
 // A tool is a long-running program, such as a balancer or a registrator. It regularly sends the agent an announcement:
 // a description of its state, which appears in the web UI and in `disco status`. While the state is unchanged, it sends
-// only a small renewal.
+// only a small renewal. After a change it sends an update, which leaves out the lists that the agent already has.
 
 /** How often the tool checks whether its state has changed. */
 const checkIntervalMs = 200;
@@ -21,7 +22,7 @@ const checkIntervalMs = 200;
 const pauseFactor = 50;
 /**
  * After a change has been sent, the pause also grows with the size of the state, because the agent and the leader each
- * decode all of it. The first change is thus sent immediately, and the rest of a burst in batches.
+ * process it. The first change is thus sent immediately, and the rest of a burst in batches.
  */
 const bytesPerPauseMs = 40;
 /** How often an unchanged state is renewed. */
@@ -31,7 +32,7 @@ const renewMs = 1_500;
  * wakeup with other periodic tasks.
  */
 const idleIntervalMs = 2_000;
-/** How often the full state is sent instead of a renewal, because the agent uses it to compare clocks. */
+/** How often the state is sent instead of a renewal, because the agent uses it to compare clocks. */
 const fullStateMs = 60_000;
 /** The agent considers the tool gone after this long without an announcement. */
 const validMs = 5_000;
@@ -46,6 +47,27 @@ const retryMs = 5_000;
 const deniedMsMax = 60_000;
 /** Limits the size of an announcement, with a margin, because the agent rejects those larger than 256 KiB. */
 const bytesMax = 250_000;
+
+const announceRequest = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
+
+/** The state of a tool at one time. */
+interface Snapshot {
+	readonly announcement: Announcement;
+	/** The JSON of everything except the changes and the routes, which are too long to encode for each comparison. */
+	readonly rest: string;
+}
+
+/** An announcement that the agent has accepted. */
+interface Accepted extends Snapshot {
+	readonly atMs: number;
+	/** The announcement's `Clock`, by which an update refers to it. */
+	readonly clockMs: number;
+	/** The size of the state, including the parts that an update left out. */
+	readonly size: number;
+	readonly isRenewable: boolean;
+	/** Whether the agent accepts updates, and no part of the state was dropped because of its size. */
+	readonly isUpdatable: boolean;
+}
 
 /**
  * Wraps a requester so that it adds the tool's name to each request and announces the tool's state. Announcements start
@@ -66,12 +88,13 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 
 	let timer: NodeJS.Timeout | undefined;
 	let unsubscribe: (() => void) | undefined;
-	// The most recently encoded announcement. `rest` is the JSON of everything except the routes.
-	let lastEncoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
-	// The last full announcement that the agent accepted.
-	let lastSent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
+	let lastSent: Accepted | undefined;
 	// When the last announcement or renewal was started.
 	let lastSendAtMs = 0;
+	// When the tool last received a response to one of its own requests.
+	let lastResponseAtMs = 0;
+	// Whether the next check is postponed until the tool receives a response, or a renewal is due.
+	let awaitsResponse = false;
 	const denialBackoff = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
 	let isClosed = false;
@@ -81,61 +104,92 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		headers: { "x-disco-client": clientHeader, ...options.headers },
 	});
 
-	const startIfAdvertised = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
+	const onResponse = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
 		response: Response,
 	): Response => {
 		if (timer === undefined && response.headers["x-disco-announce"] !== undefined) scheduleAnnouncement(0);
+
+		lastResponseAtMs = performance.now();
+		if (awaitsResponse) scheduleAnnouncement(checkIntervalMs);
 		return response;
 	};
 
 	function scheduleAnnouncement(pauseMs: number): void {
 		clearTimeout(timer);
+		awaitsResponse = false;
 		if (!isClosed) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
-	/** Encodes an announcement. There can be many routes, so the previous encoding is reused if nothing has changed. */
-	function encode(announcement: Announcement): string {
-		const { Routes: routes, ...others } = announcement;
-		const rest = JSON.stringify(others);
-		const cachedBody =
-			lastEncoded?.rest === rest && isDeepStrictEqual(lastEncoded.routes, routes) ? lastEncoded.body : undefined;
-
-		lastEncoded = { rest, routes: routes?.slice(), body: cachedBody ?? encodeWithinLimit(announcement) };
-		return lastEncoded.body;
+	/** Extends the last announcement. Returns false if the agent has lost it. */
+	async function renew(): Promise<boolean> {
+		// A renewal is safe to retry, like a read.
+		const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
+		const { status } = await requester.request(withClientHeader({ ...announceRequest, query, body: "", isRead: true }));
+		return status === 200;
 	}
 
-	/** Sends a renewal if the state is unchanged, and otherwise the full announcement. */
-	async function send(body: string, nowMs: number): Promise<void> {
-		const request = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
+	/** Sends an encoded announcement or update. */
+	async function put(body: string) {
+		// Append the current time to the JSON object, so that the agent can compare this machine's clock with its own.
+		const clockMs = Date.now();
+		const bodyWithClock = `${body.slice(0, -1)},"Clock":${clockMs}}`;
+		const { headers } = await requester.call(withClientHeader({ ...announceRequest, body: bodyWithClock }));
+		denialBackoff.reset();
+
+		return {
+			clockMs,
+			isRenewable: headers["x-disco-renewable"] !== undefined,
+			isUpdatable: headers["x-disco-updatable"] !== undefined,
+		};
+	}
+
+	/** Sends only what the agent does not have yet. Returns undefined if the agent needs the whole state. */
+	async function sendUpdate(previous: Accepted, snapshot: Snapshot, atMs: number): Promise<Accepted | undefined> {
+		const update = toUpdate(previous.announcement, snapshot.announcement);
+		const body = JSON.stringify({ ...update, Updates: previous.clockMs });
+		const size = Buffer.byteLength(body) + keptSize(previous.announcement, update.Kept);
+		if (size > bytesMax) return undefined;
+
+		try {
+			const receipt = await put(body);
+			// An older agent that has replaced the previous one takes the update for the whole state.
+			return receipt.isUpdatable ? { ...snapshot, ...receipt, atMs, size } : undefined;
+		} catch (error) {
+			if (isHttpStatus(error, 409)) return undefined;
+			throw error;
+		}
+	}
+
+	async function sendWhole(snapshot: Snapshot, atMs: number): Promise<Accepted> {
+		const { body, isComplete } = encodeWithinLimit(snapshot.announcement);
+		const receipt = await put(body);
+		return { ...snapshot, ...receipt, atMs, size: body.length, isUpdatable: receipt.isUpdatable && isComplete };
+	}
+
+	/** Sends the shortest message that the agent accepts: a renewal, an update or the whole state. */
+	async function send(snapshot: Snapshot, hasChanged: boolean, nowMs: number): Promise<void> {
 		lastSendAtMs = nowMs;
 
-		if (lastSent?.body === body && lastSent.isRenewable && nowMs - lastSent.atMs < fullStateMs) {
-			// A renewal is safe to retry, like a read. If the agent has lost the state, it rejects the renewal, and the full
-			// announcement is sent below.
-			const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
-			const { status } = await requester.request(withClientHeader({ ...request, query, body: "", isRead: true }));
-			if (status === 200) return;
+		if (!hasChanged && lastSent?.isRenewable && nowMs - lastSent.atMs < fullStateMs) {
+			if (!(await renew())) lastSent = await sendWhole(snapshot, nowMs);
+			return;
 		}
 
-		// Append the current time to the JSON object, so that the agent can compare this machine's clock with its own.
-		const bodyWithClock = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
-		const { headers } = await requester.call(withClientHeader({ ...request, body: bodyWithClock }));
-		lastSent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
-		denialBackoff.reset();
+		const updated = lastSent?.isUpdatable ? await sendUpdate(lastSent, snapshot, nowMs) : undefined;
+		lastSent = updated ?? (await sendWhole(snapshot, nowMs));
 	}
 
 	/** Checks the tool's state, sends it if necessary, and schedules the next check. */
 	async function announce(): Promise<void> {
+		awaitsResponse = false;
 		unsubscribe?.();
 		try {
 			version ??= await tool.version();
 			const startMs = performance.now();
 			const state = forOlderAgents(tool.state());
-			const body = encode({ ...identity, Version: version, ValidMs: validMs, ...state });
-			const hasChanged = body !== lastSent?.body;
-			const decodingPauseMs = hasChanged ? body.length / bytesPerPauseMs : 0;
+			const snapshot = takeSnapshot({ ...identity, Version: version, ValidMs: validMs, ...state });
+			const hasChanged = lastSent === undefined || !isSameState(lastSent, snapshot);
 			const checkingPauseMs = pauseFactor * (performance.now() - startMs);
-			const pauseMs = Math.min(Math.max(checkIntervalMs, checkingPauseMs, decodingPauseMs), renewMs);
 
 			// An idle tool checks its state less often, and relies on events to wake it. A problem can clear without an
 			// event, so a tool with problems never counts as idle.
@@ -146,8 +200,18 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			});
 
 			const isRenewalDue = startMs - lastSendAtMs >= renewMs;
-			if (hasChanged || isRenewalDue || isIdle()) await send(body, startMs);
+			if (hasChanged || isRenewalDue || isIdle()) await send(snapshot, hasChanged, startMs);
 			unsubscribe?.();
+
+			const decodingPauseMs = hasChanged ? (lastSent?.size ?? 0) / bytesPerPauseMs : 0;
+			const pauseMs = Math.min(Math.max(checkIntervalMs, checkingPauseMs, decodingPauseMs), renewMs);
+			// Without routes, whose state follows the proxy, most changes follow a response from the agent.
+			const isSettled = !hasChanged && state.Ready && startMs - lastResponseAtMs >= checkIntervalMs;
+			if (isSettled && tool.activity === undefined && state.Routes === undefined) {
+				scheduleAnnouncement(Math.max(pauseMs, Math.ceil(lastSendAtMs + renewMs - startMs) + 1));
+				awaitsResponse = true;
+				return;
+			}
 
 			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
 			scheduleAnnouncement(untilNextTickMs(idleIntervalMs, nodeClock));
@@ -168,9 +232,9 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 
 	return {
 		...requester,
-		request: async (options) => startIfAdvertised(await requester.request(withClientHeader(options))),
-		stream: async (options) => startIfAdvertised(await requester.stream(withClientHeader(options))),
-		call: async (options) => startIfAdvertised(await requester.call(withClientHeader(options))),
+		request: async (options) => onResponse(await requester.request(withClientHeader(options))),
+		stream: async (options) => onResponse(await requester.stream(withClientHeader(options))),
+		call: async (options) => onResponse(await requester.call(withClientHeader(options))),
 		close() {
 			isClosed = true;
 			clearTimeout(timer);
@@ -178,6 +242,25 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			requester.close();
 		},
 	};
+}
+
+/** Copies the lists of an announcement, because the tool may modify them later. */
+function takeSnapshot({ Changes: changes, Routes: routes, ...others }: Announcement): Snapshot {
+	const announcement = {
+		...others,
+		Files: others.Files.map((file) => ({ ...file, Uses: [...file.Uses] })),
+		...(changes && { Changes: changes.slice(-changesMax) }),
+		...(routes && { Routes: [...routes] }),
+	};
+	return { announcement, rest: JSON.stringify(others) };
+}
+
+function isSameState(a: Snapshot, b: Snapshot): boolean {
+	return (
+		a.rest === b.rest &&
+		areSameChanges(a.announcement.Changes, b.announcement.Changes) &&
+		isDeepStrictEqual(a.announcement.Routes, b.announcement.Routes)
+	);
 }
 
 /**
@@ -195,7 +278,7 @@ function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state
  * of files; the data that the files use, and the times of changes; the instances of healthy routes; and finally the
  * last routes in the list.
  */
-function encodeWithinLimit(original: Announcement): string {
+function encodeWithinLimit(original: Announcement): { readonly body: string; readonly isComplete: boolean } {
 	const reductions: readonly ((announcement: Announcement) => Announcement)[] = [
 		(same) => same,
 		(current) => ({ ...current, Files: current.Files.map((file) => ({ ...file, Diff: "" })) }),
@@ -215,12 +298,14 @@ function encodeWithinLimit(original: Announcement): string {
 		const text = JSON.stringify(announcement);
 		// After the last reduction, only routes can be dropped. Without routes, the text is sent even if it is too large.
 		const cannotShrink = reduce === reductions.at(-1) && original.Routes === undefined;
-		if (Buffer.byteLength(text) <= bytesMax || cannotShrink) return text;
+		if (Buffer.byteLength(text) <= bytesMax || cannotShrink)
+			return { body: text, isComplete: announcement === original };
 	}
 
 	const { Routes: routes = [], ...rest } = announcement;
 	const count = countFitting(routes, bytesMax - Buffer.byteLength(JSON.stringify(rest)));
-	return JSON.stringify({ ...rest, Routes: routes.slice(0, count), RoutesLeftOut: routes.length - count });
+	const body = JSON.stringify({ ...rest, Routes: routes.slice(0, count), RoutesLeftOut: routes.length - count });
+	return { body, isComplete: false };
 }
 
 /** Returns how many items, counted from the start, fit into a JSON array of `roomBytes`. */

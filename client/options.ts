@@ -34,7 +34,10 @@ export interface ClientTls {
 export interface AnnouncedTool {
 	readonly name: string;
 	readonly version: () => Promise<string>;
-	/** Returns the current state. It is sent to the agent, so it must not contain secrets. */
+	/**
+	 * Returns the current state. It is sent to the agent, so it must not contain secrets. To alter an entry of `Changes`
+	 * or `Routes`, replace it with a new object.
+	 */
 	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes">;
 	/**
 	 * Lets a tool report when it is idle, so that the client does not have to poll `state`. The state of an idle tool is

@@ -5,6 +5,7 @@ export { createBlockingQueries } from "./blocking-query.ts";
 export { catalogEndpoints } from "./catalog.ts";
 export {
 	announcementBody,
+	announcementBytesMax,
 	CommitTimes,
 	ConsumerLog,
 	consumerEndpoints,

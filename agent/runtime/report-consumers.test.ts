@@ -1,7 +1,9 @@
 import { expect, it } from "vitest";
+import type { ToolChange } from "../../lib/api/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { ConsumerLog, encodeRenewal } from "../datacenter/consumers/index.ts";
+import { read, startServer, write } from "../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import { reportConsumers } from "./report-consumers.ts";
 
@@ -117,5 +119,51 @@ it("reports within 0.2 seconds that an announcement has expired", async () => {
 
 	await clock.advanceAsync(5_500);
 	expect(reports.at(-1)?.Tools).toEqual([]);
+	stop();
+});
+
+it("sends each change and client once, and everything to a new or older leader", async () => {
+	const clock = new FakeClock();
+	const log = new ConsumerLog(clock, "n1");
+	let leader = (await startServer()).endpoints.consumers;
+	const sent: string[] = [];
+
+	const report = async (node: string, encoded: string) => {
+		const { Clients, Tools } = JSON.parse(encoded) as Partial<ReturnType<ConsumerLog["report"]>>;
+		sent.push(`${Tools?.[0]?.Changes?.map(({ Index }) => Index)}${Clients ? " and clients" : ""}`);
+		return leader.report(node, encoded, write);
+	};
+	const stop = reportConsumers({
+		log,
+		node: "n1",
+		clock,
+		logger: silentLogger,
+		token: () => "",
+		endpoints: { consumers: { report } } as unknown as Endpoints,
+		members: () => [{ tags: { role: "consul", build: "1.14.4:0.6.0:disco" } }],
+	});
+
+	const changes: ToolChange[] = [];
+	const sentAfterChange = async () => {
+		changes.push({ Service: "web", Instance: "", Target: "", Since: 0, Index: changes.length + 1, Steps: [] });
+		log.recordAnnouncement({ ...idleBalancer, Changes: [...changes] }, "127.0.0.1");
+		await clock.advanceAsync(300);
+		return sent.splice(0);
+	};
+
+	log.recordWatch(watching);
+	expect(await sentAfterChange()).toEqual(["1 and clients"]);
+	expect(await sentAfterChange()).toEqual(["2"]);
+	log.recordWatch({ ...watching, address: "10.0.0.8" });
+	expect(await sentAfterChange()).toEqual(["3 and clients"]);
+
+	leader = (await startServer()).endpoints.consumers;
+	expect(await sentAfterChange()).toEqual(["4", "1,2,3,4 and clients"]);
+	expect(await sentAfterChange()).toEqual(["5"]);
+	expect((await leader.list(watching.use, read)).value).toHaveLength(2);
+
+	leader = { ...leader, report: async () => false };
+	expect(await sentAfterChange()).toEqual(["6", "1,2,3,4,5,6 and clients"]);
+	expect(await sentAfterChange()).toEqual(["1,2,3,4,5,6,7 and clients"]);
 	stop();
 });

@@ -2,13 +2,15 @@ import type { Tool } from "../../lib/api/index.ts";
 import { type Clock, untilNextTickMs } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { toUpdate } from "../../lib/tools/state-update.ts";
 import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
 // Each agent reports its consumers to the leader. A report has two lists: clients, the programs that send requests to
 // the agent, and tools, disco's own programs such as balancers, which also report their state. Each list is sent after
-// it changes, and is repeated so that it does not expire at the leader.
+// it changes, and is repeated so that it does not expire at the leader. If the leader accepts updates, a report leaves
+// out what the previous one contained.
 
 /** How often the agent checks whether a report is due. */
 const tickMs = 1_000;
@@ -22,7 +24,7 @@ const toleranceMs = 100;
 /** The repeat interval for tools whose state the leader needs quickly; see `toolsRepeatIntervalMs`. */
 const urgentRepeatMs = 2_000;
 /**
- * Lists of up to this many clients are part of every report. A longer list is omitted until its pause (see
+ * Lists of up to this many clients are part of every whole report. A longer list is omitted until its pause (see
  * `pauseMsPerEntry`) is over, so that it does not delay reports about tools.
  */
 const shortListMax = 200;
@@ -74,6 +76,8 @@ export function reportConsumers(deps: {
 	 * A short message that extends the validity of the last report without repeating it; empty before the first report.
 	 */
 	let renewal = "";
+	/** The last report, if the leader has it and accepts updates. */
+	let updatable: { readonly sentMs: number; readonly tools: readonly Tool[] } | undefined;
 	/** After the leader has rejected a renewal, only full reports are sent until this time. */
 	let noRenewalUntilMs = 0;
 	/** Whether the next tick is scheduled early, or a tick is running. */
@@ -94,14 +98,19 @@ export function reportConsumers(deps: {
 
 		const toolsRepeatMs = toolsRepeatIntervalMs(log.tools());
 		const { toolsVersion } = log;
-		const { isDue, mayRenew, withClients } = planReport(nowMs, toolsRepeatMs);
+		const { isDue, mayRenew, withClients, areClientsOutdated } = planReport(nowMs, toolsRepeatMs);
 
 		const send = async () => {
 			if (!isDue) return;
 			if (mayRenew && (await renew(nowMs))) return;
 
 			// The tools stay valid for three intervals, so that one missed report does not make them expire.
-			await report(nowMs, withClients, 3 * toolsRepeatMs);
+			const validMs = 3 * toolsRepeatMs;
+			if (updatable !== undefined) {
+				const outcome = await report(nowMs, withClients && areClientsOutdated, validMs);
+				if (outcome !== "incomplete") return;
+			}
+			await report(nowMs, withClients, validMs);
 		};
 		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
 	}
@@ -118,8 +127,8 @@ export function reportConsumers(deps: {
 		const sinceClientsReportMs = nowMs - lastClientsReport.atMs;
 		const clientsPauseMs = Math.min(lastClientsReport.count * pauseMsPerEntry, repeatMs);
 		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
-		const areClientsDue =
-			maySendClients && (log.version !== lastClientsReport.version || sinceClientsReportMs >= repeatMs);
+		const areClientsOutdated = log.clientsVersion !== lastClientsReport.version || sinceClientsReportMs >= repeatMs;
+		const areClientsDue = maySendClients && areClientsOutdated;
 
 		const haveToolsChanged = log.toolsVersion !== lastToolsReport.version;
 		const areToolsDue = haveToolsChanged || nowMs - lastToolsReport.atMs >= toolsRepeatMs - toleranceMs;
@@ -132,6 +141,7 @@ export function reportConsumers(deps: {
 			isDue: mayReport && (areClientsDue || areToolsDue) && members().some(isDiscoServer),
 			mayRenew: !areClientsDue && !haveToolsChanged && isRenewalAvailable,
 			withClients: maySendClients || lastClientsReport.count <= shortListMax,
+			areClientsOutdated,
 		};
 	}
 
@@ -152,6 +162,7 @@ export function reportConsumers(deps: {
 			return true;
 		} catch (error) {
 			noRenewalUntilMs = nowMs + repeatMs;
+			updatable = undefined;
 			logger.debug("failed to renew the report of this agent's tools; sending a full report", {
 				error: errorMessage(error),
 			});
@@ -159,17 +170,28 @@ export function reportConsumers(deps: {
 		}
 	}
 
-	async function report(nowMs: number, withClients: boolean, validMs: number): Promise<void> {
-		const { version, toolsVersion } = log;
+	/**
+	 * Sends an update if the leader accepts one, and otherwise the whole report. An update is `incomplete` if the
+	 * leader does not have the previous report, or runs an older release.
+	 */
+	async function report(nowMs: number, withClients: boolean, validMs: number) {
+		const { clientsVersion, toolsVersion } = log;
 		const list = withClients ? log.report() : { Node: node, SentMs: clock.nowMs(), Tools: log.tools() };
 		if ("Clients" in list) lastClientsReport = { ...lastClientsReport, count: list.Clients.length, atMs: nowMs };
 
+		const update = updatable && { Updates: updatable.sentMs, Tools: toToolUpdates(updatable.tools, list.Tools) };
+		updatable = undefined;
+
 		try {
-			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
-			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
+			const encoded = JSON.stringify({ ...list, ...update, ToolsValidMs: validMs });
+			const isUpdatable = await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
+			if (isUpdatable === true) updatable = { sentMs: list.SentMs, tools: list.Tools };
+			else if (update !== undefined) return "incomplete";
+
 			renewal = encodeRenewal(list.SentMs);
-			if (withClients) lastClientsReport = { ...lastClientsReport, version };
+			if (withClients) lastClientsReport = { ...lastClientsReport, version: clientsVersion };
 			lastToolsReport = { version: toolsVersion, atMs: nowMs };
+			return "stored";
 		} catch (error) {
 			const message = errorMessage(error);
 			const isUnsupported = message.includes("rpc: can't find");
@@ -177,6 +199,7 @@ export function reportConsumers(deps: {
 			const pauseMs = errorCode(error) === "NO_LEADER" ? tickMs : failurePauseMs;
 			notBeforeMs = clock.monotonicMs() + pauseMs;
 			logger.debug("failed to report the programs that use this agent; trying again", { error: message });
+			return "failed";
 		}
 	}
 
@@ -184,6 +207,14 @@ export function reportConsumers(deps: {
 		isStopped = true;
 		timer.cancel();
 	};
+}
+
+/** Leaves out of each tool what it shares with the tool at the same position in the previous report. */
+function toToolUpdates(previous: readonly Tool[], current: readonly Tool[]): readonly Tool[] {
+	return current.map((tool, position) => {
+		const base = previous[position];
+		return base === undefined ? tool : toUpdate(base, tool);
+	});
 }
 
 /**

@@ -140,6 +140,22 @@ export interface Announcement {
 	readonly Clock?: number;
 	/** The agent discards the announcement after this many milliseconds. The range is 1,000 to 30,000 (the default). */
 	readonly ValidMs?: number;
+	/**
+	 * Makes this announcement an update of the previous one, and is that one's `Clock`. It may be sent only after a
+	 * response with `X-Disco-Updatable`.
+	 */
+	readonly Updates?: number;
+	/** The parts of the previous announcement that an update leaves out. */
+	readonly Kept?: KeptParts;
+}
+
+/** The parts of a tool's state that the receiver keeps from the previous message. Positions count from 0. */
+export interface KeptParts {
+	/** The run of entries in the previous `Changes` that comes before the new entries. */
+	readonly ChangesStart: number;
+	readonly ChangesCount: number;
+	/** The positions of the files whose `Uses` are unchanged. */
+	readonly Uses: readonly number[];
 }
 
 /**
@@ -154,7 +170,7 @@ export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
  * An element of `/v1/disco/tools`: a tool whose announcement has not expired, or a balancer or registrator that has
  * recently stopped reporting.
  */
-export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs"> {
+export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs" | "Updates" | "Kept"> {
 	/** The node whose agent the tool uses. */
 	readonly Node: string;
 	/** IP address of the tool. */

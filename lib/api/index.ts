@@ -46,6 +46,7 @@ export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage
 export {
 	type Announcement,
 	type Consumer,
+	type KeptParts,
 	type ReceivedAnnouncement,
 	type Tool,
 	type ToolFile,

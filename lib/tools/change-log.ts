@@ -1,10 +1,6 @@
 import type { ToolChange, TraceStepName } from "../api/index.ts";
 import type { Clock } from "../env/index.ts";
-
-/** Maximum number of changes that a tool reports. Older ones are forgotten. */
-const changesMax = 100;
-
-type Mutable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
+import { changesMax } from "./state-update.ts";
 
 /**
  * Records the timing of the most recent service changes that a tool, such as disco-template or disco-registrator, has
@@ -12,13 +8,13 @@ type Mutable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
  */
 export class ChangeLog {
 	readonly #clock: Clock;
-	#changes: Mutable<ToolChange>[] = [];
+	#changes: readonly ToolChange[] = [];
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
 	}
 
-	/** Returns the changes, oldest first. */
+	/** Returns the changes, oldest first. The list and its entries are replaced, never modified. */
 	get changes(): readonly ToolChange[] {
 		return this.#changes;
 	}
@@ -35,7 +31,7 @@ export class ChangeLog {
 		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
 		const toEpochUs = (ms: number) => Math.round((offsetMs + ms) * 1000);
 
-		const entry: Mutable<ToolChange> = {
+		let entry: ToolChange = {
 			Instance: "",
 			Target: "",
 			Since: 0,
@@ -52,7 +48,10 @@ export class ChangeLog {
 		return (name) => {
 			const previousEndUs = entry.Steps.at(-1)?.EndUs ?? toEpochUs(this.#clock.monotonicMs());
 			const endUs = Math.max(previousEndUs, toEpochUs(this.#clock.monotonicMs()));
-			entry.Steps = [...entry.Steps, { Name: name, StartUs: previousEndUs, EndUs: endUs }];
+			const extended = { ...entry, Steps: [...entry.Steps, { Name: name, StartUs: previousEndUs, EndUs: endUs }] };
+
+			this.#changes = this.#changes.map((each) => (each === entry ? extended : each));
+			entry = extended;
 		};
 	}
 }

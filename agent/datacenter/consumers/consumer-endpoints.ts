@@ -15,9 +15,11 @@ import {
 import type { CommitTimes } from "./commit-times.ts";
 import {
 	type ConsumerReport,
+	completeTool,
 	decodeReport,
 	encodeRenewal,
 	estimateClockOffset,
+	type ReceivedReport,
 	type SeenClient,
 	shiftChanges,
 } from "./report.ts";
@@ -35,12 +37,14 @@ const localClockToleranceMs = 5_000;
 
 interface StoredReport {
 	readonly report: ConsumerReport;
-	/** The length that counts towards `reportsSizeMax`, including the clients that were kept from an earlier report. */
+	/** The length that counts towards `reportsSizeMax`, including the parts that were kept from an earlier report. */
 	readonly size: number;
 	/** The length of the last report that included clients. */
 	readonly fullSize: number;
 	/** How long after `atMs` the report's tools remain listed. */
 	readonly toolsValidMs: number;
+	/** The report's `SentMs`, by which an update refers to it. */
+	readonly sentMs: number | undefined;
 	/** The short message that the agent sends in place of this report if nothing has changed. */
 	readonly renewal: string;
 	/** The difference between this server's clock and the agent's. */
@@ -83,10 +87,10 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 	}
 
 	// Fails if storing this report in place of the node's previous one would exceed `reportsSizeMax`.
-	function requireCapacity(node: string, encoded: string): void {
+	function requireCapacity(node: string, reportSize: number): void {
 		// Called only to delete the expired reports, so that they do not count.
 		currentReports();
-		let size = encoded.length;
+		let size = reportSize;
 		for (const [other, reported] of reports) if (other !== node) size += reported.size;
 		if (size > reportsSizeMax) {
 			throw new DiscoError(
@@ -107,13 +111,11 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 			const existing = reports.get(node);
 			if (existing?.renewal === encoded) {
 				reports.set(node, { ...existing, atMs: clock.monotonicMs() });
-				return;
+				return true;
 			}
 
-			requireCapacity(node, encoded);
+			requireCapacity(node, encoded.length);
 			const report = await inSlices(decodeReport(encoded), nodeClock);
-			// Check again, because other reports may have been stored during decoding.
-			requireCapacity(node, encoded);
 
 			const previous = reports.get(node);
 			// A report without `Clients` updates only the tools. The previous clients are kept, so their size still counts.
@@ -123,22 +125,29 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 			// one is real: it arises when this server corrects its time because most servers disagree with the machine's
 			// clock.
 			const clockOffsetMs = node === localNode() && Math.abs(differenceMs) <= localClockToleranceMs ? 0 : differenceMs;
-			const toServerTime = (tool: Tool) =>
-				tool.Changes === undefined ? tool : { ...tool, Changes: shiftChanges(tool.Changes, clockOffsetMs) };
+
+			const completed = completeTools(report, previous, clockOffsetMs);
+			if (completed === undefined) return false;
+
+			// Check again, because other reports may have been stored during decoding.
+			const size = encoded.length + completed.keptSize;
+			requireCapacity(node, size);
 
 			reports.set(node, {
 				report: {
 					Clients: report.Clients ?? previous?.report.Clients ?? [],
-					Tools: report.Tools.map(toServerTime),
+					Tools: completed.tools,
 					Node: node,
 				},
-				size: retainedSize + encoded.length,
+				size: retainedSize + size,
 				fullSize: report.Clients === undefined ? retainedSize : encoded.length,
 				toolsValidMs: report.ToolsValidMs ?? reportTtlMs,
+				sentMs: report.SentMs,
 				renewal: encodeRenewal(report.SentMs),
 				clockOffsetMs,
 				atMs: clock.monotonicMs(),
 			});
+			return true;
 		},
 		list: (subject, options) => respond(options, () => findConsumers(subject, currentReports(), server.store)),
 		tools: (options) => respond(options, () => currentReports().flatMap(listTools).sort(compareTools)),
@@ -166,6 +175,30 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 				});
 			}),
 	};
+}
+
+/**
+ * Returns the tools of a report, with times by this server's clock, and with the parts that an update keeps from the
+ * previous report. Returns undefined if this server does not have those parts.
+ */
+function completeTools(report: ReceivedReport, previous: StoredReport | undefined, clockOffsetMs: number) {
+	const isUpdate = report.Updates !== undefined;
+	if (isUpdate && report.Updates !== previous?.sentMs) return undefined;
+	const previousTools = isUpdate ? (previous?.report.Tools ?? []) : [];
+
+	const tools: Tool[] = [];
+	let keptSize = 0;
+	for (const [position, { Kept: kept, ...sent }] of report.Tools.entries()) {
+		const tool = sent.Changes === undefined ? sent : { ...sent, Changes: shiftChanges(sent.Changes, clockOffsetMs) };
+		const base = previousTools[position];
+		const completed = kept === undefined ? { tool, keptSize: 0 } : base && completeTool(base, tool, kept);
+		if (completed === undefined) return undefined;
+
+		tools.push(completed.tool);
+		keptSize += completed.keptSize;
+	}
+
+	return { tools, keptSize };
 }
 
 function listTools({ Node, Tools }: ConsumerReport): readonly Tool[] {

@@ -2,7 +2,7 @@ import type { ReceivedAnnouncement, Tool, Use } from "../../../lib/api/index.ts"
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { type ConsumerReport, type SeenClient, truncateText } from "./report.ts";
-import { ToolList } from "./tool-list.ts";
+import { type AnnouncementOutcome, ToolList } from "./tool-list.ts";
 
 /** The maximum number of clients that are recorded as waiting for changes. Any more are not listed. */
 const watchersMax = 10_000;
@@ -71,6 +71,10 @@ export class ConsumerLog {
 		return this.#clientsVersion + this.#tools.version;
 	}
 
+	get clientsVersion(): number {
+		return this.#clientsVersion;
+	}
+
 	get toolsVersion(): number {
 		return this.#tools.version;
 	}
@@ -120,15 +124,12 @@ export class ConsumerLog {
 		});
 	}
 
-	/**
-	 * Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many
-	 * tools.
-	 */
-	recordAnnouncement(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
+	/** Stores the state of a tool. `owner` is the accessor ID of its token, or empty. */
+	recordAnnouncement(announcement: ReceivedAnnouncement, address: string, owner = ""): AnnouncementOutcome {
 		const { version } = this.#tools;
-		const isStored = this.#tools.recordAnnouncement(announcement, address, owner);
+		const outcome = this.#tools.recordAnnouncement(announcement, address, owner);
 		if (this.#tools.version !== version) this.onToolChanged?.();
-		return isStored;
+		return outcome;
 	}
 
 	/** Extends the validity of a tool's announcement. See `ToolList.renew`. */
@@ -163,7 +164,7 @@ export class ConsumerLog {
 		if (this.#watchers.size + this.#lookups.size !== countBefore) this.#clientsVersion++;
 	}
 
-	report(): ConsumerReport {
+	report(): ConsumerReport & { readonly SentMs: number } {
 		const nowMs = this.#clock.nowMs();
 		const watchers = [...this.#watchers.values()].map(({ client, waiting, lastSeenMs }) => ({
 			...client,

@@ -3,5 +3,5 @@ export { toBalancerTurn, turnBody, turnBytesMax } from "./balancer-turn.ts";
 export { CommitTimes } from "./commit-times.ts";
 export { consumerEndpoints } from "./consumer-endpoints.ts";
 export { ConsumerLog, type LookupPeriod } from "./consumer-log.ts";
-export { announcementBody, encodeRenewal, parseSubject, toAnnouncement } from "./report.ts";
+export { announcementBody, announcementBytesMax, encodeRenewal, parseSubject, toAnnouncement } from "./report.ts";
 export { turnWaitMs } from "./request-relay.ts";

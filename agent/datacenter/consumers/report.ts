@@ -1,6 +1,7 @@
 import type {
 	Announcement,
 	Consumer,
+	KeptParts,
 	ReceivedAnnouncement,
 	Tool,
 	ToolChange,
@@ -21,6 +22,7 @@ import {
 	parseBody,
 	text,
 } from "../../../lib/json/index.ts";
+import { applyUpdate, changesMax, keptSize } from "../../../lib/tools/state-update.ts";
 import { routeBody, toRouteReport } from "./announced-routes.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */
@@ -40,7 +42,11 @@ export interface ConsumerReport {
 }
 
 /** A report as the leader receives it. */
-interface ReceivedReport extends Omit<ConsumerReport, "Clients"> {
+export interface ReceivedReport extends Omit<ConsumerReport, "Clients" | "Tools"> {
+	/** In an update, each tool's `Kept` refers to the tool at the same position in the previous report. */
+	readonly Tools: readonly (Tool & { readonly Kept?: KeptParts })[];
+	/** The `SentMs` of the report that this one updates. Undefined if this report is complete. */
+	readonly Updates: number | undefined;
 	/** Undefined if the report contains only tools, in which case the previously reported clients are kept. */
 	readonly Clients: ConsumerReport["Clients"] | undefined;
 	/** How long the leader keeps listing the report's tools. Agents up to 0.3.0 omit it. */
@@ -59,12 +65,12 @@ export function parseSubject(kind: string, name: string): Use {
 	return { Kind: known, Name: name };
 }
 
+/** The maximum size of an announcement in bytes. */
+export const announcementBytesMax = 256 * 1024;
 /** The maximum length of a string in a report. Longer strings are truncated. */
 const textMax = 1_000;
 /** Maximum length of a file's diff. */
 const diffMax = 16_000;
-/** The maximum number of changes per tool. The oldest are dropped. */
-const changesMax = 100;
 /** The maximum number of problems per tool. The rest are dropped. */
 const problemsMax = 20;
 
@@ -103,6 +109,11 @@ const changeBody = objectOf(
 	{ ignoreUnknown: true },
 );
 
+const keptBody = objectOf(
+	{ ChangesStart: integer, ChangesCount: integer, Uses: listOf(integer) },
+	{ ignoreUnknown: true },
+);
+
 const announcementFields = {
 	Name: text,
 	ID: text,
@@ -118,6 +129,8 @@ const announcementFields = {
 	RoutesLeftOut: integer,
 	Clock: integer,
 	ValidMs: integer,
+	Updates: integer,
+	Kept: keptBody,
 };
 
 /** The body of `PUT /v1/disco/announce`. Newer tools may send more fields. */
@@ -150,6 +163,7 @@ const reportBody = objectOf(
 	{
 		Node: text,
 		SentMs: integer,
+		Updates: integer,
 		ToolsValidMs: integer,
 		Clients: elements,
 		Tools: elements,
@@ -181,7 +195,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 		if (clients.length % clientsPerStep === 0) yield;
 	}
 
-	const tools: ConsumerReport["Tools"][number][] = [];
+	const tools: ReceivedReport["Tools"][number][] = [];
 	for (const each of input.Tools ?? []) {
 		const tool = toolBody(each, `Tools[${tools.length}]`);
 		tools.push({ ...toAnnouncement(tool), Node: truncateText(tool.Node), Address: truncateText(tool.Address) });
@@ -195,6 +209,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 		ToolsValidMs: input.ToolsValidMs,
 		Tools: tools,
 		SentMs: sentMs,
+		Updates: input.Updates,
 	};
 }
 
@@ -257,7 +272,13 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 		}),
 		...(input.Clock === undefined ? {} : { Clock: input.Clock }),
 		...(input.ValidMs === undefined ? {} : { ValidMs: input.ValidMs }),
+		...(input.Updates === undefined ? {} : { Updates: input.Updates }),
+		...(input.Kept && { Kept: toKeptParts(input.Kept) }),
 	};
+}
+
+function toKeptParts({ ChangesStart = 0, ChangesCount = 0, Uses = [] }: ReturnType<typeof keptBody>): KeptParts {
+	return { ChangesStart, ChangesCount, Uses };
 }
 
 const stepNames: readonly TraceStepName[] = ["event", "register", "raft", "watch", "render", "command", "runtime"];
@@ -307,6 +328,22 @@ export function shiftChanges(changes: readonly ToolChange[], offsetMs: number): 
 		...each,
 		Steps: each.Steps.map((step) => ({ ...step, StartUs: step.StartUs + offsetUs, EndUs: step.EndUs + offsetUs })),
 	}));
+}
+
+/**
+ * Completes the update of a tool with the parts that it keeps from `previous`. Returns undefined if `previous` does not
+ * have them, or if they exceed the size of an announcement, so that a series of updates cannot add up without limit.
+ */
+export function completeTool(
+	previous: Tool,
+	update: Tool,
+	kept: KeptParts,
+): { readonly tool: Tool; readonly keptSize: number } | undefined {
+	const tool = applyUpdate(previous, update, kept);
+	if (tool === undefined || (tool.Changes?.length ?? 0) > changesMax) return undefined;
+
+	const size = keptSize(previous, kept);
+	return size > announcementBytesMax ? undefined : { tool, keptSize: size };
 }
 
 export function truncateText(value: string | undefined): string {

@@ -78,3 +78,21 @@ it("renews only a valid announcement of the same process and token", () => {
 	clock.advance(1);
 	expect(list.renew("7-9", "own")).toBe(false);
 });
+
+it("completes an update only from the announcement that it names, and within the limits", () => {
+	const list = new ToolList(new FakeClock(), "n1");
+	const change = (Index: number) => ({ Service: "web", Instance: "", Target: "", Since: 0, Index, Steps: [] });
+	const announce = (more: object) => list.recordAnnouncement({ ...base, ...more }, "127.0.0.1", "");
+	const keeping = (ChangesCount: number, Uses: number[] = []) => ({ Kept: { ChangesStart: 0, ChangesCount, Uses } });
+
+	const update = { Clock: 2, Updates: 1, Changes: [change(2)], ...keeping(1) };
+	expect(announce(update)).toBe("incomplete");
+	announce({ Clock: 1, Changes: [change(1)] });
+	expect([announce(update), announce(update)]).toEqual(["stored", "incomplete"]);
+	expect(list.current()[0]?.Changes).toEqual([change(1), change(2)]);
+
+	expect(announce({ Updates: 2, Changes: Array(99).fill(change(3)), ...keeping(2) })).toBe("incomplete");
+
+	announce({ Clock: 3, Files: [{ Uses: Array(300).fill({ Kind: "key", Name: "k".repeat(1_000) }) }] });
+	expect(announce({ Updates: 3, Files: [{ Uses: [] }], ...keeping(0, [0]) })).toBe("incomplete");
+});

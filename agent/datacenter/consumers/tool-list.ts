@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
+import { completeTool, estimateClockOffset, shiftChanges, truncateText } from "./report.ts";
 
 /**
  * Bounds on how long an announcement is valid. Tools up to version 0.3.0 do not specify a time, and get the maximum.
@@ -20,8 +21,13 @@ const runningMsMin = 5_000;
  */
 const toolsMax = 64;
 
+/** The outcome of an announcement. An update is `incomplete` if this agent lacks the parts that it leaves out. */
+export type AnnouncementOutcome = "stored" | "too-many-tools" | "incomplete";
+
 interface Entry {
 	readonly tool: Tool;
+	/** The `Clock` of the latest announcement, by which an update refers to it. */
+	readonly clockMs: number | undefined;
 	/** The accessor ID of the tool's token, or an empty string if it has no token. */
 	readonly owner: string;
 	/** The difference between this agent's clock and the tool's. */
@@ -53,9 +59,16 @@ export class ToolList {
 		this.#node = node;
 	}
 
-	/** Stores the state of a tool. Returns false if there are too many tools. */
-	recordAnnouncement(received: ReceivedAnnouncement, address: string, owner: string): boolean {
-		const { Clock: clockMs, Changes: changes, ValidMs: validMs = validMsMax, ...announcement } = received;
+	/** Stores the state of a tool. */
+	recordAnnouncement(received: ReceivedAnnouncement, address: string, owner: string): AnnouncementOutcome {
+		const {
+			Clock: clockMs,
+			Changes: changes,
+			ValidMs: validMs = validMsMax,
+			Updates,
+			Kept,
+			...announcement
+		} = received;
 		// The key includes whether there is a token, so that a caller without one cannot replace the entry of a tool that
 		// has one.
 		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
@@ -64,21 +77,26 @@ export class ToolList {
 		// Programs on this machine share the agent's clock.
 		const isLocal = address === "::1" || address.startsWith("127.");
 		const clockOffsetMs = isLocal ? 0 : estimateClockOffset(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
-		const tool = {
+		const sent = {
 			...announcement,
 			Node: this.#node,
 			Address: truncateText(address),
 			...(changes === undefined ? {} : { Changes: shiftChanges(changes, clockOffsetMs) }),
 		};
 
-		if (existing === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return false;
-		if (existing === undefined || JSON.stringify(existing.tool) !== JSON.stringify(tool)) this.version++;
+		const hasBase = existing !== undefined && existing.clockMs === Updates && !existing.isSilent;
+		const completed = Kept !== undefined && hasBase ? completeTool(existing.tool, sent, Kept)?.tool : undefined;
+		const tool = Kept === undefined ? sent : completed;
+		if (tool === undefined) return "incomplete";
+
+		if (existing === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return "too-many-tools";
+		if (!isDeepStrictEqual(existing?.tool, tool)) this.version++;
 
 		const nowMs = this.#clock.monotonicMs();
 		const untilMs = nowMs + Math.min(Math.max(validMs, validMsMin), validMsMax);
 		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs };
-		this.#entries.set(key, { tool, owner, clockOffsetMs, role: detectRole(tool), isSilent: false, ...times });
-		return true;
+		this.#entries.set(key, { tool, owner, clockMs, clockOffsetMs, role: detectRole(tool), isSilent: false, ...times });
+		return "stored";
 	}
 
 	/**

@@ -1,6 +1,6 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { announcementBody, toAnnouncement } from "../../datacenter/index.ts";
+import { announcementBody, announcementBytesMax, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { decodeBodyWithPrefix, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -9,9 +9,6 @@ import { empty, json, plainText, type Reply } from "../handler/reply.ts";
 import { filteredByAclsHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
-
-/** Maximum size of an announcement in bytes. */
-const announcementBytesMax = 256 * 1024;
 
 /**
  * The default and maximum number of traces in a response. A trace follows one change until programs have applied it.
@@ -112,8 +109,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	const owner = isAnonymous ? "" : accessorId;
 
 	const renewed = request.query.first("renew");
-	if (renewed !== undefined)
-		return log?.renew(renewed, owner) ? empty() : plainText(409, "This agent has no such announcement; send it again");
+	if (renewed !== undefined) return log?.renew(renewed, owner) ? empty() : unknownAnnouncement();
 
 	const announcement = toAnnouncement(
 		decodeBodyWithPrefix("Failed to decode request body", jsonBody(request), announcementBody),
@@ -124,8 +120,12 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
 
-	if (log?.recordAnnouncement(announcement, request.clientAddress(), owner) === false) {
-		return plainText(429, "This agent has reached its limit of announced tools");
-	}
-	return empty(200, { "X-Disco-Renewable": "true" });
+	const outcome = log?.recordAnnouncement(announcement, request.clientAddress(), owner);
+	if (outcome === "too-many-tools") return plainText(429, "This agent has reached its limit of announced tools");
+	if (outcome === "incomplete") return unknownAnnouncement();
+	return empty(200, { "X-Disco-Renewable": "true", "X-Disco-Updatable": "true" });
+}
+
+function unknownAnnouncement(): Reply {
+	return plainText(409, "This agent has no such announcement; send it again");
 }

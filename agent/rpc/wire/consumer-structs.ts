@@ -6,6 +6,7 @@ import { queryMeta, queryOptions } from "./common.ts";
  * results are JSON strings, in the same format as in the HTTP API.
  */
 export const reportConsumersRequest = struct({ Datacenter: string, Node: string, Report: string, Token: string });
+export const reportConsumersResponse = struct({ Updatable: bool });
 export const consumersRequest = struct({ Datacenter: string, Kind: string, Name: string, ...queryOptions });
 export const consumersResponse = struct({ Consumers: string, ...queryMeta });
 export const tracesRequest = struct({

@@ -116,7 +116,8 @@ const balancerQueryDecoder = objectWith(
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {
 		async report(node, encoded, options) {
-			await sendWrite(caller, methods.reportConsumers, { Node: node, Report: encoded }, options);
+			const reply = await sendWrite(caller, methods.reportConsumers, { Node: node, Report: encoded }, options);
+			return reply.Updatable;
 		},
 		list: ({ Kind, Name }, options) =>
 			sendRead(caller, methods.consumers, {
@@ -171,8 +172,7 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 	if (consumers === undefined) return [];
 	return [
 		bindHandler(methods.reportConsumers, async (argument) => {
-			await consumers.report(argument.Node, argument.Report, toWriteOptions(argument));
-			return {};
+			return { Updatable: await consumers.report(argument.Node, argument.Report, toWriteOptions(argument)) };
 		}),
 		servedRead(
 			methods.consumers,
