@@ -13,7 +13,7 @@ import { openSource } from "../sources/agent-client.ts";
 import { loadUnits } from "../units/load-units.ts";
 import { createRunnerTemplate, type UnitDependencies } from "../units/unit.ts";
 import { createAnnouncedTool, isAnnounced } from "./announced-tool.ts";
-import { buildChildVariables, type VariablesFor, visibleVariables } from "./child-variables.ts";
+import { balancerVariables, buildChildVariables, type VariablesFor, visibleVariables } from "./child-variables.ts";
 import { vaultVariables } from "./process-secrets.ts";
 import { createBalancer, createHaproxyDriver, isPassive } from "./proxies.ts";
 import { runSession } from "./run-session.ts";
@@ -58,7 +58,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 
 	const source = await openSource(config, createHiddenEntriesWarner(log), isAnnounced(config) ? tool : undefined);
 	const { client, withHiddenReadCheck } = source;
-	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
+	const connectionVariables = { ...source.variables, ...vaultVariables(config), ...balancerVariables(config) };
 	const variablesFor: VariablesFor = (filter) => buildChildVariables(config, connectionVariables, filter);
 
 	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor, () =>
