@@ -115,7 +115,8 @@ function listPlacements(
 		return [{ ...placement, key: instance.key, address: instance.address, port: instance.port }];
 	};
 
-	const added = [...placementByKey.values()].filter((placement) => !previous.includes(placement));
+	const known = new Set(previous);
+	const added = [...placementByKey.values()].filter((placement) => !known.has(placement));
 	const all = [...previous, ...added];
 	const freeSlots = all.filter(({ name, slot }) => slot && !takenNames.has(name));
 	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);

@@ -41,6 +41,7 @@ export interface DriverDependencies {
 	 * responsible for messages and reloads.
 	 */
 	readonly follower?: {
+		readonly pollsPerComparison: number;
 		readonly onPass: (missingItems: readonly string[]) => void;
 		readonly onFailed: (socket: string, error: unknown) => void;
 	};
@@ -232,6 +233,7 @@ class BlockDriver implements Driver {
 			},
 
 			isQuiet: follower !== undefined,
+			pollsPerComparison: follower?.pollsPerComparison,
 			canReload: reload !== undefined || follower !== undefined,
 			onMissingItems: (missingItems) => void this.#reloader.reloadIfNeeded(socket, missingItems),
 		};

@@ -12,6 +12,9 @@ export interface FileDriverDependencies extends Omit<DriverDependencies, "reload
 	readonly onReloadDue: () => void;
 }
 
+/** Reading all servers costs more than a change, and finds only manual changes, so it is done about once a minute. */
+const pollsPerComparison = 60;
+
 /** A backend that the template has declared. */
 interface DeclaredBackend {
 	readonly service: string;
@@ -45,6 +48,7 @@ export class FileDriver {
 			...deps,
 			reload: undefined,
 			follower: {
+				pollsPerComparison,
 				onPass: (missingItems) => this.#passFinished(missingItems),
 				onFailed: (socket, error) => this.#rule.failed(`${socket}: ${errorMessage(error)}`),
 			},

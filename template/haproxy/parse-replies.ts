@@ -66,20 +66,23 @@ export function parseServers(text: string): ReadonlyMap<string, readonly Running
 	);
 
 	const backends = new Map<string, RunningServer[]>();
-	for (const line of lines.slice(2)) {
-		if (line.startsWith("#")) continue;
+	let line = "";
+	let cells: readonly string[] = [];
 
-		const cells = line.split(" ");
-		const cell = (name: string) => {
-			const value = cells[columns.get(name) ?? -1];
-			if (value === undefined) throw unexpectedReplyError(command, `a column ${name} in each line`, line);
-			return value;
-		};
-		const number = (name: string) => {
-			const value = Number(cell(name));
-			if (!Number.isInteger(value)) throw unexpectedReplyError(command, `a number in column ${name}`, line);
-			return value;
-		};
+	const cell = (name: string) => {
+		const value = cells[columns.get(name) ?? -1];
+		if (value === undefined) throw unexpectedReplyError(command, `a column ${name} in each line`, line);
+		return value;
+	};
+	const number = (name: string) => {
+		const value = Number(cell(name));
+		if (!Number.isInteger(value)) throw unexpectedReplyError(command, `a number in column ${name}`, line);
+		return value;
+	};
+
+	for (line of lines.slice(2)) {
+		if (line.startsWith("#")) continue;
+		cells = line.split(" ");
 
 		const state = adminState(number("srv_admin_state"));
 		const backend = cell("be_name");
@@ -111,11 +114,10 @@ function checkState(bits: number): CheckState {
 }
 
 /**
- * Normalizes an IP address, because addresses are compared as strings and an IPv6 address can be written in several
- * ways.
+ * Normalizes an IPv6 address, because addresses are compared as strings and it can be written in several ways.
  */
 function normalizeAddress(text: string): string {
-	const address = parseIpAddress(text);
+	const address = text.includes(":") ? parseIpAddress(text) : undefined;
 	return address === undefined ? text : formatIpAddress(address);
 }
 

@@ -89,12 +89,11 @@ export class RunningProcess {
 	async servers(backend?: string): Promise<ServersByBackend> {
 		const command = `show servers state${backend === undefined ? "" : ` ${backend}`}`;
 		const all = parseServers(await this.#options.ask(command));
-		return new Map(
-			[...all].map(([name, servers]) => [
-				name,
-				servers.filter((server) => !this.#unmanagedServers.get(name)?.has(server.name)),
-			]),
-		);
+		const withoutUnmanaged = (name: string, servers: readonly RunningServer[]) => {
+			const unmanaged = this.#unmanagedServers.get(name);
+			return unmanaged === undefined ? servers : servers.filter((server) => !unmanaged.has(server.name));
+		};
+		return new Map([...all].map(([name, servers]) => [name, withoutUnmanaged(name, servers)]));
 	}
 
 	/**

@@ -165,7 +165,8 @@ export function hasSection(text: string, backend: string): boolean {
  * Matches the start of an HAProxy section for proxies or with servers, and captures the name of a backend. Indentation
  * means nothing to HAProxy.
  */
-const serverHolderHeader = /^\s*(?:(?:backend|listen)\s+["']?(?<name>[^\s"']+)|(?:frontend|defaults|peers|ring)(?:\s|$))/;
+const serverHolderHeader =
+	/^\s*(?:(?:backend|listen)\s+["']?(?<name>[^\s"']+)|(?:frontend|defaults|peers|ring)(?:\s|$))/;
 
 /** Returns each of our sections, with the backend of HAProxy that it is in as `home`. That is empty if there is none. */
 export function findSectionHomes(text: string): readonly { readonly backend: string; readonly home: string }[] {
@@ -194,9 +195,9 @@ const serverTemplateMax = 10_000;
  * take over their servers when our lines are added.
  */
 export function findUnmanagedServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
-	const managedBackends = new Set(findSectionHomes(text).map(({ backend }) => backend));
+	const managedBackends = new Set<string>();
 	const found = new Map<string, Set<string>>();
-	if (managedBackends.size === 0) return found;
+	if (!hasSections(text)) return found;
 
 	let backend = "";
 	let isInSection = false;
@@ -205,8 +206,9 @@ export function findUnmanagedServers(text: string): ReadonlyMap<string, Readonly
 		if (header !== null) backend = header.groups?.["name"] ?? "";
 		const marker = markerKind(line);
 		if (marker !== undefined) isInSection = marker === "begin";
+		if (marker === "begin") managedBackends.add(beginPattern.exec(line)?.groups?.["backend"] ?? "");
 
-		const groups = isInSection || !managedBackends.has(backend) ? undefined : serverDeclaration.exec(line)?.groups;
+		const groups = isInSection ? undefined : serverDeclaration.exec(line)?.groups;
 		if (groups === undefined) continue;
 
 		const names = found.get(backend) ?? new Set();
@@ -219,5 +221,5 @@ export function findUnmanagedServers(text: string): ReadonlyMap<string, Readonly
 		}
 	}
 
-	return found;
+	return new Map([...found].filter(([name]) => managedBackends.has(name)));
 }

@@ -65,6 +65,8 @@ export interface TargetSettings {
 	 * progress, it is called only if there are none.
 	 */
 	readonly onPass?: (missingItems: readonly string[]) => void;
+	/** The number of polls after which the full state is compared, to undo manual changes (default: 3). */
+	readonly pollsPerComparison?: number | undefined;
 	/** If set, failures and new processes are logged only at debug level, because the caller reports what matters. */
 	readonly isQuiet?: boolean;
 }
@@ -95,8 +97,8 @@ export interface Target {
 	close(): Promise<void>;
 }
 
-/** The full state is compared on every third poll, to detect manual changes. The other polls only check the process. */
-const pollsPerComparison = 3;
+/** The other polls only check the process. */
+const pollsPerComparisonDefault = 3;
 /** With many backends, full comparisons are spaced out so that they average this many backends per poll. */
 const backendsPerPoll = 100;
 /**
@@ -183,6 +185,7 @@ class PolledTarget implements Target {
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #runPass(): Promise<void> {
 		const { clock, goals: currentGoals, pollMs, idle, onMissingItems, onPass } = this.#settings;
+		const { pollsPerComparison = pollsPerComparisonDefault } = this.#settings;
 
 		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#nextPollAtMs;
 		if (isPollDue) {

@@ -38,7 +38,11 @@ export function createAnnouncedTool(
 			if (session === undefined) return { Ready: false, Summary: "starting", Files: [] };
 
 			const includesDiffs = config.announce === "changes";
-			const state = announcedState(buildStatus(session), announcedReports(session), includesDiffs);
+			const state = announcedState(
+				buildStatus(session, { listsBackends: false }),
+				announcedReports(session),
+				includesDiffs,
+			);
 			return times === undefined ? state : { ...state, Changes: times.log.changes };
 		},
 	};

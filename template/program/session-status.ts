@@ -6,18 +6,11 @@ import type { Waiting } from "../runner/index.ts";
 import type { Unit } from "../units/unit.ts";
 import type { PreparedSession } from "./session-parts.ts";
 
-export function buildStatus({
-	client,
-	secrets,
-	haproxy,
-	balancer,
-	health,
-	runner,
-	units,
-	watches,
-}: PreparedSession): Status {
+/** Returns the status. Announcements leave out HAProxy's backends, which are expensive to list. */
+export function buildStatus(session: PreparedSession, { listsBackends = true } = {}): Status {
+	const { client, secrets, haproxy, balancer, health, runner, units, watches } = session;
 	const reports = runner.report();
-	const blocks = haproxy.status();
+	const blocks = listsBackends ? haproxy.status() : undefined;
 	const routes = balancer?.status();
 	const expiries = secrets.expiries();
 

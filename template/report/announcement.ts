@@ -56,7 +56,7 @@ function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, 
 		Destination,
 		State,
 		WaitsFor: WaitsFor.slice(0, waitsMax).map(({ Dependency, Reason }) => `${Dependency}: ${reasons[Reason]}`),
-		Uses: Dependencies.flatMap((id) => parseDependencyUse(id) ?? []).slice(0, usesMax),
+		Uses: Dependencies.flatMap((id) => parseDependencyUse(id) ?? parseServersUse(id) ?? []).slice(0, usesMax),
 		ChangedAt: ChangedAt ?? "",
 		Cause: report?.cause ?? "",
 		// Send only the error's code, because its message may quote the output of a command, which may contain secrets.
@@ -80,6 +80,12 @@ export function parseDependencyUse(id: string): Use | undefined {
 	if (kind.startsWith("kv.")) return { Kind: "prefix", Name: query };
 	if (kind === "catalog.node") return { Kind: "node", Name: query };
 	return undefined;
+}
+
+/** Returns the service of `haproxyServers "BACKEND=SERVICE"`, or undefined for any other dependency. */
+function parseServersUse(id: string): Use | undefined {
+	const name = /^haproxy\.servers\([^=]*=(.*)\)/s.exec(id)?.[1];
+	return name === undefined ? undefined : { Kind: "service", Name: name };
 }
 
 /** Returns the service that a query reads, or undefined if the query is invalid or specifies a datacenter. */
