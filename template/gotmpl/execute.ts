@@ -11,6 +11,7 @@ import { quote } from "./format/quote.ts";
 import { plainText } from "./format/value.ts";
 import { type Loop, startLoop } from "./loop.ts";
 import { type Captured, capturedValues, immutableRecord } from "./memo.ts";
+import { isMutable } from "./mutability.ts";
 import {
 	type Action,
 	type Branch,
@@ -324,6 +325,9 @@ function replayOrRecordLoop(state: State, node: Branch, value: GoValue): Recordi
 		write(state, cached.text);
 		return "replayed";
 	}
+
+	// Mutable lists are never stored, so a list that was found above needs no check.
+	if (isMutable(value)) return undefined;
 
 	const start = output.length;
 	const stepsBefore = budget.stepsLeft;

@@ -1,8 +1,8 @@
 /**
  * Caches the output of loops for the next execution. A loop over the same list produces the same output if its body
  * reads only the element, its own variables, and outer variables whose values have not changed. Those outer variables
- * are the loop's "captures". Lists are immutable, so new data is always a new list, and lists can be compared by
- * identity.
+ * are the loop's "captures". New data is always a new list, so lists are compared by identity. A list or element that
+ * contains anything that a template can change (`isMutable`) is never cached.
  *
  * For example, a template may loop over the instances of each of a thousand services. If one service has changed, only
  * its loop is executed again.
@@ -11,6 +11,7 @@
  * the same output if the data that it read has not changed.
  */
 import { indirect } from "./access.ts";
+import { isMutable } from "./mutability.ts";
 import type { Branch, List, Operand, Pipe, Statement } from "./nodes.ts";
 import { type GoValue, rawOf, Typed, typeOf } from "./values.ts";
 
@@ -185,11 +186,11 @@ export function immutableRecord(element: GoValue): object | undefined {
 }
 
 /**
- * Returns whether a value can never change. That is true of structs without methods, which are records from external
- * data. Maps can be changed by `sprig_set`, and a struct with methods (such as `scratch`) can be changed by them.
+ * Returns whether a value is a record from external data that can never change: a struct without methods, none of whose
+ * fields a template can change.
  */
-function isImmutable({ type }: Typed): boolean {
-	return type.kind === "struct" && type.methods.size === 0;
+function isImmutable(value: Typed): boolean {
+	return value.type.kind === "struct" && value.type.methods.size === 0 && !isMutable(value);
 }
 
 /** Aborts the analysis in `findCaptures` when a loop cannot be cached. It never leaves that function. */

@@ -112,3 +112,17 @@ it("repeats an iteration only if a field that it reads has changed, or if it exe
 	expect(await render({ Mark: "-", Items: [...Items, { Name: "c" }] })).toEqual([{ text: "--3-" }, 1]);
 	expect(await render({ Mark: "+", Items })).toEqual([{ text: "++2" }, 2]);
 });
+
+it.each([
+	{ change: 'sprig_set $m "a" $n', list: "sprig_list $m", read: ".a", text: "1 2 " },
+	{ change: 'sprig_set $m "a" $n', list: "sprig_list (sprig_list $m)", read: "(index . 0).a", text: "1 2 " },
+	{ change: 'sprig_unset $m (print "k" $n)', list: "sprig_list $m", read: "len .", text: "1 0 " },
+	{ change: "sprig_merge $m (sprig_dict (print $n) 1)", list: "sprig_list $m", read: "len .", text: "3 4 " },
+	{ change: 'sprig_mergeOverwrite $m (sprig_dict "k1" $n)', list: "sprig_list $m", read: ".k1", text: "1 2 " },
+	{ change: 'scratch.Set "a" $n', list: "sprig_list scratch", read: '.Get "a"', text: "1 2 " },
+])("a second loop over $list shows the effect of $change", async ({ change, list, read, text }) => {
+	const setUp = `{{ $m := sprig_dict "k1" 0 "k2" 0 }}{{ $list := ${list} }}`;
+	const loops = `{{ range $n := sprig_list 1 2 }}{{ $_ := ${change} }}{{ range $list }}{{ ${read} }} {{ end }}{{ end }}`;
+
+	expect((await rendered(setUp + loops, () => false)).text).toBe(text);
+});
