@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { CommandAttempts } from "./attempts.ts";
 
@@ -32,16 +32,27 @@ it("allows one attempt after an unknown outcome, whatever its result is", async 
 	expect(pauses).toEqual([1_000, 2_000, 4_000, undefined]);
 });
 
-it.each([true, false])(
-	"with retries %s, a restart of the tool retries a failed command accordingly",
-	async (retries) => {
+describe.each([true, false])("with retries %s", (retries) => {
+	it("runs a failed command at every start of the tool", async () => {
 		const start = tool(retries);
 
 		for (let run = 0; run < 3; run++) {
 			const attempts = start();
+			expect(attempts.isExhausted).toBe(false);
+
 			await attempts.begin();
-			await attempts.end("failed");
+			expect(await attempts.end("failed")).toBe(retries ? 1_000 : undefined);
 		}
-		expect(start().isExhausted).toBe(!retries);
-	},
-);
+	});
+
+	it("runs an interrupted command at one more start", async () => {
+		const start = tool(retries);
+
+		for (const isLast of [false, true]) {
+			const attempts = start();
+			await attempts.begin();
+			await attempts.end("unknown");
+			expect(start().isExhausted).toBe(isLast);
+		}
+	});
+});

@@ -20,7 +20,10 @@ export interface AttemptRecord {
 
 export interface AttemptSettings {
 	readonly clock: Clock;
-	/** Whether a command may run more than once for one change. */
+	/**
+	 * Whether a command is retried while the tool runs. This does not affect the record, and thus not whether the command
+	 * runs at the next start of the tool.
+	 */
 	readonly retries: boolean;
 	readonly record?: AttemptRecord | undefined;
 }
@@ -28,6 +31,14 @@ export interface AttemptSettings {
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** How long a failed command is retried, counted from its first failure. */
 const retryPeriodMs = 600_000;
+/** The maximum number of attempts from the first one with an unknown outcome. */
+const attemptsMax = 2;
+
+/**
+ * How many times a new file may be tried and rolled back if the command fails with it but succeeds with the previous
+ * file. The limit is low, because each attempt can disrupt the program that reads the file.
+ */
+export const rollbacksMax = 3;
 
 /** Returns the outcome of a command that threw this error while the tool kept running. */
 export function classifyCommandError(error: unknown): "failed" | "unknown" {
@@ -43,10 +54,7 @@ export class CommandAttempts {
 	readonly #settings: AttemptSettings;
 	readonly #backoff = new Backoff(retryDelay);
 	#firstFailureAtMs: number | undefined;
-	/**
-	 * The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. If
-	 * retries are disabled, every attempt counts.
-	 */
+	/** The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. */
 	#attemptsUsed: number;
 
 	constructor(settings: AttemptSettings) {
@@ -56,7 +64,7 @@ export class CommandAttempts {
 
 	/** Whether the command must not run again for this change, not even after a restart of the tool. */
 	get isExhausted(): boolean {
-		return this.#attemptsUsed >= (this.#settings.retries ? 2 : 1);
+		return this.#attemptsUsed >= attemptsMax;
 	}
 
 	/** Records an attempt as unknown before it starts, because the tool may be killed before the attempt finishes. */
@@ -71,13 +79,13 @@ export class CommandAttempts {
 		const { clock, retries, record } = this.#settings;
 
 		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
-		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0 || !retries;
+		const countsTowardLimit = outcome === "unknown" || this.#attemptsUsed > 0;
 		if (countsTowardLimit) this.#attemptsUsed++;
 		else await record?.write(0);
 
 		this.#firstFailureAtMs ??= clock.monotonicMs();
 		const isRetryPeriodOver = clock.monotonicMs() - this.#firstFailureAtMs >= retryPeriodMs;
-		return this.isExhausted || isRetryPeriodOver ? undefined : this.#backoff.nextMs();
+		return !retries || this.isExhausted || isRetryPeriodOver ? undefined : this.#backoff.nextMs();
 	}
 }
 

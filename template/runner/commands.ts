@@ -1,13 +1,7 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { classifyCommandError, explainExhaustedAttempts } from "../../lib/process/attempts.ts";
+import { classifyCommandError, explainExhaustedAttempts, rollbacksMax } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
-
-/**
- * How many times a new file may be tried and rolled back if the command fails with it but succeeds with the previous
- * file. The limit is low, because each attempt can disrupt the program that reads the file.
- */
-const rollbacksMax = 3;
 
 /**
  * How long to wait for a command. Commands normally run one after another, but one that takes longer than this
