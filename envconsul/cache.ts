@@ -30,10 +30,10 @@ export async function writeCache(path: string, sources: readonly string[], varia
 }
 
 /**
- * Returns the variables that `writeCache` saved for these sources, or undefined if the file does not exist. Error:
- * `CACHE_INVALID`.
+ * Returns the variables that `writeCache` saved for these sources, or undefined if the file does not exist.
+ * Without `sources`, it accepts the cache of any sources. Error: `CACHE_INVALID`.
  */
-export function readCache(path: string, sources: readonly string[]): Variables | undefined {
+export function readCache(path: string, sources?: readonly string[]): Variables | undefined {
 	let file: CacheFile;
 	try {
 		const bytes = readFileSync(path);
@@ -49,7 +49,8 @@ export function readCache(path: string, sources: readonly string[]): Variables |
 		});
 	}
 
-	const hasSameSources = [...file.sources].sort().join("\n") === [...sources].sort().join("\n");
+	const hasSameSources =
+		sources === undefined || [...file.sources].sort().join("\n") === [...sources].sort().join("\n");
 	if (!hasSameSources) {
 		throw new DiscoError(
 			"CACHE_INVALID",

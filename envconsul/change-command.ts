@@ -2,7 +2,12 @@ import { formatDuration } from "../lib/duration.ts";
 import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { CommandAttempts, type CommandOutcome, explainExhaustedAttempts } from "../lib/process/attempts.ts";
+import {
+	CommandAttempts,
+	type CommandOutcome,
+	explainExhaustedAttempts,
+	rollbacksMax,
+} from "../lib/process/attempts.ts";
 import { toInvocation } from "../lib/process/command.ts";
 import { exitAdvice } from "../lib/process/start-failure.ts";
 import type { SupervisedProgram } from "../lib/process/supervisor.ts";
@@ -10,7 +15,7 @@ import { startProgram } from "./child.ts";
 import type { Config } from "./config.ts";
 import type { DesiredVariables } from "./desired-variables.ts";
 import type { Variables } from "./environment.ts";
-import type { Outputs } from "./outputs.ts";
+import type { Outputs, PendingChange } from "./outputs.ts";
 import { checkVariables } from "./start-check.ts";
 
 interface Dependencies {
@@ -29,6 +34,8 @@ interface Change {
 	readonly config: Config;
 	/** Returns whether a newer change has replaced this one. */
 	readonly isSuperseded: () => boolean;
+	/** Returns the command's environment for a file that has been restored to this content. */
+	readonly environmentFor: (content: Buffer) => Variables;
 }
 
 /**
@@ -71,8 +78,8 @@ export class ChangeCommand {
 	}
 
 	/**
-	 * Writes the variables file and runs the command, with retries. After each failure, the previous file is restored.
-	 * Errors: those of `Outputs.write` and `checkVariables`.
+	 * Writes the variables file and runs the command, with retries. After each failure, the previous file is restored
+	 * and the command runs with it. Errors: those of `Outputs.write` and `checkVariables`.
 	 */
 	apply(change: Change): Promise<ChangeOutcome> {
 		this.#applying = this.#apply(change);
@@ -97,7 +104,8 @@ export class ChangeCommand {
 		await Promise.allSettled([this.#running?.stop(), this.#applying]);
 	}
 
-	async #apply({ line, next, config, isSuperseded }: Change): Promise<ChangeOutcome> {
+	async #apply(change: Change): Promise<ChangeOutcome> {
+		const { line, next, config, isSuperseded } = change;
 		const { outputs, clock, logger } = this.#dependencies;
 		const isObsolete = () => this.#isClosing || isSuperseded();
 
@@ -113,24 +121,32 @@ export class ChangeCommand {
 			return "failed";
 		}
 
+		const pending = await outputs.beginChange(next, config);
+		let rollbacks = 0;
+
 		do {
-			const pendingWrite = await outputs.writePending(next, config);
+			await pending.write();
 			await attempts.begin();
 			const { outcome, reason } = await this.#run(line, next.child, config.changeLimits);
 
 			this.#hasFailed = outcome !== "applied";
 			if (outcome === "applied") {
-				await pendingWrite.commit();
+				await pending.commit();
 				return "applied";
 			}
 
 			// Roll back only after a definite failure. After an unknown outcome, such as a timeout, a service manager may
 			// still be starting the application with the new file.
-			if (outcome === "failed") await pendingWrite.rollBack();
-			const pauseMs = await attempts.end(outcome);
+			const rollback = outcome === "failed" ? await this.#rollBack(change, pending) : undefined;
+			const pauseMs = await attempts.end(rollback === "unknown" ? "unknown" : outcome);
 			if (this.#isClosing) break;
 
-			if (pauseMs === undefined || config.once) {
+			// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts.
+			// If the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
+			if (rollback === "applied") rollbacks++;
+			const isWorthRetrying = rollbacks < rollbacksMax && rollback !== "unknown";
+
+			if (pauseMs === undefined || config.once || !isWorthRetrying) {
 				const result = outcome === "failed" ? "was not applied" : "may not have been applied";
 				logger.error(`${reason}; the change ${result}${config.once ? "" : "; waiting for the next change"}`);
 				return "failed";
@@ -141,6 +157,24 @@ export class ChangeCommand {
 		} while (!isObsolete());
 
 		return "abandoned";
+	}
+
+	/**
+	 * Restores the previous file and runs the command with it, because the failed command may have stopped the
+	 * application. Returns the outcome of that run, or undefined if there is no file to go back to.
+	 */
+	async #rollBack(
+		{ line, config, environmentFor }: Change,
+		pending: PendingChange,
+	): Promise<CommandOutcome | undefined> {
+		const { logger } = this.#dependencies;
+		const restored = await pending.rollBack();
+		if (restored === undefined) return undefined;
+
+		const { outcome, reason } = await this.#run(line, environmentFor(restored), config.changeLimits);
+		if (outcome === "applied") logger.warn("the -on-change command has applied the previous file");
+		else logger.error(`the previous file could not be applied either: ${reason}`);
+		return outcome;
 	}
 
 	/** Waits for `pauseMs`, but returns early if the change becomes obsolete. */

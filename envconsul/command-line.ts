@@ -19,7 +19,7 @@ export const specs = {
 	"optional-prefix": {
 		kind: "list",
 		placeholder: "path",
-		usage: "Like -prefix, but treat the path as empty while it cannot be read",
+		usage: "Like -prefix, but the path may be empty, and counts as empty while it cannot be read",
 	},
 	secret: {
 		kind: "list",

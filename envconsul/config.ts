@@ -45,7 +45,7 @@ export interface Config {
 	/** The command, or undefined if disco-env only writes a file. */
 	readonly command: Command | undefined;
 	readonly onChange: OnChange;
-	/** Whether the `-on-change` command may run more than once for one change. */
+	/** Whether a change that could not be applied is tried again while disco-env runs. */
 	readonly retriesCommands: boolean;
 	/** How long the `-on-change` command may run, and how long to wait between SIGTERM and SIGKILL. */
 	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };

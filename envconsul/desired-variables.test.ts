@@ -3,7 +3,7 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
 import { buildConfig } from "./config.ts";
-import { createComputeDesired } from "./desired-variables.ts";
+import { VariableResolver } from "./desired-variables.ts";
 import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
 
@@ -16,19 +16,25 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 	if (source?.kind !== "prefix") throw new Error("no prefix");
 	const pairs = keys.map((key) => ({ key: `app/${key}`, value: Buffer.from("v"), modifyIndex: 1 }));
 	const responses: readonly SourceResponse[] = [{ kind: "prefix", source, pairs }];
-	return { responses: () => responses, secretResponses: () => [], isDegraded: () => false, close() {} };
+	return {
+		responses: () => responses,
+		secretResponses: () => [],
+		isDegraded: () => false,
+		problem: () => undefined,
+		close() {},
+	};
 }
 
 test("a key with an equals sign does not become another variable, and is logged once", () => {
 	const lines: string[] = [];
 	const logger = createLogger({ level: "warn", clock: nodeClock, write: (line) => void lines.push(line) });
-	const wanted = createComputeDesired(new Map([["HOME", "/h"]]), logger);
+	const resolver = new VariableResolver(new Map([["HOME", "/h"]]), logger);
 	const session = sessionWith(["a=b", "c"], false);
 	for (const _ of [1, 2]) {
-		const found = wanted(session, configWith(false));
+		const found = resolver.resolve(session, configWith(false));
 		expect([...(found?.child.keys() ?? [])]).toEqual(["HOME", "c"]);
 		expect([...(found?.forFile.keys() ?? [])]).toEqual(["a=b", "c"]);
 	}
 	expect(lines).toEqual([expect.stringContaining('ignored the key "a=b"')]);
-	expect(wanted(sessionWith(["a=b"], true), configWith(true))?.child.has("a=b")).toBe(true);
+	expect(resolver.resolve(sessionWith(["a=b"], true), configWith(true))?.child.has("a=b")).toBe(true);
 });

@@ -1,9 +1,12 @@
-import { errorMessage } from "../lib/errors.ts";
+import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { childEnvironment } from "../lib/process/environment.ts";
+import { describeSource } from "./announcement.ts";
 import { readCache } from "./cache.ts";
 import type { Config } from "./config.ts";
-import { buildVariables, responsesVersion, type Variables } from "./environment.ts";
+import { findUnexpectedlyEmpty } from "./empty-sources.ts";
+import { buildVariables, responsesVersion, type SourceResponse, type Variables } from "./environment.ts";
+import { findEndangeredPath, readSavedVariables, type SavedVariables } from "./saved-variables.ts";
 import type { Session } from "./session.ts";
 import type { Source } from "./source.ts";
 
@@ -23,71 +26,167 @@ export interface DesiredVariables {
 }
 
 /**
- * Returns the desired variables. Returns undefined until every source has responded, unless a source cannot be read and
- * the cache or the defaults can be used instead.
+ * Computes the desired variables from the responses of the sources. While those are unknown, it uses the cache, the
+ * file or the defaults instead, but never in a way that loses saved values.
  */
-export type ComputeDesired = (session: Session | undefined, config: Config) => DesiredVariables | undefined;
-
-/**
- * Creates the function that computes the desired variables. `inherited` is the environment that disco-env was started
- * with.
- */
-export function createComputeDesired(inherited: Variables, logger: Logger): ComputeDesired {
-	/** The cache file's contents, read only when needed and at most once per configuration. */
-	let cached: { readonly config: Config; readonly variables: Variables | undefined } | undefined;
-
-	// Returns the variables to use while a source cannot be read, or undefined if the command has to keep waiting.
-	const fallbackVariables = (session: Session, config: Config): Variables | undefined => {
-		if (cached?.config !== config) cached = { config, variables: loadCachedVariables(config, logger) };
-
-		const secrets = session.secretResponses();
-		// If Vault has not responded, only a cache that includes the secrets can stand in. Defaults never replace a secret.
-		if (secrets === undefined) return config.cachesSecrets ? cached.variables : undefined;
-		if (cached.variables === undefined && config.defaults.size === 0) return undefined;
-		return new Map([...(cached.variables ?? []), ...buildVariables(secrets, config.names)]);
-	};
-
+export class VariableResolver {
+	readonly #inherited: Variables;
+	readonly #logger: Logger;
 	/** Invalid names that have already been logged. */
-	const warnedNames = new Set<string>();
+	readonly #warnedNames = new Set<string>();
+	#startup: Startup | undefined;
+	/** Whether the sources of any configuration have ever been used. */
+	#hasUsedSources = false;
+
+	/** `inherited` is the environment that disco-env was started with. */
+	constructor(inherited: Variables, logger: Logger) {
+		this.#inherited = inherited;
+		this.#logger = logger;
+	}
+
+	/** The reason why the responses of the sources are not being used, if they were refused. */
+	get refusal(): string | undefined {
+		return this.#startup?.refusal;
+	}
+
+	/**
+	 * Returns the desired variables, or undefined while they are unknown and nothing can stand in for them. With `once`,
+	 * an empty source that would replace saved values fails with `SOURCE_EMPTY` instead of waiting.
+	 */
+	resolve(session: Session | undefined, config: Config): DesiredVariables | undefined {
+		if (session === undefined) return undefined;
+		if (this.#startup?.config !== config) this.#startup = { config };
+		const startup = this.#startup;
+
+		const responses = session.responses();
+		if (responses === undefined) return session.isDegraded() ? this.#fallBack(session, startup) : undefined;
+
+		const desired = this.#fromResponses(responses, config);
+		const refusal = startup.isOver ? undefined : this.#findRefusal(responses, desired, startup);
+		if (refusal === undefined) {
+			this.#startup = { config, isOver: true };
+			this.#hasUsedSources = true;
+			return desired;
+		}
+
+		// A command may start with the fallback. A run that only refreshes the file has failed.
+		const fallback = config.once && config.command === undefined ? undefined : this.#fallBack(session, startup);
+		if (config.once && fallback === undefined) throw new DiscoError("SOURCE_EMPTY", refusal);
+
+		if (startup.refusal !== refusal) this.#logger.error(refusal);
+		startup.refusal = refusal;
+		return fallback;
+	}
+
+	/**
+	 * Returns the environment of a command for the variables of a file. If they are unknown, the command gets no
+	 * variables from the sources.
+	 */
+	environmentFor(inFile: Variables | undefined, config: Config): Variables {
+		return this.#build(this.#withoutDefaults(inFile ?? new Map(), config), config).child;
+	}
+
+	/** Returns why the first responses must not be used: a source is empty, and saved values would be lost. */
+	#findRefusal(responses: readonly SourceResponse[], desired: DesiredVariables, startup: Startup): string | undefined {
+		const { config } = startup;
+		const [empty] = config.compat ? [] : findUnexpectedlyEmpty(responses);
+		if (empty === undefined) return undefined;
+
+		const path = findEndangeredPath(this.#saved(startup), desired, config);
+		if (path === undefined) return undefined;
+
+		const option = empty.kind === "prefix" ? "use -optional-prefix or " : "";
+		return `not replacing the values in ${path}, because the agent has no ${describeSource(empty.source)}; check the spelling and the agent's data, or ${option}delete the file if that is intended`;
+	}
+
+	#saved(startup: Startup): SavedVariables {
+		startup.saved ??= readSavedVariables(startup.config, this.#logger);
+		return startup.saved;
+	}
+
+	/** Returns the variables to use while the sources are unknown, or undefined if the command has to keep waiting. */
+	#fallBack(session: Session, startup: Startup): DesiredVariables | undefined {
+		const { config } = startup;
+		startup.cache ??= { variables: loadCachedVariables(config, this.#logger) };
+		const cached = startup.cache.variables;
+
+		// If Vault has not responded, only a cache that includes the secrets can stand in. Defaults never replace a secret.
+		const secrets = session.secretResponses();
+		if (secrets === undefined && !(config.cachesSecrets && cached !== undefined)) return undefined;
+
+		const standIn = cached ?? this.#defaultsFallback(startup);
+		return standIn && this.#build(new Map([...standIn, ...buildVariables(secrets ?? [], config.names)]), config);
+	}
+
+	/**
+	 * Returns the variables that go on top of the defaults, or undefined if the defaults cannot stand in for the sources.
+	 * They must not replace real values, neither those of the running command after a reload nor those in the file.
+	 */
+	#defaultsFallback(startup: Startup): Variables | undefined {
+		if (startup.config.defaults.size === 0 || this.#hasUsedSources) return undefined;
+
+		const { inFile } = this.#saved(startup);
+		return inFile && this.#withoutDefaults(inFile, startup.config);
+	}
+
+	/** Removes the defaults from the variables of a file, because they must not override the inherited environment. */
+	#withoutDefaults(inFile: Variables, { defaults }: Config): Variables {
+		return new Map([...inFile].filter(([name, value]) => defaults.get(name) !== value));
+	}
+
+	#fromResponses(responses: readonly SourceResponse[], config: Config): DesiredVariables {
+		const loaded = buildVariables(responses, config.names);
+		// Secrets are left out of the cache unless -cache-secrets is set.
+		const cacheable = responses.filter(({ source }) => isCached(source, config));
+
+		return {
+			...this.#build(loaded, config),
+			forCache: config.cachePath === undefined ? loaded : buildVariables(cacheable, config.names),
+			version: responsesVersion(responses),
+		};
+	}
+
+	/** Builds the variables of the child and the file. The result refers to no response, so it is not cached. */
+	#build(loaded: Variables, config: Config): DesiredVariables {
+		const { pristine, filter } = config;
+		// With -keep-existing, drop the variables that are already set. This applies to the file too, because a program
+		// that reads the file would otherwise override its existing values.
+		const variables = config.keepExisting && !pristine ? without(loaded, this.#inherited) : loaded;
+		const addLoadedTo = (base: Variables) =>
+			childEnvironment({ variables: [...base, ...variables], filter, globs: "go" });
+		const child = addLoadedTo(pristine ? config.defaults : new Map([...config.defaults, ...this.#inherited]));
+
+		return {
+			child: config.compat ? child : this.#withoutInvalidNames(child),
+			forFile: addLoadedTo(config.defaults),
+			forCache: undefined,
+			version: "",
+		};
+	}
 
 	/**
 	 * Removes variables whose names contain an equals sign, because `a=b` with the value `c` would reach the command as
 	 * `a` with the value `b=c`.
 	 */
-	const withoutInvalidNames = (variables: Variables): Variables => {
+	#withoutInvalidNames(variables: Variables): Variables {
 		const invalidNames = [...variables.keys()].filter((name) => name.includes("="));
-		for (const name of invalidNames.filter((each) => !warnedNames.has(each))) {
-			warnedNames.add(name);
-			logger.warn(`ignored the key ${JSON.stringify(name)} because variable names cannot contain =; use -sanitize`);
+		for (const name of invalidNames.filter((each) => !this.#warnedNames.has(each))) {
+			this.#warnedNames.add(name);
+			this.#logger.warn(
+				`ignored the key ${JSON.stringify(name)} because variable names cannot contain =; use -sanitize`,
+			);
 		}
 		return invalidNames.length === 0 ? variables : new Map([...variables].filter(([name]) => !name.includes("=")));
-	};
+	}
+}
 
-	return (session, config) => {
-		const responses = session?.responses();
-		const fromSources = responses && buildVariables(responses, config.names);
-		const loaded = fromSources ?? (session?.isDegraded() === true ? fallbackVariables(session, config) : undefined);
-		if (loaded === undefined) return undefined;
-
-		const { pristine, filter } = config;
-		// With -keep-existing, drop the variables that are already set. This applies to the file too, because a program
-		// that reads the file would otherwise override its existing values.
-		const variables = config.keepExisting && !pristine ? without(loaded, inherited) : loaded;
-		const addLoadedTo = (base: Variables) =>
-			childEnvironment({ variables: [...base, ...variables], filter, globs: "go" });
-		const child = addLoadedTo(pristine ? config.defaults : new Map([...config.defaults, ...inherited]));
-
-		// Secrets are left out of the cache unless -cache-secrets is set.
-		const cacheableResponses =
-			config.cachePath === undefined ? undefined : responses?.filter(({ source }) => isCached(source, config));
-
-		return {
-			child: config.compat ? child : withoutInvalidNames(child),
-			forFile: addLoadedTo(config.defaults),
-			forCache: cacheableResponses === undefined ? fromSources : buildVariables(cacheableResponses, config.names),
-			version: responses === undefined ? "" : responsesVersion(responses),
-		};
-	};
+/** The state of one configuration until the responses of its sources are first used. Its files are read at most once. */
+interface Startup {
+	readonly config: Config;
+	readonly isOver?: boolean;
+	cache?: { readonly variables: Variables | undefined };
+	saved?: SavedVariables;
+	refusal?: string;
 }
 
 /** Returns whether the cache stores the variables of a source. */
@@ -109,10 +208,7 @@ function loadCachedVariables(config: Config, logger: Logger): Variables | undefi
 			cachePath,
 			sources.map(({ id }) => id),
 		);
-		if (variables !== undefined) {
-			const unavailable = config.cachesSecrets ? "the agent or Vault" : "the agent";
-			logger.warn(`${unavailable} is not responding; using the variables in ${cachePath}`);
-		}
+		if (variables !== undefined) logger.warn(`a source is unavailable; using the variables in ${cachePath}`);
 		return variables;
 	} catch (error) {
 		logger.warn(errorMessage(error));

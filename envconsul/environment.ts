@@ -225,9 +225,13 @@ export function textOrBytes(bytes: Uint8Array): Value {
 
 /** Returns whether two sets of variables are equal, regardless of their order. */
 export function sameVariables(a: Variables, b: Variables): boolean {
-	if (a.size !== b.size) return false;
-	for (const [name, value] of a) {
-		const other = b.get(name);
+	return a.size === b.size && includesVariables(b, a);
+}
+
+/** Returns whether every variable of `part` is in `whole`, with the same value. */
+export function includesVariables(whole: Variables, part: Variables): boolean {
+	for (const [name, value] of part) {
+		const other = whole.get(name);
 		if (other === undefined || !sameValue(value, other)) return false;
 	}
 	return true;

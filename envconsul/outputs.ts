@@ -7,14 +7,17 @@ import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
 
-/** A file that has been written, but whose `-on-change` command has not succeeded yet. */
-interface PendingWrite {
+/** A change of the file whose `-on-change` command has not succeeded yet. */
+export interface PendingChange {
+	/** Writes the new content, and marks the file as pending. */
+	write(): Promise<void>;
 	/** Called after the command has succeeded. Removes the file's pending marker, and writes the cache. */
 	commit(): Promise<void>;
 	/**
-	 * Restores the previous file. If there was none, the new file stays, because a program may need it to start at all.
+	 * Restores the file from before the change, and returns its content. If there was no different one, it returns
+	 * undefined and the new file stays, because a program may need it to start at all.
 	 */
-	rollBack(): Promise<void>;
+	rollBack(): Promise<Buffer | undefined>;
 }
 
 /**
@@ -42,24 +45,27 @@ export class Outputs {
 	}
 
 	/**
-	 * Writes the file before the `-on-change` command runs, and marks it as pending. The cache is written only on commit,
-	 * so that it never holds a value that made the command fail.
+	 * Remembers the current file, and prepares a change that the `-on-change` command has to apply. The cache is written
+	 * only on commit, so that it never holds a value that made the command fail.
 	 */
-	async writePending(desired: DesiredVariables, config: Config): Promise<PendingWrite> {
+	async beginChange(desired: DesiredVariables, config: Config): Promise<PendingChange> {
 		const file = await this.#openFile(config);
 		const previous = file?.read();
-		await this.#writeFile(desired, config, { isPending: true });
 
 		return {
+			write: () => this.#writeFile(desired, config, { isPending: true }),
 			commit: async () => {
 				await file?.mark.clear();
 				await this.#writeCache(desired, config);
 			},
 			rollBack: async () => {
-				if (file === undefined || previous === undefined) return;
+				if (file === undefined || previous === undefined) return undefined;
+				if (this.#lastWritten !== undefined && previous.equals(this.#lastWritten.content)) return undefined;
+
 				this.#lastWritten = undefined;
 				await file.write(previous);
 				this.#logger.warn(`restored the previous ${file.path}`);
+				return previous;
 			},
 		};
 	}

@@ -7,12 +7,13 @@ import { AppliedVariables } from "./applied-variables.ts";
 import { ChangeCommand } from "./change-command.ts";
 import { type Child, checkStart, commandInvocation, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
-import { type ComputeDesired, createComputeDesired, type DesiredVariables } from "./desired-variables.ts";
+import { type DesiredVariables, VariableResolver } from "./desired-variables.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { exitCode, exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
+import { parseVariables } from "./parse-variables.ts";
 import { RejectionTracker } from "./rejection-tracker.ts";
 import { createRestartCoordinator, type RestartCoordinator, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
@@ -63,7 +64,7 @@ export function startRunner(config: Config, options: RunnerOptions): Runner {
 class ChildRunner implements Runner {
 	readonly finished: Promise<number>;
 	readonly #options: RunnerOptions;
-	readonly #computeDesired: ComputeDesired;
+	readonly #resolver: VariableResolver;
 	readonly #outputs: Outputs;
 	readonly #restarts: RestartCoordinator;
 	readonly #changeCommand: ChangeCommand;
@@ -89,7 +90,7 @@ class ChildRunner implements Runner {
 		this.#options = options;
 		this.#config = config;
 
-		this.#computeDesired = createComputeDesired(options.inheritedVariables, logger);
+		this.#resolver = new VariableResolver(options.inheritedVariables, logger);
 		this.#outputs = new Outputs(logger, options.print);
 		this.#restarts = createRestartCoordinator(clock, logger);
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
@@ -132,7 +133,7 @@ class ChildRunner implements Runner {
 	}
 
 	#desiredVariables(): DesiredVariables | undefined {
-		return this.#computeDesired(this.#session, this.#config);
+		return this.#resolver.resolve(this.#session, this.#config);
 	}
 
 	/** Returns whether the current variables are known and must be applied. */
@@ -353,8 +354,11 @@ class ChildRunner implements Runner {
 
 		const isSuperseded = () =>
 			variables.isForced || this.#isTerminating || !sameVariables(next.child, (this.#desiredVariables() ?? next).child);
+		const config = this.#config;
+		const environmentFor = (content: Buffer) => this.#environmentForFile(content, config);
+
 		const outcome = await this.#changeCommand
-			.apply({ line, next, config: this.#config, isSuperseded })
+			.apply({ line, next, config, isSuperseded, environmentFor })
 			.catch((error: unknown) => {
 				// If no variables have ever been applied, there is nothing to fall back to, so the error is fatal.
 				if (variables.last === undefined) throw error;
@@ -373,6 +377,15 @@ class ChildRunner implements Runner {
 			this.#counts.refused++;
 			await turn?.recordFailure(next.version);
 		}
+	}
+
+	/** Returns the environment that belongs to an earlier content of the file, which an earlier run may have written. */
+	#environmentForFile(content: Buffer, config: Config): Variables {
+		const inFile = config.file && parseVariables(content, config.file.format);
+		const { last } = this.#variables;
+
+		const isLastApplied = inFile !== undefined && last !== undefined && sameVariables(inFile, last.forFile);
+		return isLastApplied ? last.child : this.#resolver.environmentFor(inFile, config);
 	}
 
 	/** Keeps the old variables in use after an error, reports the error, and schedules a retry. */
@@ -398,7 +411,8 @@ class ChildRunner implements Runner {
 	#problem(): string | undefined {
 		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see disco-env's log";
 
-		const reason = this.#rejections.reasonFor(this.#desiredVariables()?.child);
+		const rejection = this.#rejections.reasonFor(this.#desiredVariables()?.child);
+		const reason = rejection ?? this.#resolver.refusal ?? this.#session?.problem();
 		return reason && this.#options.secrets.redactor.redact(reason);
 	}
 

@@ -6,6 +6,7 @@ import { createHiddenEntriesWarner } from "../lib/tools/hidden-entries.ts";
 import { announcedState, describeSource } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { orderedResponses, type SourceResponse } from "./environment.ts";
+import type { AgentSource } from "./source.ts";
 import { watchSecrets } from "./watch-secrets.ts";
 import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 
@@ -23,6 +24,8 @@ export interface Session {
 	isDegraded(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
 	secretResponses(): readonly SourceResponse[] | undefined;
+	/** Returns why the last keys of a source stay in use although the agent no longer has them, if that is so. */
+	problem(): string | undefined;
 	close(): void;
 }
 
@@ -60,6 +63,8 @@ export function openSession(options: {
 	};
 
 	const responses = new Map<string, SourceResponse>();
+	/** The message about each source whose keys have disappeared, by its ID. */
+	const lostKeys = new Map<string, string>();
 	let lastChange: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
@@ -96,8 +101,17 @@ export function openSession(options: {
 
 	const onResponse = (id: string, response: SourceResponse) => {
 		responses.set(id, response);
+		lostKeys.delete(id);
 		lastChange = { atMs: options.clock.nowMs(), cause: describeSource(response.source) };
 		scheduleUpdateIfNeeded();
+	};
+
+	const onKeysLost = (source: AgentSource) => {
+		if (lostKeys.has(source.id)) return;
+
+		const message = `the agent no longer has the ${describeSource(source)}, but no deletion was seen, so the last values stay in use; restore the agent's data, or restart disco-env`;
+		lostKeys.set(source.id, message);
+		options.logger.error(message);
 	};
 
 	// The first failure during startup makes the fallback available, so check whether the command can start now.
@@ -126,6 +140,7 @@ export function openSession(options: {
 		random: options.random,
 		logger: options.logger,
 		onResponse,
+		onKeysLost,
 		onTransientError,
 		onFailure,
 	});
@@ -137,6 +152,7 @@ export function openSession(options: {
 			const all = orderedResponses(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;
 		},
+		problem: () => [...lostKeys.values()][0],
 		close() {
 			secretWatcher.close();
 			quiescence.cancel();

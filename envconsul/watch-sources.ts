@@ -1,10 +1,11 @@
-import { type Client, kvBytes, type ReadResult, watch } from "../client/index.ts";
+import { type Client, kvBytes, type ReadResult, type WatchQuery, watch } from "../client/index.ts";
 import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { createDenialTracker } from "../lib/tools/denial-tracker.ts";
 import type { Config } from "./config.ts";
+import { DeletionWitness, hasNoKeys } from "./empty-sources.ts";
 import type { Pair, SourceResponse } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";
 import type { AgentSource, KeySource, LinksSource, PrefixSource, ServiceSource } from "./source.ts";
@@ -16,7 +17,8 @@ export interface SourceWatcher {
 
 /**
  * Watches each source that is read from the agent, using blocking queries. `onResponse` is called with each source's
- * first response, and then with every response that has a new index.
+ * first response, and then with every response that has a new index. If a source's keys are gone but were not seen
+ * being deleted, `onKeysLost` is called instead, so that its last response stays in use.
  *
  * Without `once`, reads are retried forever, whatever the error, and the child keeps its variables. With `once`, each
  * source is read once, and `onFailure` is called when the configured attempts are used up or a retry cannot help.
@@ -28,6 +30,7 @@ export function watchSources(options: {
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
 	readonly onResponse: (id: string, response: SourceResponse) => void;
+	readonly onKeysLost: (source: AgentSource) => void;
 	/** Called after each failed read that will be retried. */
 	readonly onTransientError: () => void;
 	readonly onFailure: (error: DiscoError) => void;
@@ -38,10 +41,20 @@ export function watchSources(options: {
 
 	const watchSource = async (source: AgentSource) => {
 		let hasResponded = false;
+		let hadKeys = false;
 		let wasEmpty = false;
 		let instance: Instance | undefined;
 
-		const responses = watch((query) => readSource(options.client, source, query, config.maxStaleMs), {
+		const witness = new DeletionWitness<SourceResponse | HealthyInstances>(
+			(value) => value.kind !== "entries" && hasNoKeys(value),
+		);
+		const watchesDeletions = !config.compat && (source.kind === "prefix" || source.kind === "key");
+		const read = (query: WatchQuery) => {
+			const readAt = (index: number) => readSource(options.client, source, { ...query, index }, config.maxStaleMs);
+			return watchesDeletions ? witness.read(query.index, readAt) : readAt(query.index);
+		};
+
+		const responses = watch(read, {
 			clock,
 			random,
 			signal: closing.signal,
@@ -87,14 +100,18 @@ export function watchSources(options: {
 				response = { kind: "links", source: value.source, instance };
 			} else response = value;
 
-			// Warn when a required prefix turns out to be empty, because its path is probably misspelled.
-			if (response.kind === "prefix" && !isOptional(source) && !config.compat) {
-				// Keys that end in a slash are KV folders, which do not become variables.
-				const isEmpty = response.pairs.every(({ key }) => key.endsWith("/"));
-				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixWarning(response.source));
-				wasEmpty = isEmpty;
+			const isEmpty = watchesDeletions && hasNoKeys(response);
+			if (isEmpty && hadKeys && !witness.sawDeletion) {
+				options.onKeysLost(source);
+				continue;
 			}
 
+			// Warn when a required prefix turns out to be empty, because its path is probably misspelled.
+			if (isEmpty && !wasEmpty && source.kind === "prefix" && source.optional !== true)
+				logger.warn(emptyPrefixWarning(source));
+
+			hadKeys = !isEmpty;
+			wasEmpty = isEmpty;
 			hasResponded = true;
 			options.onResponse(source.id, response);
 			if (config.once) return;
@@ -119,7 +136,7 @@ function isOptional(source: AgentSource): source is PrefixSource & { readonly op
 
 function emptyPrefixWarning({ prefix, datacenter }: PrefixSource): string {
 	const location = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
-	return `the prefix ${JSON.stringify(prefix)} has no keys${location}, so it sets no variables; check its spelling, or use -optional-prefix to allow an empty prefix`;
+	return `the prefix ${JSON.stringify(prefix)} has no keys${location}; check its spelling, or use -optional-prefix to allow an empty prefix`;
 }
 
 /**
@@ -129,7 +146,7 @@ function emptyPrefixWarning({ prefix, datacenter }: PrefixSource): string {
 async function readSource(
 	client: Client,
 	source: AgentSource,
-	query: { readonly index: number; readonly waitMs: number; readonly signal: AbortSignal },
+	query: WatchQuery,
 	maxStaleMs: number,
 ): Promise<ReadResult<SourceResponse | HealthyInstances>> {
 	const read = async (consistency: "stale" | "default"): Promise<ReadResult<SourceResponse | HealthyInstances>> => {

@@ -165,7 +165,7 @@ describe("functions that only disco-env has", () => {
 		expect(files.map((file) => readFileSync(file, "utf8"))).toEqual(["A=good\n", "A=good\n"]);
 
 		await agent.client.kv.put("app/A", "good");
-		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\ngood\n");
+		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\ngood\ngood\n");
 	});
 
 	test("a stop lets the command undo its work, and the next start runs it only once more", async () => {
