@@ -180,7 +180,7 @@ export class VariableResolver {
 	}
 }
 
-/** The state of one configuration until the responses of its sources are first used. Its files are read at most once. */
+/** The state of one configuration until its sources are first used. Its files are read at most once. */
 interface Startup {
 	readonly config: Config;
 	readonly isOver?: boolean;

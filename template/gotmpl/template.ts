@@ -57,7 +57,7 @@ export type ExecuteOptions = {
 	readonly onCall?: (offset: number, shared: Source | undefined) => void;
 	/**
 	 * A cache for the output of loops, from this template's `memo` method. A loop is not executed again if its list and
-	 * inputs are the same as in an earlier execution. Lists are compared by identity, so the caller must never mutate them.
+	 * inputs are the same as in an earlier execution. Lists are compared by identity, so callers must not mutate them.
 	 */
 	readonly memo?: Memo;
 };
