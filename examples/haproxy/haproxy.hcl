@@ -1,4 +1,4 @@
-# disco-template -config haproxy.hcl
+# HAPROXY_SOCKET_DIR=/run/haproxy disco-template -config haproxy.hcl
 # If HAProxy refuses the new file, the old one stays.
 template {
 	source      = "haproxy.ctmpl"

@@ -90,8 +90,8 @@ export class FileDriver {
 	}
 
 	/**
-	 * Follows a service in a backend. After `signal` is aborted, it continues until the next reload, because HAProxy still
-	 * has the backend, and would otherwise keep its last servers for as long as the reload fails.
+	 * Follows a service in a backend. After `signal` is aborted, it continues until the next reload, because HAProxy
+	 * still has the backend, and would otherwise keep its last servers for as long as the reload fails.
 	 */
 	async declare(name: string, service: string, signal: AbortSignal): Promise<void> {
 		await this.#started;

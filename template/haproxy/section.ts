@@ -168,7 +168,7 @@ export function hasSection(text: string, backend: string): boolean {
 const serverHolderHeader =
 	/^\s*(?:(?:backend|listen)\s+["']?(?<name>[^\s"']+)|(?:frontend|defaults|peers|ring)(?:\s|$))/;
 
-/** Returns each of our sections, with the backend of HAProxy that it is in as `home`. That is empty if there is none. */
+/** Returns each of our sections. `home` is the backend that it is in, and is empty outside of backends. */
 export function findSectionHomes(text: string): readonly { readonly backend: string; readonly home: string }[] {
 	const homes: { backend: string; home: string }[] = [];
 	let home = "";
