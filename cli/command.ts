@@ -18,6 +18,8 @@ export interface CommandIo {
 	readonly columns?: number | undefined;
 	/** Height of the terminal. */
 	readonly rows?: number | undefined;
+	/** How long a command waits for the agent to open its port (default: 0). */
+	readonly startWaitMs?: number;
 }
 
 /**

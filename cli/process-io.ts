@@ -26,6 +26,8 @@ export const processIo: CommandIo = {
 		return Buffer.concat(chunks);
 	},
 	env: process.env,
+	// Scripts and Compose projects often start a command together with the agent, which takes longer to start.
+	startWaitMs: 2_000,
 	get columns() {
 		return process.stdout.isTTY ? process.stdout.columns : undefined;
 	},

@@ -1,3 +1,4 @@
+import { nodeClock } from "../lib/node/clock.ts";
 import { type AclClient, createAclClient } from "./acl.ts";
 import { type AgentClient, createAgentClient } from "./agent.ts";
 import { type AgentsClient, createAgentsClient } from "./agents.ts";
@@ -9,6 +10,7 @@ import { type ConsumersClient, createConsumersClient } from "./consumers.ts";
 import { type CoordinateClient, createCoordinateClient } from "./coordinate.ts";
 import { createEventClient, type EventClient } from "./event.ts";
 import { createHealthClient, type HealthClient } from "./health.ts";
+import { withStartWait } from "./http/await-start.ts";
 import { createRequester, type Requester } from "./http/request.ts";
 import { withRetries } from "./http/retrying.ts";
 import { createKvClient } from "./kv.ts";
@@ -60,7 +62,9 @@ export interface Client extends Requester, Locks {
  * This function itself can fail with `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE` or `TOKEN_INVALID`.
  */
 export function createClient(options: ClientOptions = {}): Client {
-	const base = createRequester(options);
+	const { startWaitMs = 0 } = options;
+	const direct = createRequester(options);
+	const base = startWaitMs > 0 ? withStartWait(direct, startWaitMs, nodeClock) : direct;
 	const announcing = options.tool === undefined ? base : withAnnouncements(base, options.tool);
 	const requester = options.retry === undefined ? announcing : withRetries(announcing, options.retry);
 

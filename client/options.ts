@@ -75,6 +75,8 @@ export interface ClientOptions {
 	readonly datacenter?: string;
 	/** Connection timeout (default: 10 s). */
 	readonly connectTimeoutMs?: number;
+	/** How long the first calls wait for an agent that has not opened its port yet (default: 0). */
+	readonly startWaitMs?: number;
 	/** Timeout for calls other than blocking queries (default: 60 s). */
 	readonly timeoutMs?: number;
 	/** Maximum response size. A larger response fails with `ANSWER_TOO_LARGE` (default: 256 MiB). */

@@ -7,7 +7,7 @@ import {
 	withProfile,
 } from "../../client/index.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
-import type { CommandIo } from "../command.ts";
+import { type CommandIo, isCompatible } from "../command.ts";
 import { clientFlags } from "./connection-flags.ts";
 
 export { clientFlags };
@@ -33,7 +33,7 @@ export async function withClient<Result>(
 	values: ClientFlagValues,
 	io: CommandIo,
 	use: (client: Client, read: { readonly consistency?: "stale" }) => Promise<Result>,
-	overrides: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
+	overrides: Pick<ClientOptions, "onAllHidden" | "userAgent" | "startWaitMs"> = {},
 ): Promise<Result> {
 	const connection = resolveConnection(values, io);
 	const tlsOverrides = Object.fromEntries(
@@ -48,6 +48,7 @@ export async function withClient<Result>(
 
 	const options: ClientOptions = {
 		...connection,
+		startWaitMs: isCompatible(io) ? 0 : (io.startWaitMs ?? 0),
 		...overrides,
 		...(values.datacenter === undefined ? {} : { datacenter: values.datacenter }),
 		tls: { ...connection.tls, ...tlsOverrides },

@@ -15,7 +15,7 @@ export async function joinRunningAgent(token: string, { http }: RuntimeConfig, i
 	const address = localAddress({ http: listeners });
 
 	try {
-		await withClient({ "http-addr": address }, io, ({ membership }) => membership.join(token));
+		await withClient({ "http-addr": address }, io, ({ membership }) => membership.join(token), { startWaitMs: 0 });
 	} catch (error) {
 		if (isClientError(error, "AGENT_UNREACHABLE")) return false;
 		throw error;

@@ -1,3 +1,4 @@
+import type { Client } from "../../../client/index.ts";
 import type { Command, CommandEntry, CommandIo } from "../../command.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { bashReplacements, splitLine } from "./bash-line.ts";
@@ -44,7 +45,7 @@ export function createCompleteCommand(commands: Readonly<Record<string, CommandE
 function createNameLookup(io: CommandIo): NameLookup {
 	return async (kind, partialWord, options) => {
 		const { withClient } = await import("../../input/client-flags.ts");
-		return withClient(options, io, async ({ agent, catalog, kv }): Promise<readonly string[]> => {
+		const lookUp = async ({ agent, catalog, kv }: Client): Promise<readonly string[]> => {
 			if (kind === "key") return (await kv.keys(partialWord, { ...readOptions, separator: "/" })).value;
 			if (kind === "service") return Object.keys((await catalog.services(readOptions)).value);
 
@@ -52,6 +53,8 @@ function createNameLookup(io: CommandIo): NameLookup {
 			return options["node"] === undefined
 				? Object.keys(await agent.services({ timeoutMs: readOptions.timeoutMs }))
 				: [];
-		}).catch(fallbackOnFailure([]));
+		};
+
+		return withClient(options, io, lookUp, { startWaitMs: 0 }).catch(fallbackOnFailure([]));
 	};
 }
