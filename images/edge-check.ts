@@ -1,11 +1,9 @@
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { DiscoError } from "../lib/errors.ts";
-import { silentLogger } from "../lib/log/index.ts";
-import { dockerAddress } from "../registrator/docker/address.ts";
-import { connectDocker } from "../registrator/docker/events.ts";
 import { type ChildOptions, lookUpUser, startChild, waitForExit } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerDir } from "./edge-balancer.ts";
+import { connectEdgeDocker } from "./edge-docker.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
 import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 
@@ -22,10 +20,7 @@ export async function checkEdge(
 	previousId: string | undefined,
 	log: (line: string) => void,
 ): Promise<void> {
-	const files = { exists: existsSync, readText: (path: string) => readFileSync(path, "utf8") };
-	const isCompatMode = false;
-	const address = dockerAddress(env, files, isCompatMode);
-	const docker = await connectDocker(address, { logger: silentLogger });
+	const docker = await connectEdgeDocker(env);
 	await docker.ping();
 
 	const previous = (previousId && (await docker.inspect(previousId))) as { Config?: { Env?: string[] } } | undefined;

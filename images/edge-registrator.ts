@@ -13,6 +13,7 @@ import type { Embedding } from "../registrator/sync/sync.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
 import { type ContainerFeed, toContainerService } from "./container-feed.ts";
 import { clusterFile, fetchAgentAddress, hasIdentity, readNodeName } from "./edge-agent.ts";
+import { connectEdgeDocker } from "./edge-docker.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
@@ -81,9 +82,7 @@ async function runEmbeddedRegistrator(settings: Settings, stop: AbortSignal): Pr
 	ended.abort(`exit code ${exitCode}`);
 	await registryReady;
 
-	// If the machine is really stopping, rather than handing over to a new disco-edge container, notify the other
-	// machines so that they stop routing to it.
-	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);
+	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdrawIfDockerStops(owner, settings);
 	return String(ended.signal.reason);
 }
 
@@ -151,11 +150,16 @@ function usableStoredAddress(agentCommand: readonly string[]): string | undefine
 	return stored !== undefined && keepsAddress(stored, agentCommand, networkInterfaces()) ? stored : undefined;
 }
 
-/** Takes this machine's containers out of the other machines' routes. A failure is only logged. */
-async function withdraw(owner: string, log: Settings["log"]): Promise<void> {
+/**
+ * Takes this machine's containers out of the other machines' routes if Docker is stopping, which it begins by closing
+ * its API. If Docker still responds, only this container is stopping, and the others keep their addresses. A failure is
+ * only logged.
+ */
+async function withdrawIfDockerStops(owner: string, { env, log }: Settings): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
 	try {
-		await withdrawContainers(client, owner);
+		const docker = await connectEdgeDocker(env);
+		if ((await docker.isResponding?.()) !== true) await withdrawContainers(client, owner);
 	} catch (error) {
 		log(`failed to notify the other machines that this machine is stopping: ${errorMessage(error)}`);
 	} finally {

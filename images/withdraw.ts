@@ -3,8 +3,8 @@ import { isOwnedContainer, unconfirmedCheck, unconfirmedPrefix } from "../lib/ca
 
 /**
  * Adds a critical check to each of an owner's container services, so that other machines stop routing to them until
- * they are registered again. disco-edge does this when it stops, because Docker may be stopping too, and could reassign
- * the published ports before the cluster notices that this agent is gone.
+ * they are registered again. disco-edge does this when it stops together with Docker, which could reassign the
+ * published ports before the cluster notices that this agent is gone.
  */
 export async function withdrawContainers(client: Client, owner: string): Promise<void> {
 	const services = Object.values(await client.agent.services()).filter(({ ID, Meta }) =>

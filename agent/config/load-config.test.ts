@@ -68,6 +68,12 @@ describe("agent configuration", () => {
 		expect(load(["-data-dir", "/d"])).toMatchObject({ leaveOnTerminate: true, skipLeaveOnInterrupt: false });
 	});
 
+	it("stays in the cluster on SIGTERM in disco-edge, unless it is configured to leave", () => {
+		const leaves = (...args: string[]) =>
+			load(["-data-dir", "/d", ...args], { DISCO_EDGE_START: "fresh" }).leaveOnTerminate;
+		expect([leaves(), leaves("-hcl", "leave_on_terminate = true"), leaves("-compat")]).toEqual([false, true, true]);
+	});
+
 	it("lays flags over files and -hcl over both; lists append, maps and blocks merge", () => {
 		const a = file(
 			"order/a.json",

@@ -3,6 +3,7 @@ import type { InterfaceAddress } from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseReceivers } from "../../lib/notify/receivers.ts";
 import { parseFlags } from "../../lib/options/flags.ts";
+import { readEdgeStart } from "../../lib/process/edge-start.ts";
 import type { Identity } from "../security/identity/index.ts";
 import { aclConfig } from "./acl.ts";
 import { hostAddresses, parseSingleAddress } from "./addresses.ts";
@@ -182,6 +183,9 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	checkUnusableValues(fragment, warn);
 	const listening = listenConfig(fragment, defaultAddresses);
 	checkDeprecatedScripts(fragment, compat, warn);
+
+	// `docker restart` sends SIGTERM, and leaving would remove disco-edge's running containers from the catalog.
+	const staysForRestart = !compat && readEdgeStart(host.env) !== undefined;
 	for (const warning of unusedKeyWarnings(fragment)) warn(warning);
 
 	const config: RuntimeConfig = {
@@ -223,7 +227,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		...uiSettings(fragment),
 		kvHistory: historyRules(fragment.kv_history),
 		telemetry: telemetryConfig(fragment, warn),
-		leaveOnTerminate: fragment.leave_on_terminate ?? !role.server,
+		leaveOnTerminate: fragment.leave_on_terminate ?? (!role.server && !staysForRestart),
 		skipLeaveOnInterrupt: fragment.skip_leave_on_interrupt ?? role.server,
 		...joinConfig(fragment),
 		services: [...(fragment.service ?? []), ...(fragment.services ?? [])],

@@ -115,11 +115,23 @@ it("two machines serve old and new routes after the first one has failed, and it
 	await machine(0).answers("news.test", news, ca);
 }, 600_000);
 
+it("the other machines keep the containers of a disco-edge that restarts while Docker keeps running", async () => {
+	const listChecks = () => machine(0).disco("watch", "-type=checks", "-state=any");
+	await machine(1).docker("stop", "disco");
+	expect(await listChecks()).not.toContain("_unconfirmed:m1:");
+
+	await machine(1).docker("start", "disco");
+	const shop = (await machine(1).docker("inspect", "-f", "{{.Config.Hostname}}", "shop")).trim();
+	await machine(1).answers("shop.test", shop, ca);
+	await eventually("it has a leader", () => machine(1).disco("kv", "get", "kept"), 90_000);
+	await cluster.allVote();
+}, 600_000);
+
 it("a machine that stops withdraws its containers, and serves them at their new ports when it starts without a leader", async () => {
 	const own = machine(1);
 	const shop = (await own.docker("inspect", "-f", "{{.Config.Hostname}}", "shop")).trim();
 	const port = (await own.docker("port", "shop")).trim().split(":").at(-1);
-	await own.docker("stop", "disco");
+	await cluster.stopWithDocker(1);
 	expect(await machine(0).disco("watch", "-type=checks", "-state=critical")).toContain("_unconfirmed:m1:shop:5000");
 	for (const at of [0, 2]) await machine(at).docker("kill", "disco");
 	await own.docker("kill", "shop");

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
@@ -36,7 +36,7 @@ export class ThreeMachines {
 
 		const starts = [0, 1, 2].map(async (at) => {
 			const engine = await startEngine(this.#versions[at]);
-			this.#engines.push(engine);
+			this.#engines[at] = engine;
 			this.all[at] = edgeMachine(engine.inside, join(engine.dir, "docker.sock"));
 			const inside = engine.inside.join(" ");
 			const namespace = readFileSync(join(engine.dir, "netns"), "utf8").trim();
@@ -74,6 +74,25 @@ export class ThreeMachines {
 			this.all.map(({ command }) => outcome(...command("sh", "-c", `exec 2>&1; ${script}`))),
 		);
 		return outcomes.map(({ stdout }, at) => `machine ${at}:\n${stdout}`).join("\n");
+	}
+
+	/** Stops a machine's disco-edge while Docker does not respond, as happens when Docker itself shuts down. */
+	async stopWithDocker(at: number): Promise<void> {
+		const { docker } = this.at(at);
+		const edgePid = Number(await docker("inspect", "-f", "{{.State.Pid}}", "disco"));
+		const enginePid = Number(readFileSync(join(this.#engines[at]?.dir ?? "", "dockerd.pid"), "utf8"));
+		await docker("update", "--restart=no", "disco");
+
+		process.kill(enginePid, "SIGSTOP");
+		try {
+			process.kill(edgePid, "SIGTERM");
+			await eventually("disco-edge has stopped", () => !existsSync(`/proc/${edgePid}/exe`));
+		} finally {
+			process.kill(enginePid, "SIGCONT");
+		}
+
+		await docker("wait", "disco");
+		await docker("update", "--restart=unless-stopped", "disco");
 	}
 
 	/** Unplugs or plugs in a machine's cable. */
