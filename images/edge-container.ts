@@ -1,9 +1,9 @@
-import { closeSync, existsSync, readFileSync, readlinkSync, rmSync } from "node:fs";
+import { closeSync, existsSync, readFileSync, readlinkSync, renameSync } from "node:fs";
 import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { checkHandoverFile, type EdgeStart } from "../lib/process/edge-start.ts";
+import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
 import { acceptsConnections, type Environment, isAgentListening } from "./child.ts";
@@ -126,8 +126,10 @@ export class EdgeContainer {
 		};
 
 		if ((await currentStartMode()) !== "upgrade") await becomeActive();
-		// On a fresh start, such as after a reboot, the saved check statuses are outdated, so the agent must not use them.
-		if ((await currentStartMode()) === "fresh") rmSync(`${agentDir}/${checkHandoverFile}`, { force: true });
+		// The agent cannot rely on its own start mode, because HAProxy may be serving again before it reads the file.
+		const handedChecks = `${agentDir}/${checkHandoverFile}`;
+		if ((await currentStartMode()) === "fresh" && existsSync(handedChecks))
+			renameSync(handedChecks, `${agentDir}/${unwatchedChecksFile}`);
 
 		const fence = new Fence({
 			clock: nodeClock,

@@ -1,17 +1,13 @@
-import type { Clock, Random, Timer } from "../../lib/env/index.ts";
+import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/log/index.ts";
 import type { CheckContent, ServiceRecord } from "../endpoints/index.ts";
 import { type CatalogWriterOptions, createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
 import { nodeUnit } from "./desired-unit.ts";
 import { createOutputDelays } from "./output-delays.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { createUnitWrites, isRetryable, retryPauseMs } from "./unit-writes.ts";
+import { createUnitWrites, isRetryable, retryPauseMs, type UnitWritesOptions } from "./unit-writes.ts";
 
-export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "isOutputDelayed"> {
-	readonly clock: Clock;
-	readonly random: Random;
-	readonly logger: Logger;
+export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "isOutputDelayed">, UnitWritesOptions {
 	/** Maximum time that `write` waits for the catalog. Default: 2 s. */
 	readonly syncWaitMs?: number;
 	/**
@@ -63,9 +59,9 @@ export interface CatalogSync {
 	 * Runs a comparison now, and then periodically until `close`. `urgent` names the units whose entries in the catalog
 	 * currently mislead clients, such as containers at outdated addresses. Until those are corrected, the catalog counts
 	 * as "behind", and failures are retried quickly. Resolves when the catalog has caught up, or has rejected the
-	 * request.
+	 * request. The urgent units are written when `released` resolves, after which `isHeld` must return false.
 	 */
-	start(urgent: readonly string[]): Promise<void>;
+	start(urgent: readonly string[], released?: Promise<void>): Promise<void>;
 	/** Returns whether the catalog is still behind, that is, whether the promise from `start` is still pending. */
 	isBehind(): boolean;
 	/** Waits at most `syncWaitMs` for the promise from `start`. */
@@ -206,10 +202,10 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		forgetOutput: outputDelays.cancel,
 		compare: async () => void (await compare()),
 
-		start(urgent) {
+		start(urgent, released = Promise.resolve()) {
 			isBehind = urgent.length > 0;
 			if (!isBehind) onCaughtUp();
-			urgentWrites = pushAll(urgent);
+			urgentWrites = released.then(() => pushAll(urgent));
 			scheduleComparison(0);
 			return caughtUp;
 		},

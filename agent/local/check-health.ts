@@ -46,6 +46,8 @@ export interface CheckHealth {
 	reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void>;
 	/** Resumes a TTL check after a restart. It expires in `leftMs`. */
 	restoreTtl(state: TtlState, leftMs: number): void;
+	/** The times at which the TTL checks expire, by check ID. Checks that have never been updated are missing. */
+	readonly ttlExpiries: ReadonlyMap<string, number>;
 	/** Updates the alias checks that follow a service. Called when the service is registered or removed. */
 	serviceChanged(serviceId: string): void;
 	close(): void;
@@ -58,6 +60,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	const deregistration = createTimedDeregistration(clock, options.deregisterAfterMsMin, options.deregister);
 	/** The TTL check updates that are stored on disk, by check ID. */
 	const storedReports = new Map<string, TtlState>();
+	const ttlExpiries = new Map<string, number>();
 	let closed = false;
 
 	function report(checkId: string, status: CheckStatus, output: string): void {
@@ -96,6 +99,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		const sizeBytesMax = outputSizeBytesMax || outputSizeBytesDefault;
 		const output = options.discardOutput === true ? "" : limitOutput(fullOutput, sizeBytesMax);
 		runner.renew(checkId, ttlMs, output);
+		ttlExpiries.set(checkId, clock.nowMs() + ttlMs);
 
 		const before = check.current;
 		const current = recordResult(check, status, output);
@@ -147,6 +151,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 			aliases.stop(checkId);
 			cancelTimers(checkId);
 			storedReports.delete(checkId);
+			ttlExpiries.delete(checkId);
 			table.removeCheck(checkId);
 
 			if (serviceId !== undefined) aliases.serviceChanged(serviceId);
@@ -157,9 +162,11 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 
 		restoreTtl(state, leftMs) {
 			storedReports.set(state.checkId, state);
+			ttlExpiries.set(state.checkId, clock.nowMs() + leftMs);
 			runner.renew(state.checkId, leftMs, state.output);
 		},
 
+		ttlExpiries,
 		serviceChanged: aliases.serviceChanged,
 
 		close() {

@@ -1,20 +1,21 @@
 import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { Endpoints } from "../endpoints/index.ts";
-import { type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
+import { type CatalogSync, type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
 import { type CheckHealthOptions, createCheckHealth } from "./check-health.ts";
+import { createConfirmationWait } from "./confirmation-wait.ts";
 import type { AgentMemberRecord, LocalAgent, ReportCheck } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
-import { withoutOldAddresses } from "./old-addresses.ts";
+import { type OldAddresses, trackOldAddresses } from "./old-addresses.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
+import type { PreviousRun } from "./resume-checks.ts";
 import { type ContainerRule, createUnconfirmedCheck, isStoredOnDisk, needsConfirmation } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
 
 export interface LocalAgentOptions
-	extends Omit<CatalogSyncOptions, "table" | "clusterSize">,
+	extends Omit<CatalogSyncOptions, "table" | "clusterSize" | "isHeld">,
 		Pick<CheckHealthOptions, HealthSettings>,
 		ContainerRule {
 	readonly store: LocalStore;
@@ -24,6 +25,8 @@ export interface LocalAgentOptions
 	 * decision.
 	 */
 	readonly scriptChecks: boolean;
+	/** Set after a quick restart. Checks then keep their statuses, and containers get time to be confirmed. */
+	readonly previousRun?: PreviousRun | undefined;
 }
 
 /** The registrations that a reload keeps. */
@@ -52,16 +55,21 @@ export interface RunningLocalAgent extends LocalAgent {
 	 * are registered again. This promise resolves once the catalog shows them as critical or has their new addresses.
 	 */
 	readonly caughtUp: Promise<void>;
-	/**
-	 * Wraps the endpoints for this agent's clients, so that they do not return those possibly outdated addresses before
-	 * `caughtUp` resolves.
-	 */
-	withoutOldAddresses<Wrapped extends Endpoints>(endpoints: Wrapped): Wrapped;
+	/** Identifies those possibly outdated addresses for `withoutOldAddresses`, until `caughtUp` resolves. */
+	readonly oldAddresses: OldAddresses;
+	/** Starts the time that the registrator has to confirm the containers. Call it when the HTTP API is open. */
+	startConfirmationTimer(): void;
+	/** Returns the times at which the TTL checks expire, by check ID. */
+	ttlExpiries(): ReadonlyMap<string, number>;
 	/**
 	 * Calls `change`, which can make many changes without waiting for the catalog after each one. Resolves when `change`
-	 * has finished. The result is a function that waits until all of the changes are in the catalog.
+	 * has finished. The result is a function that waits until all of the changes are in the catalog. With
+	 * `isStartup`, the checks that it registers continue with their statuses from before the restart.
 	 */
-	inBatch(change: (batch: Batch) => Promise<void>): Promise<() => Promise<void>>;
+	inBatch(
+		change: (batch: Batch) => Promise<void>,
+		options?: { readonly isStartup: boolean },
+	): Promise<() => Promise<void>>;
 	/**
 	 * Returns the number of registrations that are stored on disk, or undefined while files are being written or removed.
 	 */
@@ -80,7 +88,12 @@ export interface RunningLocalAgent extends LocalAgent {
 export async function createLocalAgent(options: LocalAgentOptions): Promise<RunningLocalAgent> {
 	const { identity, store, clock, logger, scriptChecks } = options;
 	const table = createRegistrationTable();
-	const sync = createCatalogSync({ ...options, table, clusterSize: () => options.members().length });
+	const sync: CatalogSync = createCatalogSync({
+		...options,
+		table,
+		clusterSize: () => options.members().length,
+		isHeld: (unit) => confirmation.isHeld(unit),
+	});
 
 	const health = createCheckHealth({
 		...options,
@@ -96,13 +109,18 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		},
 	});
 	const registrations = createRegistrations({ table, store, health, sync });
+	const confirmation = createConfirmationWait({ table, health, clock, logger });
 
-	await restoreRegistrations({ table, store, health, scriptChecks }, { clock, logger });
+	const resumeCheck = await restoreRegistrations({ table, store, health, scriptChecks }, options);
 
-	// Containers may have new addresses after a restart, so they stay critical until they are registered again.
+	// Containers may have new addresses after a restart, so they are critical until they are registered again. After a
+	// quick restart, the catalog learns that only if the registrator does not confirm them in time.
 	const containers = [...table.services.values()].filter(({ content }) => needsConfirmation(content, options));
-	for (const service of containers) health.add(createUnconfirmedCheck(service), { restored: true });
-	const caughtUp = sync.start(containers.map(({ content }) => content.id));
+	if (options.previousRun !== undefined) confirmation.hold(containers);
+	else for (const service of containers) health.add(createUnconfirmedCheck(service), { restored: true });
+
+	const containerIds = containers.map(({ content }) => content.id);
+	const caughtUp = sync.start(containerIds, confirmation.untilReleased());
 
 	return {
 		...registrations,
@@ -115,12 +133,14 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		reportCheck: health.report,
 		compare: sync.compare,
 		caughtUp,
-		withoutOldAddresses: (endpoints) =>
-			withoutOldAddresses(endpoints, { ...options, nodeName: identity.node, table, sync }),
+		oldAddresses: trackOldAddresses({ ...options, nodeName: identity.node, table, sync, confirmation }),
+		startConfirmationTimer: confirmation.startTimer,
+		ttlExpiries: () => health.ttlExpiries,
 
-		async inBatch(change) {
+		async inBatch(change, { isStartup } = { isStartup: false }) {
 			const { write, waitForWrites } = sync.batch();
-			const batch = createRegistrations({ table, store, health, sync: { write } });
+			const batchHealth = isStartup ? { ...health, add: resumeCheck } : health;
+			const batch = createRegistrations({ table, store, health: batchHealth, sync: { write } });
 			await change({
 				...batch,
 				dropOthers: (keep, includeApi, pause) => dropOthers(table, batch, keep, { includeApi, pause }),
@@ -151,6 +171,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		close() {
 			health.close();
 			sync.close();
+			confirmation.close();
 		},
 	};
 }

@@ -14,4 +14,6 @@ export type {
 export type { ForeignRecords, LocalStore } from "./local-store.ts";
 export { createDiskStore, memoryStore } from "./local-store.ts";
 export type { MemberPool, ReachabilityReport, WanPool } from "./member-pool.ts";
+export { withoutOldAddresses } from "./old-addresses.ts";
 export { preloadRegistrations } from "./preload-registrations.ts";
+export type { PreviousRun } from "./resume-checks.ts";

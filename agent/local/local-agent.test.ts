@@ -12,12 +12,14 @@ import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
 import { checkContent, serviceContent } from "../state/testing/records.ts";
 import { scaleComparisonIntervalMs } from "./catalog-sync.ts";
+import { confirmationMsMax } from "./confirmation-wait.ts";
 import {
 	createDiskStore,
 	createLocalAgent,
 	type LocalAgentOptions,
 	memoryStore,
 	type RunningLocalAgent,
+	withoutOldAddresses,
 } from "./index.ts";
 
 const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
@@ -487,7 +489,7 @@ describe("local agent", () => {
 
 		it("returns its address only after it has been confirmed, even without a leader", async () => {
 			const agent = await start({ store, endpoints: needingLeader() });
-			const { health } = agent.withoutOldAddresses(endpoints);
+			const { health } = withoutOldAddresses(endpoints, () => agent.oldAddresses);
 
 			const ask = async (name: string) => {
 				const response = health.service(name, read).then(
@@ -529,6 +531,134 @@ describe("local agent", () => {
 			await clock.advanceAsync(1_000);
 			await agent.caughtUp;
 			expect((await describeCatalog(endpoints))["shop"]).toEqual(expected);
+		});
+
+		describe("after a quick restart", () => {
+			const previousRun = { statuses: new Map(), ttlExpiries: new Map() };
+			const shopInCatalog = async () => (await describeCatalog(endpoints))["shop"];
+
+			async function restart(): Promise<RunningLocalAgent> {
+				const agent = await start({ store, previousRun });
+				await agent.compare();
+				agent.startConfirmationTimer();
+				await clock.advanceAsync(confirmationMsMax - 1_000);
+				return agent;
+			}
+
+			it("asks for a confirmation, and never shows that in the catalog if it arrives in time", async () => {
+				const indexOf = async () => (await endpoints.health.service("shop", read)).index;
+				const agent = await restart();
+				const indexBefore = await indexOf();
+				expect([describeLocalState(agent)["shop"], await shopInCatalog()]).toEqual([blocked, ["80"]]);
+
+				await register(agent, shop, [], api);
+				await agent.caughtUp;
+				await clock.advanceAsync(confirmationMsMax);
+				expect([await shopInCatalog(), await indexOf()]).toEqual([["80"], indexBefore]);
+			});
+
+			it.each([
+				["keeps its address", (agent: RunningLocalAgent) => register(agent, shop, [], api), ["172.17.0.2"]],
+				[
+					"has another address",
+					(agent: RunningLocalAgent) => register(agent, { ...shop, address: "172.17.0.3" }, [], api),
+					["172.17.0.3"],
+				],
+				["is gone", (agent: RunningLocalAgent) => agent.deregisterService("shop"), []],
+				["is never confirmed", async () => {}, []],
+			])("lets queries wait, and then returns the truth if the container %s", async (_, change, expected) => {
+				const agent = await restart();
+				const { health } = withoutOldAddresses(endpoints, () => agent.oldAddresses);
+				let addresses: string[] | undefined;
+				void health.service("shop", { ...read, passing: true }).then(({ value }) => {
+					addresses = value.map((each) => each.service.address);
+				});
+
+				expect((await health.service("vm", read)).value).toHaveLength(1);
+				await settle();
+				expect(addresses).toBeUndefined();
+
+				await change(agent);
+				await clock.advanceAsync(2_000);
+				expect(addresses).toEqual(expected);
+			});
+
+			it("marks it as critical in the catalog when the time is up, until it is confirmed", async () => {
+				const agent = await restart();
+				await clock.advanceAsync(1_000);
+				await agent.caughtUp;
+				expect(await shopInCatalog()).toEqual(blocked);
+				await register(agent, shop, [], api);
+				expect(await shopInCatalog()).toEqual(["80"]);
+			});
+
+			it("does not put it back into the catalog before it is confirmed", async () => {
+				await endpoints.catalog.deregister({ node: "n1" }, write);
+				const agent = await restart();
+				expect(Object.keys(await describeCatalog(endpoints))).toEqual(["", "n1:old:80", "vm"]);
+				await register(agent, shop, [], api);
+				expect(await shopInCatalog()).toEqual(["80"]);
+			});
+
+			it("leaves it critical in the catalog if it was critical before", async () => {
+				const earlier = await start({ store });
+				await earlier.compare();
+				earlier.close();
+
+				const agent = await restart();
+				expect(await shopInCatalog()).toEqual(blocked);
+				await register(agent, shop, [], api);
+				expect(await shopInCatalog()).toEqual(["80"]);
+			});
+		});
+	});
+
+	describe.each(["api", "file"] as const)("with checks from the source %s", (source) => {
+		const plans = [plan({ checkId: "http" }, { kind: "http", intervalMs: 10_000 }), plan({ checkId: "ttl" })];
+
+		/** Runs an agent whose checks pass for 10 s, stops it for `downMs`, and starts the next one. */
+		async function restart({ isQuick, downMs }: { readonly isQuick: boolean; readonly downMs: number }) {
+			const store = createDiskStore(new FakeDisk(), "/data");
+			const define = (agent: RunningLocalAgent) =>
+				agent.inBatch((batch) => batch.registerService(service("s"), plans, { ...api, source }), { isStartup: true });
+
+			const first = await start({ store });
+			await define(first);
+			first.reportCheck("http", "passing", "ok");
+			await first.updateTtlCheck("ttl", "passing", "ok");
+			await clock.advanceAsync(10_000);
+			// This update is not stored, because it only extends the TTL.
+			await first.updateTtlCheck("ttl", "passing", "ok");
+			first.close();
+			await clock.advanceAsync(downMs);
+
+			const previousRun = { statuses: new Map([["http", "passing" as const]]), ttlExpiries: first.ttlExpiries() };
+			const probedImmediately: string[] = [];
+			const runner = {
+				start: ({ content }: CheckPlan, { restored }: { readonly restored: boolean }) => {
+					if (!restored) probedImmediately.push(content.checkId);
+				},
+				stop: () => {},
+				renew: () => {},
+			};
+			const second = await start({ store, previousRun: isQuick ? previousRun : undefined, openRunner: () => runner });
+			if (source === "file") await define(second);
+			await second.compare();
+			return { checks: (await describeCatalog(endpoints))["s"]?.slice(1), probedImmediately };
+		}
+
+		it("keeps their statuses after a quick restart, and probes immediately", async () => {
+			const { checks, probedImmediately } = await restart({ isQuick: true, downMs: 25_000 });
+			expect(checks).toEqual(["http=passing", "ttl=passing"]);
+			expect(probedImmediately).toContain("http");
+		});
+
+		it("does not extend a TTL that has expired in the meantime", async () => {
+			expect((await restart({ isQuick: true, downMs: 31_000 })).checks).toEqual(["http=passing", "ttl=critical"]);
+		});
+
+		it("keeps only the status of the TTL check after any other restart", async () => {
+			expect((await restart({ isQuick: false, downMs: 1_000 })).checks).toEqual(["http=critical", "ttl=passing"]);
 		});
 	});
 

@@ -1,18 +1,29 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { runsCommand } from "../registration/index.ts";
+import type { CheckHealth } from "./check-health.ts";
 import type { LocalCheck } from "./local-agent.ts";
 import type { RegistrationDependencies } from "./registrations.ts";
+import { createCheckResumer, type PreviousRun } from "./resume-checks.ts";
 
-/** Loads the registrations from disk after a restart, and starts their checks. Fails with `LOCAL_STATE_CORRUPT`. */
+interface RestoreOptions {
+	readonly previousRun?: PreviousRun | undefined;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/**
+ * Loads the registrations from disk after a restart, and starts their checks. Returns the function that resumes a
+ * check, for the checks of the configuration. Fails with `LOCAL_STATE_CORRUPT`.
+ */
 export async function restoreRegistrations(
 	{ table, store, health, scriptChecks }: Omit<RegistrationDependencies, "sync"> & { readonly scriptChecks: boolean },
-	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): Promise<void> {
+	{ previousRun, clock, logger }: RestoreOptions,
+): Promise<CheckHealth["add"]> {
 	const stored = await store.load();
 	for (const service of stored.services) table.setService(service);
 
-	const ttlStates = new Map(stored.ttlStates.map((state) => [state.checkId, state]));
+	const resumeCheck = createCheckResumer({ health, ttlStates: stored.ttlStates, previousRun, clock });
 	for (const check of stored.checks) {
 		const { checkId, serviceId } = check.current;
 		if (serviceId !== "" && !table.services.has(serviceId)) {
@@ -29,20 +40,10 @@ export async function restoreRegistrations(
 			continue;
 		}
 
-		const ttlState = ttlStates.get(checkId);
-		// A machine without a battery-backed clock may boot in 1970, which puts the stored expiry decades into the future.
-		// The remaining time is therefore capped at the TTL.
-		const leftMs = ttlState === undefined ? 0 : Math.min(check.registered.ttlMs, ttlState.expiresAtMs - clock.nowMs());
-		if (ttlState === undefined || leftMs <= 0) {
-			health.add(check, { restored: true });
-			continue;
-		}
-
-		// The TTL has not expired yet, so the check resumes with its last reported status.
-		const { status, output } = ttlState;
-		health.add({ ...check, current: Object.freeze({ ...check.current, status, output }) }, { restored: true });
-		health.restoreTtl(ttlState, leftMs);
+		resumeCheck(check, { restored: true });
 	}
+
+	return resumeCheck;
 }
 
 /**

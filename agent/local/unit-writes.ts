@@ -62,9 +62,17 @@ export function retryPauseMs(failures: number, random: Random, isUrgent: boolean
 	return backoffMs({ firstMs: retryMsFirst, maxMs }, failures) * (0.5 + random.next());
 }
 
+export interface UnitWritesOptions {
+	readonly clock: Clock;
+	readonly random: Random;
+	readonly logger: Logger;
+	/** Returns whether changes to a unit must not be written yet. The whole unit has to be pushed again afterwards. */
+	readonly isHeld?: (unit: string) => boolean;
+}
+
 export function createUnitWrites(
 	writer: CatalogWriter,
-	{ clock, random, logger }: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },
+	{ clock, random, logger, isHeld }: UnitWritesOptions,
 	isUrgent: () => boolean,
 ): UnitWrites {
 	const states = new Map<string, UnitState>();
@@ -83,7 +91,7 @@ export function createUnitWrites(
 	}
 
 	function push(unit: string, checkIds?: Iterable<string>): Promise<void> {
-		if (closed) return Promise.resolve();
+		if (closed || isHeld?.(unit) === true) return Promise.resolve();
 
 		const state = getOrCreateState(unit);
 		addPending(state, checkIds);

@@ -1,51 +1,80 @@
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { CheckStatus } from "../../lib/api/index.ts";
 import { InOrder } from "../../lib/async/in-order.ts";
 import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
-import type { Timer } from "../../lib/env/index.ts";
+import type { Clock, Disk, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { nodeDisk } from "../../lib/node/index.ts";
-import { checkHandoverFile as fileName, readEdgeStart } from "../../lib/process/edge-start.ts";
-import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
-import type { AgentContext } from "./agent-context.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../../lib/process/edge-start.ts";
+import type { PreviousRun, RunningLocalAgent } from "../local/index.ts";
 
-// A restarted agent treats its checks and containers as critical until they have been probed again. In the disco-edge
-// image, the balancer keeps serving while the agent is replaced or restarts after a crash, so that would take healthy
-// instances out of all balancers. Each agent therefore saves its check statuses in a file for the next agent.
+// An agent that knows nothing about its checks and containers treats them as critical, which takes healthy instances
+// out of DNS and all balancers. Each agent therefore saves its check statuses in a file for the next agent, which uses
+// them after a quick restart: one without a reboot, that follows a crash or comes within a minute of a stop.
 
-type Statuses = ReadonlyMap<string, LocalCheck["current"]["status"]>;
+export interface HandoverDependencies {
+	readonly dataDir: string;
+	readonly disk: Disk;
+	readonly clock: Clock;
+	readonly logger: Logger;
+	/** Returns the time since the machine booted. */
+	readonly uptimeMs: () => number;
+	/** Undefined outside of disco-edge. */
+	readonly edgeStart: EdgeStart | undefined;
+}
+
+/** The content of the file. Other releases read it during an upgrade of disco-edge. */
+interface SavedChecks {
+	readonly savedAtMs: number;
+	/** False only in the last write before a clean shutdown. */
+	readonly isRunning: boolean;
+	readonly statuses: readonly (readonly [checkId: string, status: CheckStatus])[];
+	/** Absent in the files of 0.6.0 and earlier. */
+	readonly ttlExpiries?: readonly (readonly [checkId: string, expiresAtMs: number])[];
+}
+
+export interface Handover {
+	/** Undefined unless this is a quick restart. */
+	readonly previousRun: PreviousRun | undefined;
+	/**
+	 * Whether the containers need no confirmation, because the previous agent had confirmed all of them, and disco-edge
+	 * has been serving ever since.
+	 */
+	readonly isConfirmed: boolean;
+}
+
+export const noHandover: Handover = { previousRun: undefined, isConfirmed: false };
 
 /** Statuses that were saved at a clean shutdown are ignored after this time. */
 const ageMsMax = 60_000;
 /** Changes within this time are combined into one write. */
 const saveDelayMs = 100;
+/** Each check lengthens that time, because every write contains all checks. */
+const saveDelayMsPerCheck = 0.1;
 
-/**
- * In disco-edge, saves the statuses whenever they change; elsewhere, does nothing. Returns a function that saves them
- * one last time at shutdown.
- */
+/** Saves the statuses whenever they change. Returns a function that saves them one last time at shutdown. */
 export function startCheckHandover(
-	{ config, clock, logger }: AgentContext,
-	local: RunningLocalAgent,
+	{ dataDir, disk, clock, logger }: HandoverDependencies,
+	local: Pick<RunningLocalAgent, "checks" | "ttlExpiries" | "onChange">,
 ): () => Promise<void> {
-	if (readEdgeStart(process.env) === undefined) return async () => {};
-
 	const writes = new InOrder();
 	let lastSavedJson: string | undefined;
 	let timer: Timer | undefined;
 
 	const save = async ({ isRunning }: { readonly isRunning: boolean }) => {
-		const statuses = [...local.checks().values()].map(({ current }) => [current.checkId, current.status]);
-		if (isRunning && JSON.stringify(statuses) === lastSavedJson) return;
+		const statuses = [...local.checks().values()].map(({ current }) => [current.checkId, current.status] as const);
+		const statusesJson = JSON.stringify(statuses);
+		if (isRunning && statusesJson === lastSavedJson) return;
 
-		const text = JSON.stringify({ savedAtMs: clock.nowMs(), isRunning, statuses });
-		await nodeDisk.writeAtomic(join(config.dataDir, fileName), Buffer.from(text), 0o600);
-		lastSavedJson = JSON.stringify(statuses);
+		const saved: SavedChecks = { savedAtMs: clock.nowMs(), isRunning, statuses, ttlExpiries: [...local.ttlExpiries()] };
+		await disk.writeAtomic(join(dataDir, checkHandoverFile), Buffer.from(JSON.stringify(saved)), 0o600);
+		lastSavedJson = statusesJson;
 	};
 
-	const logFailure = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
+	const logFailure = (error: unknown) =>
+		logger.warn(`failed to write ${checkHandoverFile}`, { error: errorMessage(error) });
 	const saveSoon = () => {
-		timer ??= clock.after(saveDelayMs, () => {
+		timer ??= clock.after(saveDelayMs + saveDelayMsPerCheck * local.checks().size, () => {
 			timer = undefined;
 			writes.run(() => save({ isRunning: true })).catch(logFailure);
 		});
@@ -56,52 +85,42 @@ export function startCheckHandover(
 	return () => {
 		unsubscribe();
 		timer?.cancel();
-		return writes.run(() => save({ isRunning: false }));
+		return writes.run(() => save({ isRunning: false })).catch(logFailure);
 	};
 }
 
-/**
- * Wraps the store so that probed (non-TTL) checks start with the statuses that the previous agent saved. `isConfirmed`
- * says whether the previous agent had confirmed that all of its containers are still running; if so, this agent can
- * trust them too.
- */
-export async function withInheritedStatuses(
-	context: AgentContext,
-	store: LocalStore,
-): Promise<{ readonly store: LocalStore; readonly isConfirmed: boolean }> {
-	const statuses = await readSavedStatuses(context).catch((error: unknown) => {
-		context.logger.warn(`ignoring ${fileName}`, { error: errorMessage(error) });
-		return undefined;
-	});
-	if (statuses === undefined) return { store, isConfirmed: false };
+/** Reads what the previous agent has saved. A file that cannot be read is logged and ignored. */
+export async function readHandover(deps: HandoverDependencies): Promise<Handover> {
+	try {
+		const handed = await readSavedChecks(deps, checkHandoverFile);
+		const saved = handed ?? (await readSavedChecks(deps, unwatchedChecksFile));
+		if (saved === undefined || !isQuickRestart(saved, deps)) return noHandover;
 
-	const withSavedStatus = (check: LocalCheck): LocalCheck => {
-		const status = statuses.get(check.current.checkId);
-		if (status === undefined || check.registered.kind === "ttl") return check;
-		return { ...check, current: Object.freeze({ ...check.current, status }) };
-	};
-	const load = () => store.load().then((stored) => ({ ...stored, checks: stored.checks.map(withSavedStatus) }));
-
-	return {
-		store: { ...store, load },
-		isConfirmed: ![...statuses.keys()].some((id) => id.startsWith(unconfirmedPrefix)),
-	};
+		const hasKeptServing = handed !== undefined && (deps.edgeStart === "resume" || deps.edgeStart === "upgrade");
+		return {
+			previousRun: { statuses: new Map(saved.statuses), ttlExpiries: new Map(saved.ttlExpiries) },
+			isConfirmed: hasKeptServing && !saved.statuses.some(([id]) => id.startsWith(unconfirmedPrefix)),
+		};
+	} catch (error) {
+		deps.logger.warn(`ignoring ${checkHandoverFile}`, { error: errorMessage(error) });
+		return noHandover;
+	}
 }
 
-async function readSavedStatuses({ config, clock }: AgentContext): Promise<Statuses | undefined> {
-	const start = readEdgeStart(process.env);
-	if (start === undefined) return undefined;
+async function readSavedChecks(
+	{ dataDir, disk }: HandoverDependencies,
+	name: string,
+): Promise<SavedChecks | undefined> {
+	const bytes = await disk.read(join(dataDir, name));
+	return bytes === undefined ? undefined : JSON.parse(Buffer.from(bytes).toString());
+}
 
-	const path = join(config.dataDir, fileName);
-	// On a fresh start nothing was serving, so any saved statuses are outdated.
-	if (start === "fresh") await rm(path, { force: true });
-	const bytes = await nodeDisk.read(path);
-	if (bytes === undefined) return undefined;
-
-	const { savedAtMs, isRunning, statuses } = JSON.parse(Buffer.from(bytes).toString());
+function isQuickRestart({ savedAtMs, isRunning }: SavedChecks, { clock, uptimeMs }: HandoverDependencies): boolean {
+	// The age is negative if the clock was set back, as at the boot of a machine without a battery-backed clock.
+	const ageMs = Math.abs(clock.nowMs() - savedAtMs);
+	const hasRebooted = ageMs > uptimeMs();
 
 	// If the file still says `isRunning`, the agent crashed. Its statuses were then up to date until the crash, however
 	// long ago the file was written.
-	const isUsable = isRunning || Math.abs(clock.nowMs() - savedAtMs) < ageMsMax;
-	return isUsable ? new Map(statuses) : undefined;
+	return !hasRebooted && (isRunning || ageMs < ageMsMax);
 }

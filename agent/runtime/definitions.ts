@@ -71,8 +71,9 @@ export async function applyDefinitions(
 	definitions: Definitions,
 	reload?: { readonly dropApi: boolean },
 ): Promise<void> {
-	const waitForCatalog = await local.inBatch((batch) => register(batch, definitions, reload));
-	if (reload !== undefined) await waitForCatalog();
+	const isStartup = reload === undefined;
+	const waitForCatalog = await local.inBatch((batch) => register(batch, definitions, reload), { isStartup });
+	if (!isStartup) await waitForCatalog();
 }
 
 async function register(

@@ -1,4 +1,6 @@
+import { uptime } from "node:os";
 import { nodeDisk } from "../../lib/node/index.ts";
+import { readEdgeStart } from "../../lib/process/edge-start.ts";
 import { createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
 import {
 	type CheckRunner,
@@ -11,7 +13,7 @@ import {
 } from "../local/index.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";
-import { startCheckHandover, withInheritedStatuses } from "./check-handover.ts";
+import { type HandoverDependencies, noHandover, readHandover, startCheckHandover } from "./check-handover.ts";
 import { waitAtMost } from "./closers.ts";
 import { consulRecords } from "./consul-records.ts";
 import { applyDefinitions } from "./definitions.ts";
@@ -28,17 +30,29 @@ const firstSyncMsMax = 5_000;
  */
 export async function readRegistrations(context: AgentContext) {
 	const { config, logger } = context;
-	const baseStore =
+	const store =
 		config.dev || config.dataDir === ""
 			? memoryStore
 			: createDiskStore(nodeDisk, config.dataDir, logger.named("agent.local"), consulRecords);
-	const { store, isConfirmed } = await withInheritedStatuses(context, baseStore);
+
+	const handover = handoverDependencies(context);
+	const { previousRun, isConfirmed } = handover === undefined ? noHandover : await readHandover(handover);
 
 	const containerRule = {
 		trustsContainers: config.compat || isConfirmed,
 		containerOwner: process.env["DISCO_CONTAINER_OWNER"] || undefined,
 	};
-	return { ...containerRule, ...(await preloadRegistrations(store, containerRule)) };
+	return { ...containerRule, previousRun, ...(await preloadRegistrations(store, containerRule)) };
+}
+
+/** Returns undefined if this agent passes no check statuses on to the next one. */
+function handoverDependencies({ config, clock, logger }: AgentContext): HandoverDependencies | undefined {
+	const edgeStart = readEdgeStart(process.env);
+	// Consul forgets the statuses. The handover between two disco-edge containers needs them even with `-compat`.
+	const forgetsStatuses = config.compat && edgeStart === undefined;
+	if (config.dev || config.dataDir === "" || forgetsStatuses) return undefined;
+
+	return { dataDir: config.dataDir, disk: nodeDisk, clock, logger, uptimeMs: () => uptime() * 1_000, edgeStart };
 }
 
 /**
@@ -74,9 +88,11 @@ export async function openLocalAgent(
 	});
 
 	opened.push(() => local.close());
-	opened.push(startCheckHandover(context, local));
 
 	await applyDefinitions(local, active.current().definitions);
+	const handover = handoverDependencies(context);
+	if (handover !== undefined) opened.push(startCheckHandover(handover, local));
+
 	active.onReload(
 		({ definitions }) =>
 			() =>

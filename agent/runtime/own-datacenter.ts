@@ -16,6 +16,7 @@ import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { createTraceExporter } from "./send-telemetry.ts";
 import { type RunningServer, startServer } from "./server.ts";
+import type { ServerDependencies } from "./server-dependencies.ts";
 
 /** This agent's connection to its datacenter. */
 export interface OwnDatacenter {
@@ -50,6 +51,7 @@ export async function openOwnDatacenter(
 	context: AgentContext,
 	deps: {
 		readonly rpcTls: RpcTls;
+		readonly wrapServed: ServerDependencies["wrapServed"];
 		readonly localServices: EventAudience["services"];
 		/** Returns the registrations at this agent, or undefined while they are not loaded. */
 		readonly local: () => LocalAgent | undefined;
@@ -99,6 +101,7 @@ export async function openOwnDatacenter(
 				...sharedDeps,
 				onActions,
 				onUnusable: deps.onUnusable,
+				wrapServed: deps.wrapServed,
 				nodeId,
 				rpcTls,
 				metrics,

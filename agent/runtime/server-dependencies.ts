@@ -4,7 +4,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { EventAudience } from "../datacenter/index.ts";
-import type { UserEvent } from "../endpoints/index.ts";
+import type { GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import type { DatacenterEndpoints } from "../rpc/index.ts";
 import type { UseLog } from "../security/policy/index.ts";
@@ -31,6 +31,8 @@ export interface ServerDependencies {
 	readonly network: Network;
 	readonly rpcTls: RpcTls;
 	readonly metrics: Metrics<AgentMetricName>;
+	/** Wraps the endpoints that other agents call. */
+	readonly wrapServed: (endpoints: GuardedEndpoints) => GuardedEndpoints;
 	/** Schedules incoming calls from other agents. */
 	readonly queue: FairQueue;
 	/** Sends the traces of changes to the OTLP receivers, if any are configured. */

@@ -110,7 +110,8 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	});
 
 	const endpoints = createRoutedEndpoints(deps, core, access.endpoints);
-	const grpc = createGrpcService(endpoints);
+	const servedEndpoints = deps.wrapServed(endpoints);
+	const grpc = createGrpcService(servedEndpoints);
 	engine.store.observe({ onRestored: () => grpc.onRestored() });
 	opened.push(() => grpc.close());
 
@@ -118,7 +119,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server is starting; try again", { retryable: true });
 	};
 	const listener = await openServerPort(deps, core, {
-		endpoints,
+		endpoints: servedEndpoints,
 		grpc,
 		access,
 		explain: (...args) => explain(...args),

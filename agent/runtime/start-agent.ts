@@ -6,7 +6,7 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { ConsumerLog } from "../datacenter/index.ts";
 import { createDnsServer, type DnsServer, type DnsServerDependencies } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
-import type { AgentTokens, LocalAgent, RunningLocalAgent } from "../local/index.ts";
+import { type AgentTokens, type LocalAgent, type RunningLocalAgent, withoutOldAddresses } from "../local/index.ts";
 import { withoutOtherIncarnations } from "../security/identity/index.ts";
 import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
@@ -139,8 +139,12 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 
 	let local: RunningLocalAgent | undefined;
 	const stored = await readRegistrations(context);
+	const wrapServed = (served: OwnDatacenter["endpoints"]) =>
+		stored.hasContainers ? withoutOldAddresses(served, () => local?.oldAddresses) : served;
+
 	const datacenter = await openOwnDatacenter(context, {
 		rpcTls,
+		wrapServed,
 		localServices: () => (local === undefined ? [] : namesAndTags(local)),
 		local: () => local,
 		onUnusable: giveUp,
@@ -148,7 +152,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 	});
 	local = await openLocalAgent(context, datacenter, stored);
 	void local.caughtUp.then(datacenter.caughtUp);
-	const endpoints = local.withoutOldAddresses(datacenter.endpoints);
+	const endpoints = wrapServed(datacenter.endpoints);
 
 	const actions = { local, agents: () => endpoints.agents, tokens, clock: nodeClock, logger: logger.named("agent") };
 	datacenter.onActions(createActionRunner(actions));
@@ -169,6 +173,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 		devStatus: deps.devStatus,
 	});
 	active.allowReloads();
+	local.startConfirmationTimer();
 
 	startIdentity(context, datacenter, rpcTls);
 	startTagPublishers(context, datacenter);

@@ -34,6 +34,12 @@ export const edgeContainersVariable = "DISCO_EDGE_CONTAINERS";
 /** The file in the data directory where an agent saves its check statuses for the agent that replaces it. */
 export const checkHandoverFile = "handed-checks.json";
 
+/**
+ * At a fresh start, disco-edge renames `checkHandoverFile` to this. The agent may still use the statuses, but must have
+ * its containers confirmed, because nothing was watching Docker in the meantime.
+ */
+export const unwatchedChecksFile = "unwatched-checks.json";
+
 export interface HaproxyCommand {
 	readonly argv: readonly string[];
 	readonly env: Readonly<Record<string, string>>;

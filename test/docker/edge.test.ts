@@ -115,9 +115,10 @@ it("continues while Docker is away, and after a reboot holds requests until Dock
 	await swap();
 	await machine.docker("start", "disco");
 	await eventually("it is healthy again", async () => (await health()) === "0 ok", 60_000);
-	const held = visit();
 	const checks = ["watch", "-type=checks", "-state=critical"];
-	expect((await machine.disco(...checks)).match(/_unconfirmed:/g)).toHaveLength(2);
+	const countUnconfirmed = async () => (await machine.disco(...checks)).match(/_unconfirmed:/g)?.length;
+	await eventually("the agent stops waiting for a confirmation", async () => (await countUnconfirmed()) === 2);
+	const held = visit();
 	await proxy.open();
 	expect(await held).toBe(shop);
 	await eventually("the agent uses both", async () => !(await machine.disco(...checks)).includes("_unconfirmed:"));
