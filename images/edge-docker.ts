@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { globalAgent } from "node:http";
 import { silentLogger } from "../lib/log/index.ts";
 import { dockerAddress } from "../registrator/docker/address.ts";
 import type { Docker } from "../registrator/docker/docker.ts";
@@ -10,4 +11,14 @@ export function connectEdgeDocker(env: Environment): Promise<Docker> {
 	const files = { exists: existsSync, readText: (path: string) => readFileSync(path, "utf8") };
 	const isCompatMode = false;
 	return connectDocker(dockerAddress(env, files, isCompatMode), { logger: silentLogger });
+}
+
+/**
+ * Returns whether Docker responds on a new connection, which it no longer does once it is shutting down. This closes
+ * the process's other connections to Docker, because Docker 20.10 keeps responding on those.
+ */
+export async function isDockerAccepting(env: Environment): Promise<boolean> {
+	const docker = await connectEdgeDocker(env);
+	globalAgent.destroy();
+	return (await docker.isResponding?.()) === true;
 }

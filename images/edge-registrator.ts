@@ -13,7 +13,7 @@ import type { Embedding } from "../registrator/sync/sync.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
 import { type ContainerFeed, toContainerService } from "./container-feed.ts";
 import { clusterFile, fetchAgentAddress, hasIdentity, readNodeName } from "./edge-agent.ts";
-import { connectEdgeDocker } from "./edge-docker.ts";
+import { isDockerAccepting } from "./edge-docker.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
@@ -158,8 +158,7 @@ function usableStoredAddress(agentCommand: readonly string[]): string | undefine
 async function withdrawIfDockerStops(owner: string, { env, log }: Settings): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
 	try {
-		const docker = await connectEdgeDocker(env);
-		if ((await docker.isResponding?.()) !== true) await withdrawContainers(client, owner);
+		if (!(await isDockerAccepting(env))) await withdrawContainers(client, owner);
 	} catch (error) {
 		log(`failed to notify the other machines that this machine is stopping: ${errorMessage(error)}`);
 	} finally {
