@@ -123,7 +123,7 @@ it("the other machines keep the containers of a disco-edge that restarts while D
 	await machine(1).docker("start", "disco");
 	const shop = (await machine(1).docker("inspect", "-f", "{{.Config.Hostname}}", "shop")).trim();
 	await machine(1).answers("shop.test", shop, ca);
-	await eventually("it has a leader", () => machine(1).disco("kv", "get", "kept"), 90_000);
+	await eventually("it has a leader", () => machine(1).disco("catalog", "services"), 90_000);
 	await cluster.allVote();
 }, 600_000);
 
