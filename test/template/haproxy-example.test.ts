@@ -1,10 +1,10 @@
-import { rmSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { startCrowd } from "../support/crowd/index.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { eventually } from "../support/programs.ts";
+import { eventually, succeed } from "../support/programs.ts";
 import { prepareExampleSite, readmeWords } from "./example-site.ts";
 
 /** Tests the README's second line, in which `haproxyServers` works without a `haproxy` block. */
@@ -79,6 +79,61 @@ test("the plain template reloads for each change, and loses no request", async (
 
 	expect((await crowd.stop()).failures).toEqual({});
 	await eventually("three reloads", () => site.reloads() === 3);
+});
+
+/** Each setting of "Reloads" in the manual, alone and with the lines that it needs. */
+const settings: Readonly<Record<string, (text: string, isComplete: boolean, site: Site) => string>> = {
+	chroot(text, isComplete, site) {
+		const jailed = text.replace("global\n", `$&\tchroot "${site.path("")}"\n\tuser nobody\n`);
+		return isComplete
+			? jailed.replace("accept-proxy", "$& user nobody").replace(/(server next) \{\{.*\}\}/, "$1 unix@/successor.sock")
+			: jailed;
+	},
+	ssl(text, isComplete) {
+		const secured = text.replace(/\tbind .*/, "$& ssl crt site.pem\n\tredirect scheme https unless { ssl_fc }");
+		if (!isComplete) return secured;
+
+		const manual = readFileSync("docs/reference/load-balancing.md", "utf8");
+		const [, bind, servers] = /frontend http\n(.*successor-tls.*\n)\nbackend successor\n([^`]*)/.exec(manual) ?? [];
+		return secured
+			.replace(" !{ ssl_fc }", "")
+			.replace("frontend http\n", `$&${bind}`)
+			.replace("\nbackend successor\n", `$&${servers}`);
+	},
+};
+
+test.each([
+	["chroot", false],
+	["chroot", true],
+	["ssl", false],
+	["ssl", true],
+])("with %s, kept connections survive a reload (with the manual's lines: %s)", async (name, isComplete) => {
+	const site = prepareExampleSite(agent);
+	site.edit("haproxy.ctmpl", (text) => settings[name]?.(text, isComplete, site) ?? "");
+	const pem = site.path("site.pem");
+	const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", pem];
+	await succeed("openssl", ["req", "-x509", ...key, "-subj", "/CN=api.localhost", "-out", pem]);
+
+	const first = await site.addInstance("a");
+	site.start();
+	await eventually("HAProxy", () => site.reloads() === 1);
+	const sites = [{ url: `${name === "ssl" ? "https" : "http"}://api.localhost/`, address: `${site.host}:8080` }];
+	const crowd = await startCrowd({ sites, kinds: ["idle", "fresh"] });
+
+	await site.addInstance("w", { service: "web" });
+	await eventually("the reload", () => site.reloads() === 2);
+	if (isComplete) {
+		await site.addInstance("b");
+		await first.deregister();
+		await eventually("only the new instance", () => {
+			const { instances } = crowd.report();
+			return instances.includes("b") && !site.read("haproxy.cfg").includes("server a ");
+		});
+		await first.stop();
+	}
+
+	await crowd.revisit();
+	expect((await crowd.stop()).failures).toEqual({});
 });
 
 test("it works with Consul and with a template's own command, which a restart does not run", async () => {
@@ -197,6 +252,30 @@ describe("when something fails", () => {
 		expect(site.reloads()).toBe(2);
 		expect(count(site.output(), fallbackWarning)).toBe(1);
 		expect(site.output()).toContain(cause);
+	});
+
+	test.each(routeHaproxies())("%s keeps serving and following while a new port is in use", async (haproxy) => {
+		const site = prepareExampleSite(agent, haproxy);
+		site.edit("haproxy.ctmpl", (text) => text.replace(/\tbind .*\n/, '$&{{ keyOrDefault "bind" "" }}\n'));
+		const { first } = await startWithOneInstance(site);
+		const crowd = await visit(site);
+
+		onTestFinished(async () => void (await agent.client.kv.delete("bind")));
+		await agent.client.kv.put("bind", `bind ${agent.address}`);
+		await eventually("the cause", () => site.output().includes("Address already in use"));
+		await site.addInstance("b");
+		await first.deregister();
+		await site.serves(["b"]);
+
+		expect((await crowd.stop()).failures).toEqual({});
+		expect(site.reloads()).toBe(1);
+	});
+
+	test("a service that does not exist is reported", async () => {
+		const site = prepareExampleSite(agent);
+		site.edit("haproxy.ctmpl", (text) => `${text}backend blue\n{{ haproxyServers "blue=blue.api" }}\n`);
+		await startWithOneInstance(site);
+		expect(site.output().match(/no service is named \S+/g)).toEqual(['no service is named "blue.api"']);
 	});
 
 	test("the servers follow the catalog while HAProxy rejects the file", async () => {
