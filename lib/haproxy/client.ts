@@ -5,7 +5,7 @@ import { nodeClock } from "../node/index.ts";
 import { nodeTransport, type SocketAddress, type Transport } from "./transport.ts";
 
 /** Maximum length of a command. HAProxy reads a command line into one buffer (tune.bufsize, 16 KiB by default). */
-const commandBytesMax = 15_000;
+export const commandBytesMax = 15_000;
 
 /** Explanations and advice for socket errors, by error code. */
 const unreachableReasons: Readonly<Record<string, string>> = {
@@ -14,12 +14,16 @@ const unreachableReasons: Readonly<Record<string, string>> = {
 	EACCES: "permission denied; run disco-template as a user who can write to the socket",
 };
 
+export function describeSocketError(error: unknown): string {
+	return unreachableReasons[errorCode(error) ?? ""] ?? errorMessage(error);
+}
+
 /**
  * Sends commands to HAProxy's Runtime API and to its master process. A call returns a complete reply or throws, so that
  * a missing reply never looks like success or an empty list. After an error, the command may or may not have taken
  * effect.
  *
- * Each command uses its own connection, because there is no reliable separator between the replies to several commands.
+ * Each command uses its own connection; `PromptConnection` is for commands that must reach the same process.
  * Errors: `HAPROXY_UNREACHABLE` (retryable), `HAPROXY_TIMEOUT` (retryable) and `HAPROXY_ANSWER`. Each message quotes
  * the command.
  */
@@ -68,7 +72,7 @@ export class HaproxyClient {
 				},
 				onError(error) {
 					if (error instanceof DiscoError) fail(error.code, error.message);
-					else fail("HAPROXY_UNREACHABLE", unreachableReasons[errorCode(error) ?? ""] ?? errorMessage(error), error);
+					else fail("HAPROXY_UNREACHABLE", describeSocketError(error), error);
 				},
 			});
 			const timer = this.clock.after(timeoutMs, () =>
@@ -100,7 +104,7 @@ function isComplete(command: string, reply: string): boolean {
 	return isList ? reply === "\n" || reply.endsWith("\n\n") : reply.endsWith("\n");
 }
 
-function commandError(command: string, code: string, reason: string, cause?: unknown): DiscoError {
+export function commandError(command: string, code: string, reason: string, cause?: unknown): DiscoError {
 	// Quote only the first line. Any additional lines are a payload, which may be a private key.
 	const message = `"${command.split("\n")[0]}" failed: ${reason}`;
 	return new DiscoError(code, message, { cause, retryable: code !== "HAPROXY_ANSWER" });

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { DiscoError } from "../errors.ts";
 
 /** Maximum length of a reply: enough for `show sess all` with 30,000 connections. */
-const replyBytesMax = 128 * 1024 * 1024;
+export const replyBytesMax = 128 * 1024 * 1024;
 
 export type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
 

@@ -2,7 +2,12 @@ import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { formatSocketAddress, nodeHaproxyClient, type SocketAddress } from "../../lib/haproxy/index.ts";
+import {
+	formatSocketAddress,
+	nodeHaproxyClient,
+	PromptConnection,
+	type SocketAddress,
+} from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
@@ -159,6 +164,7 @@ class BlockDriver implements Driver {
 	useSockets(addresses: readonly SocketAddress[]): void {
 		const sockets = addresses.map((address) => ({
 			name: formatSocketAddress(address),
+			address,
 			ask: (command: string) => nodeHaproxyClient.ask(address, command, this.config.timeoutMs),
 		}));
 		const listNames = (list: readonly Socket[]) => list.map(({ name }) => name).join("\n");
@@ -178,15 +184,17 @@ class BlockDriver implements Driver {
 		for (const backend of this.#backends.values()) if (backend.desired.disableAdding(reason)) this.#publish(backend);
 	}
 
-	#targetSettings({ name: socket, ask }: Socket): TargetSettings {
+	#targetSettings({ name: socket, address, ask }: Socket): TargetSettings {
 		const { clock, log, reload, follower } = this.#deps;
 		const isCurrent = () => this.#sockets.some(({ name }) => name === socket);
+		const connection = follower && new PromptConnection(address, clock, this.config.timeoutMs);
 
 		return {
 			socket,
 			clock,
 			log,
 			ask,
+			...(connection && { ask: (command) => connection.ask(command), disconnect: () => connection.close() }),
 			pollMs: this.config.pollMs,
 			goals: () => this.#goals,
 			others: async () => findUnmanagedServers(await this.#fileText()),
@@ -365,7 +373,7 @@ class BlockDriver implements Driver {
 	}
 
 	#watchService(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
-		const { client, clock, random, waitMs, once, passive, follower } = this.#deps;
+		const { client, clock, random, log, waitMs, once, passive, follower } = this.#deps;
 		// A backend with a block of its own serves whatever service the user has named there.
 		const isFiltered = !this.config.backends.includes(backend.config);
 
@@ -387,6 +395,13 @@ class BlockDriver implements Driver {
 			hadServers: hadServers && !once && !passive && follower === undefined,
 			signal,
 			onInstances: (records, index) => {
+				if (follower !== undefined && backend.lines === undefined && records.length === 0) {
+					const { name, service } = backend.config;
+					log.warn(
+						`haproxy backend ${name}: no service is named ${JSON.stringify(service)} yet; a tag needs a haproxy block`,
+					);
+				}
+
 				if (isFiltered && !signal.aborted) this.#protectionListeners.set(backend, () => update(records, index));
 				update(records, index);
 			},

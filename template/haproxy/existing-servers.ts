@@ -1,4 +1,5 @@
 import { errorMessage } from "../../lib/errors.ts";
+import type { SocketAddress } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { detectFeatures } from "./features.ts";
 import { parseInfo, parseServers } from "./parse-replies.ts";
@@ -8,6 +9,7 @@ import { findUnmanagedServers, parseSections, type Section } from "./section.ts"
 /** A socket of HAProxy's Runtime API. */
 export interface Socket {
 	readonly name: string;
+	readonly address: SocketAddress;
 	/** Sends one command and returns the reply. */
 	readonly ask: (command: string) => Promise<string>;
 }

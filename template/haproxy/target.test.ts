@@ -248,3 +248,48 @@ it("an idle target sends 20 commands a minute, still undoes manual changes, and 
 	expect(model.backends.get("api")).toHaveLength(2);
 	await target.close();
 });
+
+it("never empties a backend while two processes take turns in accepting connections", async () => {
+	const models = [createModel(), createModel()];
+	for (const [at, model] of models.entries()) model.pid = at + 1;
+	for (const model of models) model.backends.set("api", []);
+	const clock = new FakeClock();
+	const goals = new Map<string, BackendGoal>();
+	const readyIn = (model: Model) => model.backends.get("api")?.filter(({ admin }) => admin === "ready") ?? [];
+	const served = new Set<Model>();
+	let connections = 0;
+	let wasEmptied = false;
+
+	const target = createTarget({
+		socket: "s",
+		clock,
+		log: silentLogger,
+		async ask(command) {
+			const model = models[connections % 2] as Model;
+			const reply = await model.ask(command);
+			if (readyIn(model).length > 0) served.add(model);
+			else wasEmptied ||= served.has(model);
+			return reply;
+		},
+		disconnect: () => void connections++,
+		pollMs: 1_000,
+		goals: () => goals,
+		canReload: true,
+	});
+	const readyNames = () => models.map((model) => readyIn(model).map(({ name }) => name));
+
+	goals.set("api", { servers: [a], mayAdd: true, options: parseServerOptions(""), generation: 1 });
+	target.start();
+	await vi.waitFor(() => expect(connections).toBe(1));
+	target.wake();
+	await vi.waitFor(() => expect([connections, readyNames()]).toEqual([2, [["a"], ["a"]]]));
+
+	goals.set("api", { servers: [b], mayAdd: true, options: parseServerOptions(""), generation: 2 });
+	target.wake("api");
+	await vi.waitFor(() => expect([connections, readyNames()]).toEqual([3, [["b"], ["a"]]]));
+	target.wake();
+	await vi.waitFor(() => expect(readyNames()).toEqual([["b"], ["b"]]));
+
+	await target.close();
+	expect(wasEmptied).toBe(false);
+});

@@ -26,6 +26,11 @@ export interface TargetSettings {
 	readonly log: Logger;
 	/** Sends one command and returns the reply. Fails if HAProxy does not reply. */
 	readonly ask: (command: string) => Promise<string>;
+	/**
+	 * Set if `ask` keeps its connection until this is called. A whole pass then reaches one process, and begins by
+	 * checking which one that is.
+	 */
+	readonly disconnect?: () => void;
 	/** How often to check whether the process is still the same. */
 	readonly pollMs: number;
 	/**
@@ -166,6 +171,7 @@ class PolledTarget implements Target {
 				this.#handleFailure(thrown);
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
 			}
+			this.#settings.disconnect?.();
 
 			// While a reload is in progress, poll frequently, so that the new process gets its servers as soon as possible.
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
@@ -201,7 +207,7 @@ class PolledTarget implements Target {
 				this.#pollsSinceComparison = 0;
 				this.#isAllDirty = true;
 			}
-		}
+		} else if (this.#settings.disconnect !== undefined) await this.#checkProcess();
 
 		this.#isPassDue = false;
 		await this.#settings.beforeServers?.();
