@@ -67,7 +67,7 @@ function write(
 	if (body === undefined) headers.push("Content-Length", "0");
 	else {
 		headers.push("Content-Type", body.contentType);
-		if (body.isCompressed && !headers.includes("Content-Encoding")) headers.push("Content-Encoding", "gzip");
+		if (body.isCompressed && findHeader(headers, "Content-Encoding") < 0) headers.push("Content-Encoding", "gzip");
 		headers.push("Content-Length", String(body.byteLength));
 	}
 
@@ -81,11 +81,17 @@ function mergeHeaders(reply: Reply, commonHeaders: readonly string[]): string[] 
 		const value = reply.headers[name];
 		if (value === undefined) continue;
 
-		const position = headers.indexOf(name);
+		const position = findHeader(headers, name);
 		if (position < 0) headers.push(name, value);
 		else headers[position + 1] = value;
 	}
 	return headers;
+}
+
+/** Returns the position of a header's name in a flat list of names and values, or -1. Values never match. */
+function findHeader(headers: readonly string[], name: string): number {
+	for (let at = 0; at < headers.length; at += 2) if (headers[at] === name) return at;
+	return -1;
 }
 
 function encodeBody(reply: Reply, options: SendOptions): EncodedBody | undefined | Promise<EncodedBody> {
