@@ -1,4 +1,5 @@
 import { writeSync } from "node:fs";
+import { ByteQueue } from "../lib/collections/byte-queue.ts";
 import { DiscoError, errorCode } from "../lib/errors.ts";
 import type { CommandIo } from "./command.ts";
 
@@ -13,17 +14,15 @@ export const processIo: CommandIo = {
 	stdout: (text) => writeAll(1, text),
 	stderr: (text) => writeAll(2, text),
 	async stdin(maxBytes = stdinBytesMax) {
-		const chunks: Buffer[] = [];
-		let sizeBytes = 0;
+		const chunks = new ByteQueue();
 		for await (const chunk of process.stdin) {
 			chunks.push(chunk as Buffer);
-			sizeBytes += (chunk as Buffer).length;
-			if (sizeBytes > maxBytes) {
+			if (chunks.sizeBytes > maxBytes) {
 				throw new DiscoError("STDIN_TOO_LARGE", `standard input is larger than the limit of ${maxBytes} bytes`);
 			}
 		}
 
-		return Buffer.concat(chunks);
+		return chunks.takeAll();
 	},
 	env: process.env,
 	// Scripts and Compose projects often start a command together with the agent, which takes longer to start.

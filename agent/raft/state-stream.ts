@@ -1,3 +1,4 @@
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { assert, DiscoError } from "../../lib/errors.ts";
 import type { StoredSnapshot } from "./raft-store.ts";
 import type { StateStream } from "./raft-transport.ts";
@@ -22,7 +23,7 @@ export function createStateStream({ head, pieces }: StoredSnapshot): StateStream
 export async function receiveState(
 	chunks: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly indexOffset: number; readonly pieces: Uint8Array[] }> {
-	const pieces: Uint8Array[] = [];
+	const state = new ByteQueue();
 	const head = new Uint8Array(headBytes);
 	let headBytesRead = 0;
 
@@ -32,11 +33,11 @@ export async function receiveState(
 		head.set(headPart, headBytesRead);
 		headBytesRead += headPart.length;
 		// Copy the data, because the chunk is a view of a buffer that is reused.
-		if (chunk.length > headPart.length) pieces.push(chunk.slice(headPart.length));
+		if (chunk.length > headPart.length) state.push(chunk.slice(headPart.length));
 	}
 
 	if (headBytesRead < headBytes) throw new DiscoError("SNAPSHOT_INVALID", "the snapshot from the leader was truncated");
 	const indexOffset = Number(new DataView(head.buffer).getBigUint64(0));
 	assert(Number.isSafeInteger(indexOffset), "indexes are safe integers");
-	return { indexOffset, pieces };
+	return { indexOffset, pieces: state.takePieces() };
 }

@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { inSlices } from "../../lib/async/in-slices.ts";
 import type { Steps } from "../../lib/async/steps.ts";
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { decodeTar, encodeTar, tarFrame } from "../../lib/formats/tar.ts";
 import { nodeClock } from "../../lib/node/index.ts";
@@ -139,13 +140,11 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 	const packed = Readable.from(archive, { objectMode: false });
 	packed.on("error", (error) => gunzip.destroy(error));
 
-	const pieces: Uint8Array[] = [];
-	let sizeBytes = 0;
+	const pieces = new ByteQueue();
 
 	try {
 		for await (const piece of packed.pipe(gunzip) as AsyncIterable<Uint8Array>) {
-			sizeBytes += piece.length;
-			if (sizeBytes > archiveSizeBytesMax)
+			if (pieces.sizeBytes + piece.length > archiveSizeBytesMax)
 				throw new DiscoError("SNAPSHOT_TOO_LARGE", `the unpacked snapshot is larger than ${archiveSizeBytesMax} bytes`);
 			pieces.push(piece);
 		}
@@ -156,7 +155,7 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 		packed.destroy();
 	}
 
-	return Buffer.concat(pieces);
+	return pieces.takeAll();
 }
 
 function parseMeta(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {

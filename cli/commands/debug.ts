@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
 import { hideSecretFields, hideSecrets } from "../../lib/api/verdict/hide-secrets.ts";
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { encodeTar } from "../../lib/formats/tar.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
@@ -133,7 +134,7 @@ async function readMetrics(client: Client, durationMs: number, intervalMs: numbe
 async function followLog(client: Client, durationMs: number): Promise<Uint8Array> {
 	const end = new AbortController();
 	const timer = setTimeout(() => end.abort(), durationMs);
-	const chunks: Buffer[] = [];
+	const chunks = new ByteQueue();
 	let sizeBytes = 0;
 
 	try {
@@ -153,7 +154,7 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 	}
 
 	// Hide secrets in the whole text, because a secret may span two chunks.
-	return Buffer.from(hideSecrets(Buffer.concat(chunks).toString("utf8")));
+	return Buffer.from(hideSecrets(chunks.takeAll().toString("utf8")));
 }
 
 /** Writes the files as a .tar.gz archive. It uses a temporary file, so that a failure leaves no incomplete archive. */

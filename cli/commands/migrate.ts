@@ -2,6 +2,7 @@ import { mkdtemp, open, rm, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type Client, isHttpStatus } from "../../client/index.ts";
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
@@ -187,7 +188,7 @@ async function findLosses(
 ): Promise<{ readonly leftOut: OmittedRecords; readonly unusable: readonly UnusableRecord[] }> {
 	const isForConsul = !from.isConsul && to.isConsul;
 	const response = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
-	const chunks: Buffer[] = [];
+	const chunks = new ByteQueue();
 	for await (const chunk of response.body) chunks.push(chunk);
 
 	// When disco exports a snapshot for Consul, this header lists what it left out, as `KIND=COUNT,...`.
@@ -201,7 +202,7 @@ async function findLosses(
 	const dir = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
 		const file = join(dir, "state.snap");
-		await writeFile(file, Buffer.concat(chunks), { mode: 0o600 });
+		await writeFile(file, chunks.takeAll(), { mode: 0o600 });
 		const { state } = await readSnapshot(file);
 		return { leftOut: countLeftOutRecords(state), unusable: findUnusableRecords(state) };
 	} finally {

@@ -1,3 +1,5 @@
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
+
 /**
  * The result of parsing the bytes so far.
  *
@@ -49,17 +51,17 @@ export class QuickResponse {
 	#remainingBytes = 0;
 	/** The part of a chunk framing line that has arrived so far. */
 	#line = "";
-	readonly #bodyParts: Buffer[] = [];
-	#bodyBytes = 0;
+	readonly #bodyParts = new ByteQueue();
+	#body: Buffer | undefined;
 
 	constructor(bytesMax: number) {
 		this.#bytesMax = bytesMax;
 	}
 
+	/** Returns the body. Call it only when the response is complete. */
 	body(): Buffer {
-		return this.#bodyParts.length === 1
-			? (this.#bodyParts[0] as Buffer)
-			: Buffer.concat(this.#bodyParts, this.#bodyBytes);
+		this.#body ??= this.#bodyParts.takeAll();
+		return this.#body;
 	}
 
 	/** Parses the next bytes. They are copied, so the caller can reuse the buffer. */
@@ -125,7 +127,7 @@ export class QuickResponse {
 			if (this.#state === "head") return this.#complete(data, offset);
 
 			if (this.#state === "body" || this.#state === "chunk") {
-				if (this.#bodyBytes + this.#remainingBytes > this.#bytesMax) return "too large";
+				if (this.#bodyParts.sizeBytes + this.#remainingBytes > this.#bytesMax) return "too large";
 				offset += this.#appendBodyBytes(data, offset);
 
 				if (this.#remainingBytes > 0) return "incomplete";
@@ -161,7 +163,6 @@ export class QuickResponse {
 	#appendBodyBytes(data: Buffer, offset: number): number {
 		const part = data.subarray(offset, offset + this.#remainingBytes);
 		this.#bodyParts.push(Buffer.from(part));
-		this.#bodyBytes += part.length;
 		this.#remainingBytes -= part.length;
 		return part.length;
 	}

@@ -1,3 +1,4 @@
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 import { defaultAddress, parseAgentAddress } from "../address.ts";
 import { statusError } from "../errors.ts";
 import type { ClientOptions } from "../options.ts";
@@ -154,19 +155,16 @@ function isRedirect({ status }: Answer): boolean {
 }
 
 async function bufferResponse(response: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
-	const chunks: Buffer[] = [];
-	let sizeBytes = 0;
+	const chunks = new ByteQueue();
 	for await (const chunk of response.body) {
-		sizeBytes += chunk.length;
-		if (sizeBytes > bytesMax) {
+		if (chunks.sizeBytes + chunk.length > bytesMax) {
 			response.cancel();
 			throw tooLargeError(path, bytesMax);
 		}
 		chunks.push(chunk);
 	}
 
-	const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, sizeBytes);
-	return { status: response.status, headers: response.headers, body };
+	return { status: response.status, headers: response.headers, body: chunks.takeAll() };
 }
 
 function encodeBody(request: RequestOptions): { readonly body?: string | Uint8Array } {

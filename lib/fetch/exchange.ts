@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { createTimeoutSignal } from "../async/timeout-signal.ts";
+import { ByteQueue } from "../collections/byte-queue.ts";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
 export interface ExchangeResponse {
@@ -26,17 +27,16 @@ export async function exchange(
 	try {
 		const response = await sendRequest(url, { ...options, signal: timeout.signal });
 
-		const chunks: Buffer[] = [];
-		let length = 0;
+		const chunks = new ByteQueue();
 		for await (const chunk of response as AsyncIterable<Buffer>) {
 			chunks.push(chunk);
-			length += chunk.length;
-			if (length > bytesMax) break;
+			if (chunks.sizeBytes > bytesMax) break;
 		}
 
 		const { statusCode: status = 0, headers } = response;
-		const body = Buffer.concat(chunks).subarray(0, bytesMax);
-		return { status, headers, body, text: body.toString(), isTruncated: length > bytesMax };
+		const isTruncated = chunks.sizeBytes > bytesMax;
+		const body = chunks.takeAll().subarray(0, bytesMax);
+		return { status, headers, body, text: body.toString(), isTruncated };
 	} catch (error) {
 		throw timeout.signal.aborted ? new Error(`no response within ${timeoutMs / 1_000} s`) : error;
 	} finally {

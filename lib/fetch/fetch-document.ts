@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import { ByteQueue } from "../collections/byte-queue.ts";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
 export interface DocumentOptions extends Pick<SendOptions, "ca" | "variables"> {
@@ -40,12 +41,10 @@ export async function fetchDocument(address: string, options: DocumentOptions): 
 }
 
 async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
-	const pieces: Buffer[] = [];
-	let sizeBytes = 0;
+	const pieces = new ByteQueue();
 	for await (const piece of response as AsyncIterable<Buffer>) {
-		sizeBytes += piece.length;
-		if (sizeBytes > bytesMax) throw new Error(`the response has more than ${bytesMax} bytes`);
+		if (pieces.sizeBytes + piece.length > bytesMax) throw new Error(`the response has more than ${bytesMax} bytes`);
 		pieces.push(piece);
 	}
-	return Buffer.concat(pieces);
+	return pieces.takeAll();
 }

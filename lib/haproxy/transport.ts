@@ -1,4 +1,5 @@
 import { connect } from "node:net";
+import { ByteQueue } from "../collections/byte-queue.ts";
 import { DiscoError } from "../errors.ts";
 
 /** Maximum length of a reply: enough for `show sess all` with 30,000 connections. */
@@ -21,17 +22,15 @@ export type Transport = (address: SocketAddress, request: string, receiver: Rece
 
 export const nodeTransport: Transport = (address, request, { onEnd, onError }) => {
 	const socket = connect({ ...address }, () => socket.write(request));
-	const chunks: Buffer[] = [];
-	let sizeBytes = 0;
+	const chunks = new ByteQueue();
 
 	socket.on("data", (chunk: Buffer) => {
 		chunks.push(chunk);
-		sizeBytes += chunk.length;
-		if (sizeBytes > replyBytesMax)
+		if (chunks.sizeBytes > replyBytesMax)
 			onError(new DiscoError("HAPROXY_ANSWER", `the reply is longer than ${replyBytesMax} bytes`));
 	});
 	socket.on("error", onError);
-	socket.on("end", () => onEnd(Buffer.concat(chunks).toString("utf8")));
+	socket.on("end", () => onEnd(chunks.takeAll().toString("utf8")));
 
 	return () => void socket.destroy();
 };

@@ -1,4 +1,5 @@
 import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { ByteQueue } from "../collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import { type HttpProxy, openTunnel, type ProxyTarget, selectProxy } from "../fetch/http-proxy.ts";
 import type { ClientFiles } from "../tls/client-files.ts";
@@ -236,15 +237,14 @@ function readResponse(
 	resolve: (response: Response) => void,
 	reject: (error: Error) => void,
 ) {
-	const chunks: Buffer[] = [];
-	let bytes = 0;
+	const chunks = new ByteQueue();
 	incoming.on("error", reject).on("data", (chunk: Buffer) => {
 		chunks.push(chunk);
-		bytes += chunk.length;
-		if (bytes > responseBytesMax) incoming.destroy(new Error(`the response is larger than ${responseBytesMax} bytes`));
+		if (chunks.sizeBytes > responseBytesMax)
+			incoming.destroy(new Error(`the response is larger than ${responseBytesMax} bytes`));
 	});
 	incoming.once("end", () => {
-		resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, text: Buffer.concat(chunks).toString() });
+		resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, text: chunks.takeAll().toString() });
 	});
 }
 

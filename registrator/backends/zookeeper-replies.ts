@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { ByteQueue } from "../../lib/collections/byte-queue.ts";
 
 /** The private members of the client library's connection that handle replies. */
 export interface ReplyReceiver {
@@ -20,18 +21,28 @@ export function guardReplies(connection: ReplyReceiver): void {
 	const receive = connection.onSocketData;
 	let currentSocket: ReplyReceiver["socket"];
 	let isHandshakeDone = false;
-	let chunks: Buffer[] = [];
-	let bufferedBytes = 0;
+	let received = new ByteQueue();
+	/** The size of the next reply, or of its length prefix until that has arrived. */
+	let neededBytes = lengthBytes;
 
-	/**
-	 * Returns the size of the next reply, including its length prefix, or undefined if the prefix has not arrived yet.
-	 */
-	const peekReplySize = (): number | undefined => {
-		if (bufferedBytes < lengthBytes) return undefined;
-		if ((chunks[0] as Buffer).length < lengthBytes) chunks = [Buffer.concat(chunks)];
-		const size = (chunks[0] as Buffer).readInt32BE(0);
+	const discardReceived = () => {
+		received = new ByteQueue();
+		neededBytes = lengthBytes;
+	};
+
+	/** Returns the next reply with its length prefix, or undefined if it is not complete yet. */
+	const takeReply = (): Buffer | undefined => {
+		if (received.sizeBytes < neededBytes) return undefined;
+
+		const all = received.takeAll();
+		const size = all.readInt32BE(0);
 		if (size < 0 || size > replyBytesMax) throw new RangeError(`invalid reply size of ${size} bytes`);
-		return lengthBytes + size;
+
+		const end = lengthBytes + size;
+		const isComplete = end <= all.length;
+		received.push(isComplete ? all.subarray(end) : all);
+		neededBytes = isComplete ? lengthBytes : end;
+		return isComplete ? all.subarray(0, end) : undefined;
 	};
 
 	connection.onSocketData = (bytes) => {
@@ -40,28 +51,20 @@ export function guardReplies(connection: ReplyReceiver): void {
 		if (socket !== currentSocket) {
 			currentSocket = socket;
 			isHandshakeDone = false;
-			chunks = [];
-			bufferedBytes = 0;
+			discardReceived();
 		}
 
-		chunks.push(bytes);
-		bufferedBytes += bytes.length;
+		received.push(bytes);
 
 		try {
-			for (let size = peekReplySize(); size !== undefined && size <= bufferedBytes; size = peekReplySize()) {
-				const all = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
-				const reply = all.subarray(0, size);
-				chunks = [all.subarray(size)];
-				bufferedBytes -= size;
-
+			for (let reply = takeReply(); reply !== undefined; reply = takeReply()) {
 				const pendingOpcode = isHandshakeDone ? connection.pendingQueue[0]?.request.header.type : undefined;
 				checkReply(reply, pendingOpcode, isHandshakeDone);
 				isHandshakeDone = true;
 				receive.call(connection, reply);
 			}
 		} catch {
-			chunks = [];
-			bufferedBytes = 0;
+			discardReceived();
 			socket?.destroy();
 		}
 	};

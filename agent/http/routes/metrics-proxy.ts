@@ -1,6 +1,7 @@
 import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { clientTls } from "../../../lib/tls/index.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
@@ -103,12 +104,10 @@ async function forward(
 }
 
 async function readBody(response: IncomingMessage): Promise<Uint8Array> {
-	const pieces: Buffer[] = [];
-	let sizeBytes = 0;
+	const pieces = new ByteQueue();
 	for await (const piece of response as AsyncIterable<Buffer>) {
-		sizeBytes += piece.length;
-		if (sizeBytes > bodyBytesMax) throw new Error(`the response exceeds ${bodyBytesMax} bytes`);
+		if (pieces.sizeBytes + piece.length > bodyBytesMax) throw new Error(`the response exceeds ${bodyBytesMax} bytes`);
 		pieces.push(piece);
 	}
-	return Buffer.concat(pieces);
+	return pieces.takeAll();
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
@@ -35,7 +36,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 	if (declared > sizeMax * slackFactor) return Promise.resolve({ bytes: noBytes, size: declared });
 
 	return new Promise((resolve, reject) => {
-		let chunks: Buffer[] = [];
+		let chunks = new ByteQueue();
 		let size = 0;
 		let heldBytes = 0;
 		const release = () => {
@@ -52,7 +53,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 				readingBytes += chunk.length;
 			} else {
 				// Discard the body. If it is within its own limit, the cause is the limit for all bodies together.
-				chunks = [];
+				if (chunks.sizeBytes > 0) chunks = new ByteQueue();
 				release();
 				if (size <= sizeMax) reject(bodiesTooLarge());
 			}
@@ -66,9 +67,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 				return;
 			}
 
-			// Avoid a copy if the body arrived in one chunk.
-			const [first = noBytes] = chunks;
-			resolve({ bytes: chunks.length <= 1 ? first : Buffer.concat(chunks), size });
+			resolve({ bytes: chunks.takeAll(), size });
 		});
 
 		request.on("error", (error) => reject(new DiscoError("HTTP_CLIENT_GONE", error.message, { cause: error })));

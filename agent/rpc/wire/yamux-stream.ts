@@ -1,3 +1,4 @@
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import type { Address, Connection } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 
@@ -24,7 +25,7 @@ export class YamuxStream implements Connection {
 	readonly id: number;
 	readonly remote: Address;
 	readonly #session: StreamSession;
-	readonly #chunks: Uint8Array[] = [];
+	readonly #chunks = new ByteQueue();
 	#wakeReader: () => void = () => undefined;
 	#sendWindow = windowBytes;
 	#blockedWriters: (() => void)[] = [];
@@ -104,7 +105,7 @@ export class YamuxStream implements Connection {
 	async close(): Promise<void> {
 		this.closeWrite();
 		this.#dropsIncoming = true;
-		for (const { length } of this.#chunks.splice(0)) this.#countConsumed(length);
+		for (const { length } of this.#chunks.takePieces()) this.#countConsumed(length);
 		this.#wakeReader();
 	}
 

@@ -187,3 +187,14 @@ describe("a session", () => {
 		expect(session.isOpen).toBe(true);
 	});
 });
+
+it("merges frames of one byte that wait for a reader", async () => {
+	const { client, accepted, run } = await sessions();
+	const stream = client.open();
+	const content = Uint8Array.from({ length: 2_000 }, (_, at) => at);
+	for (const byte of content) await stream.write(Uint8Array.of(byte));
+	await run();
+
+	const pieces = [accepted[0]?.take(), accepted[0]?.take()].filter((piece) => piece !== undefined);
+	expect(toHex(Buffer.concat(pieces))).toBe(toHex(content));
+});

@@ -1,3 +1,4 @@
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import type { Clock, Connection, Timer } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { FrameReader } from "./frame-reader.ts";
@@ -166,12 +167,12 @@ export class YamuxSession {
 	async #readLoop(): Promise<void> {
 		// Collect the body of a frame and pass it on in one piece, because every attempt to parse an incomplete message
 		// throws an exception, which is slow.
-		const body: Uint8Array[] = [];
+		const body = new ByteQueue();
 		const frames = new FrameReader({
 			onHeader: (header) => this.#handleHeader(header),
-			onBody: (_, part) => void body.push(part),
+			onBody: (_, part) => body.push(part),
 			onEnd: (header) => {
-				if (body.length > 0) this.#streams.get(header.stream)?.onData(concatBytes(body.splice(0)));
+				if (body.sizeBytes > 0) this.#streams.get(header.stream)?.onData(concatBytes(body.takePieces()));
 				this.#handleFrame(header);
 			},
 		});

@@ -1,3 +1,4 @@
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import type { Clock, Connection } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -79,13 +80,11 @@ export function serveJoin(parts: {
 }
 
 async function readFirstLine(connection: Connection): Promise<string> {
-	const chunks: Uint8Array[] = [];
-	let sizeBytes = 0;
+	const chunks = new ByteQueue();
 	for await (const chunk of connection.incoming) {
 		chunks.push(chunk);
-		sizeBytes += chunk.length;
-		if (sizeBytes > requestBytesMax) throw new DiscoError("JOIN_REFUSED", "the request is too long");
+		if (chunks.sizeBytes > requestBytesMax) throw new DiscoError("JOIN_REFUSED", "the request is too long");
 		if (chunk.includes(newline)) break;
 	}
-	return Buffer.concat(chunks).toString();
+	return chunks.takeAll().toString();
 }

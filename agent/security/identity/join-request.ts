@@ -2,6 +2,7 @@ import { createHash, createPublicKey, generateKeyPairSync, type KeyObject, sign,
 import { once } from "node:events";
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import { describeDuration } from "../../../lib/api/verdict/duration.ts";
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { JoinToken } from "./join-token.ts";
@@ -244,21 +245,19 @@ function unreachableAdvice(port: string): string {
 
 async function readResponse(socket: TLSSocket): Promise<string> {
 	const timer = setTimeout(() => socket.destroy(new Error("the server did not respond")), timeoutMs);
-	const chunks: Buffer[] = [];
-	let sizeBytes = 0;
+	const chunks = new ByteQueue();
 
 	try {
 		for await (const chunk of socket) {
 			chunks.push(chunk as Buffer);
-			sizeBytes += (chunk as Buffer).length;
-			if (sizeBytes > responseBytesMax) throw new Error("the server's response is too long");
+			if (chunks.sizeBytes > responseBytesMax) throw new Error("the server's response is too long");
 		}
 	} finally {
 		clearTimeout(timer);
 	}
 
-	if (sizeBytes === 0) throw new Error("the server closed the connection without responding");
-	return Buffer.concat(chunks).toString();
+	if (chunks.sizeBytes === 0) throw new Error("the server closed the connection without responding");
+	return chunks.takeAll().toString();
 }
 
 /** Returns the certificates of a chain, starting with the leaf. Stops at a self-signed one, which is its own issuer. */

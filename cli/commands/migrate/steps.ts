@@ -1,5 +1,6 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { RaftServer } from "../../../lib/api/index.ts";
+import { ByteQueue } from "../../../lib/collections/byte-queue.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
@@ -196,10 +197,10 @@ async function saveSnapshot({ from, to, fromClient }: Migration): Promise<SavedS
 	const format = !from.isConsul && to.isConsul ? ({ format: "consul-before-join" } as const) : {};
 	const response = await fromClient.snapshot.save({ stale: true, ...format });
 
-	const chunks: Buffer[] = [];
+	const chunks = new ByteQueue();
 	for await (const chunk of response.body) chunks.push(chunk);
 	const index = response.headers["x-consul-index"];
-	return { snapshot: Buffer.concat(chunks), index: typeof index === "string" ? index : undefined };
+	return { snapshot: chunks.takeAll(), index: typeof index === "string" ? index : undefined };
 }
 
 /**
