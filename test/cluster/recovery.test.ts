@@ -1,6 +1,8 @@
-import { copyFile, readdir, readFile, rm } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { copyFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createSigner } from "../../agent/security/identity/index.ts";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
@@ -134,6 +136,15 @@ describe("a cluster that has lost its servers", () => {
 		await copyFile(join(dir, "s1", "cluster", "identity.json"), join(dir, "identity.json"));
 		const { gossipKey } = JSON.parse(await readFile(join(dir, "identity.json"), "utf8"));
 		expect(JSON.parse(await readFile(join(dir, "c1", "serf", "local.keyring"), "utf8"))).toEqual([gossipKey]);
+
+		// The identity file of another cluster has a node ID and CAs that the snapshot does not know.
+		const identity = JSON.parse(await readFile(join(dir, "identity.json"), "utf8"));
+		const { certificate } = createSigner("another cluster", { nowMs: Date.now(), servers: {} });
+		const foreign = join(dir, "foreign.json");
+		await writeFile(foreign, JSON.stringify({ ...identity, nodeId: randomUUID(), authorities: [certificate] }));
+		const restore = ["init", `-restore=${join(dir, "backup.snap")}`, `-restore-identity=${foreign}`];
+		const refused = await outcome(process.execPath, line("s5", ...restore), { env: env() });
+		expect(refused.stderr).toContain("does not belong to the cluster of this snapshot");
 
 		await stop("s1");
 		await rm(join(dir, "s1"), { recursive: true });

@@ -49,13 +49,9 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
 
 /**
  * Reads the identity file of a server of the previous cluster. Fails with `IDENTITY_INVALID` if the file is unusable
- * or, with `mustMatch`, belongs to another cluster.
+ * or belongs to another cluster.
  */
-export async function readPreviousCluster(
-	file: string,
-	snapshot: SnapshotContent,
-	{ mustMatch = false } = {},
-): Promise<PreviousCluster> {
+export async function readPreviousCluster(file: string, snapshot: SnapshotContent): Promise<PreviousCluster> {
 	const { records } = snapshot;
 	const text = await readFile(file, "utf8").catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${describeFileError(error)}`);
@@ -72,7 +68,7 @@ export async function readPreviousCluster(
 
 	const membership = findEnrollmentRecord(snapshot);
 	const trustedCaIds = new Set(identity.authorities.map(caId));
-	if (mustMatch && !belongsToCluster(identity.nodeId, trustedCaIds, snapshot))
+	if (!belongsToCluster(identity.nodeId, trustedCaIds, snapshot))
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} does not belong to the cluster of this snapshot; copy the file from one of that cluster's servers`,

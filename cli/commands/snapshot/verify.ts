@@ -29,7 +29,7 @@ export const snapshotVerify = simpleCommand({
 		io.stderr(formatRestoreWarnings(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
-		if (values.identity !== undefined) await readPreviousCluster(values.identity, content, { mustMatch: true });
+		if (values.identity !== undefined) await readPreviousCluster(values.identity, content);
 
 		// The ID has the form TERM-INDEX-TIME, as in Consul, so it shows when the snapshot was saved.
 		const savedAtMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
