@@ -62,17 +62,24 @@ export class AcmeError extends DiscoError {
 	readonly scope: FailureScope;
 	/** The last part of the ACME problem type, such as `badNonce`, or `notFound` for status 404. */
 	readonly type: string | undefined;
+	/** The HTTP status, if the CA has rejected a request. */
+	readonly status: number | undefined;
 	/** Taken from the `Retry-After` header. */
 	readonly retryAtMs: number | undefined;
 
 	constructor(
 		scope: FailureScope,
 		message: string,
-		details: { readonly type?: string | undefined; readonly retryAtMs?: number | undefined } = {},
+		details: {
+			readonly type?: string | undefined;
+			readonly status?: number | undefined;
+			readonly retryAtMs?: number | undefined;
+		} = {},
 	) {
 		super("ACME_FAILED", showInvisible(message.replace(/\s+/g, " ").slice(0, messageLengthMax)));
 		this.scope = scope;
 		this.type = details.type;
+		this.status = details.status;
 		this.retryAtMs = details.retryAtMs;
 	}
 }

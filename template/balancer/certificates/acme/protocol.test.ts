@@ -158,6 +158,58 @@ test("finishes an order despite lagging replicas, and a Retry-After of a day on 
 	await expect(finish(key)).rejects.toMatchObject({ scope: "pending", type: "notFound" });
 });
 
+describe("a step that the CA rejects", () => {
+	const { cert, key } = testCa("Issuer").issue([shop]);
+	const notReady: Response = [403, problem("orderNotReady", "the order is not ready")];
+	const conflict: Response = [409, problem("conflict", "the authorization is being validated")];
+
+	function states(...all: string[]): Response[] {
+		const links = {
+			authorizations: [`${origin}/authz`],
+			finalize: `${origin}/finalize`,
+			certificate: `${origin}/cert`,
+		};
+		const challenges = [{ type: "http-01", status: "pending", token: "t".repeat(43), url: `${origin}/challenge` }];
+		return all.map((status) => [200, { status, challenges, ...links }]);
+	}
+
+	/** Finishes an order with these responses for each path. The last response is repeated. */
+	function finishWith(script: Record<string, Response[]>) {
+		reply = (path) => {
+			const responses = script[path] ?? [];
+			return (responses.length > 1 ? responses.shift() : responses[0]) ?? [200, cert];
+		};
+		return finish(key);
+	}
+
+	test("keeps the order if its validation is already running", async () => {
+		const script = { "/order": states("pending", "valid"), "/authz": states("pending", "valid") };
+		expect((await finishWith({ ...script, "/challenge": [conflict] })).pem).toContain(cert);
+	});
+
+	test("keeps the order if it is already finalized", async () => {
+		expect((await finishWith({ "/order": states("ready", "valid"), "/finalize": [notReady] })).pem).toContain(cert);
+	});
+
+	test("finalizes again once a lagging replica has caught up", async () => {
+		const script = { "/order": states("ready", "pending", "ready"), "/finalize": [notReady, ...states("valid")] };
+		expect((await finishWith(script)).pem).toContain(cert);
+	});
+
+	test("leaves the order for later if the replica keeps lagging", async () => {
+		const finished = finishWith({ "/order": states("ready"), "/finalize": [notReady] });
+		await expect(finished).rejects.toMatchObject({ scope: "pending" });
+	});
+
+	test("fails the order if the validation fails, or the CA has another reason", async () => {
+		const invalid = { "/order": states("pending"), "/authz": states("pending", "invalid"), "/challenge": [conflict] };
+		await expect(finishWith(invalid)).rejects.toMatchObject({ scope: "host" });
+
+		const finished = finishWith({ "/order": states("ready"), "/finalize": [[400, problem("badCSR", "weak key")]] });
+		await expect(finished).rejects.toMatchObject({ scope: "host", type: "badCSR" });
+	});
+});
+
 test("deactivates the account of a retired key if the CA cannot change keys", async () => {
 	const asked: unknown[] = [];
 	reply = (path, { status }) => {

@@ -39,7 +39,8 @@ const waitMsMax = 2 * minuteMs;
 const pendingRetryAfterMsMax = 30_000;
 /** The longest `Retry-After` that is obeyed while the CA is issuing the certificate. */
 const processingRetryAfterMsMax = 10 * minuteMs;
-const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
+/** The pauses between attempts while a replica of the CA lags behind. */
+const replicaPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
 /** Orders certificates with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
 export class AcmeCa implements Ca {
@@ -87,14 +88,7 @@ export class AcmeCa implements Ca {
 			order = await this.#pollWhile(["pending"], url, await this.#post(url));
 		}
 
-		// Finalize the order by sending the certificate signing request (CSR).
-		if (order.json["status"] === "ready") {
-			const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
-			const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
-			order = await this.#post(order.json["finalize"], { csr }).catch((error: unknown) => {
-				throw error instanceof AcmeError ? narrowRateLimit(error, host) : error;
-			});
-		}
+		if (order.json["status"] === "ready") order = await this.#finalize(host, { url, privateKey }, order);
 
 		// Wait for the certificate. This also waits on `pending` and `ready`, because a lagging replica of the CA can still
 		// report a status from before finalization.
@@ -173,8 +167,7 @@ export class AcmeCa implements Ca {
 					await awaitToken?.(host, token);
 				}
 
-				// Posting an empty object tells the CA to validate the challenge.
-				if (challenge["status"] === "pending") await this.#post(challenge["url"], {});
+				if (challenge["status"] === "pending") await this.#startValidation(challenge);
 				requireValid(await this.#pollWhile(["pending"], url, reply));
 			}
 		};
@@ -183,6 +176,42 @@ export class AcmeCa implements Ca {
 			createHash("sha256").update(`${challenge["token"]}.${thumbprint}`).digest("base64url"),
 		);
 		await (type === "dns-01" && txtValues.length > 0 ? withRecords(host, txtValues, validate) : validate());
+	}
+
+	/**
+	 * Tells the CA to validate a challenge. It is not an error if an earlier attempt has already done so: Let's Encrypt
+	 * shows a challenge as pending while it validates, and the authorization has the result in either case.
+	 */
+	async #startValidation(challenge: JsonObject): Promise<void> {
+		try {
+			await this.#post(challenge["url"], {});
+		} catch (error) {
+			if (!isStateConflict(error)) throw error;
+		}
+	}
+
+	/**
+	 * Sends the certificate signing request (CSR) for an order that is ready, and returns the order. If the CA disagrees
+	 * about its state, the order is read again, because a replica may lag or an earlier attempt may have succeeded.
+	 */
+	async #finalize(host: string, { url, privateKey }: StartedOrder, ready: AcmeReply): Promise<AcmeReply> {
+		const { clock, signal } = this.#options;
+		const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
+		const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
+
+		for (const pauseMs of replicaPausesMs) {
+			try {
+				return await this.#post(ready.json["finalize"], { csr });
+			} catch (error) {
+				if (!isStateConflict(error)) throw error instanceof AcmeError ? narrowRateLimit(error, host) : error;
+			}
+
+			await pause(pauseMs, clock, signal);
+			const order = await this.#pollWhile(["pending"], url, await this.#post(url));
+			if (order.json["status"] !== "ready") return order;
+		}
+
+		throw new AcmeError("pending", "the CA shows the order as ready, but does not finalize it yet");
 	}
 
 	/**
@@ -198,7 +227,7 @@ export class AcmeCa implements Ca {
 			} catch (error) {
 				if (!(error instanceof AcmeError) || error.type !== "notFound") throw error;
 
-				const pauseMs = notFoundPausesMs[attempt];
+				const pauseMs = replicaPausesMs[attempt];
 				if (pauseMs === undefined) throw new AcmeError("pending", error.message, error);
 				await pause(pauseMs, clock, signal);
 			}
@@ -228,6 +257,11 @@ export class AcmeCa implements Ca {
 		}
 		return reply;
 	}
+}
+
+/** Returns whether the CA has rejected a step because the object is not in the state that we last read. */
+function isStateConflict(error: unknown): boolean {
+	return error instanceof AcmeError && (error.status === 409 || error.type === "orderNotReady");
 }
 
 /**

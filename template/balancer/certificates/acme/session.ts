@@ -217,6 +217,7 @@ export class AcmeSession {
 		const message = `the CA returned ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
 		throw new AcmeError(affectsAllHosts ? "ca" : "host", message, {
 			type: status === 404 && !affectsAllHosts ? "notFound" : type,
+			status,
 			retryAtMs,
 		});
 	}
