@@ -153,9 +153,13 @@ export function createAclClient(requester: Requester): AclClient {
 			}),
 		logout: (options) => write(requester, aclPath("logout"), options, { method: "POST" }),
 		authorize: (questions, options) =>
-			writeJson(requester, v1("internal", "acl", "authorize"), options, { method: "POST", json: questions }),
+			writeJson(requester, v1("internal", "acl", "authorize"), options, {
+				method: "POST",
+				json: questions,
+				isRead: true,
+			}),
 		explain: (question, options) =>
-			writeJson(requester, aclPath("explain"), options, { method: "POST", json: question }),
+			writeJson(requester, aclPath("explain"), options, { method: "POST", json: question, isRead: true }),
 		uses: async (options) => (await get<readonly AclTokenUses[]>(aclPath("uses"), options)).value,
 
 		policies: (options) => get(aclPath("policies"), options),
@@ -172,6 +176,7 @@ export function createAclClient(requester: Requester): AclClient {
 			writeJson(requester, aclPath("templated-policy", "preview", ...name.split("/")), options, {
 				method: "POST",
 				json: variables,
+				isRead: true,
 			}),
 
 		roles: (options) => get(aclPath("roles"), options, { policy: options?.policy }),

@@ -88,7 +88,7 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 			}),
 		deleteAll: (names, options = {}) => sendChange("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
 		async check(value, as, options = {}) {
-			const request = { method: "PUT", path: "/v1/disco/kv-check", query: { as }, body: value };
+			const request = { method: "PUT", path: "/v1/disco/kv-check", query: { as }, body: value, isRead: true };
 			const response = await requester.call({ ...request, ...callOptions(options) });
 			return (JSON.parse(response.body.toString("utf8")) as KvCheck).Errors;
 		},

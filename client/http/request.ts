@@ -63,6 +63,11 @@ const responseBytesMaxDefault = 256 * 1024 * 1024;
 
 const emptyJsonBodies: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
 
+/** Returns whether a request changes nothing, so that it is safe to retry. */
+export function isReadRequest({ isRead, method = "GET" }: RequestOptions): boolean {
+	return isRead ?? method === "GET";
+}
+
 /** Returns whether the agent has left out entries that the token may not read. */
 function isFiltered({ headers }: Answer): boolean {
 	return headers["x-consul-results-filtered-by-acls"] === "true";
@@ -100,7 +105,7 @@ export function createRequester(options: ClientOptions): Requester {
 		target: request.path + formatQuery({ dc: request.datacenter ?? options.datacenter, ...request.query }),
 		headers: buildHeaders(request, options, getClientToken),
 		timeoutMs: request.timeoutMs ?? timeoutMs,
-		isRead: request.isRead ?? (request.method === undefined || request.method === "GET"),
+		isRead: isReadRequest(request),
 		...encodeBody(request),
 		signal: request.signal,
 	});

@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { type ClientOptions, createClient, isClientError, isHttpStatus } from "../index.ts";
+import { type Client, type ClientOptions, createClient, isClientError, isHttpStatus } from "../index.ts";
 
 const open: { close(): void }[] = [];
 afterEach(() => {
@@ -53,6 +53,24 @@ test("does not repeat a request if a retry cannot help", async () => {
 	const { client, asked } = await serve([403], soon);
 	await expect(client.catalog.nodes()).rejects.toMatchObject({ status: 403 });
 	expect(asked).toHaveLength(1);
+});
+
+test.each<[string, (client: Client) => Promise<unknown>]>([
+	["txn.get", (client) => client.txn.get(["a"])],
+	["kv.check", (client) => client.kv.check("{}", "json")],
+	["acl.authorize", (client) => client.acl.authorize([])],
+	["acl.previewTemplatedPolicy", (client) => client.acl.previewTemplatedPolicy("builtin/dns", {})],
+])("retries %s, which reads but is not a GET", async (_, read) => {
+	const { client, asked } = await serve([500], { ...soon, attemptsMax: 3 });
+	await expect(read(client)).rejects.toMatchObject({ status: 500 });
+	expect(asked).toHaveLength(3);
+});
+
+test("does not retry a transaction that writes, or a GET that is not a read", async () => {
+	const { client, asked } = await serve([500], soon);
+	await expect(client.txn.kv([{ verb: "delete", key: "a" }])).rejects.toMatchObject({ status: 500 });
+	await expect(client.call({ path: "/v1/x", isRead: false })).rejects.toMatchObject({ status: 500 });
+	expect(asked).toEqual(["PUT", "GET"]);
 });
 
 test("writes are never repeated", async () => {

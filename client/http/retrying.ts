@@ -1,7 +1,7 @@
 import { type HttpStatusError, statusError } from "../errors.ts";
 import type { ReadRetries } from "../options.ts";
 import type { Answer } from "./exchange.ts";
-import type { Requester, RequestOptions } from "./request.ts";
+import { isReadRequest, type Requester, type RequestOptions } from "./request.ts";
 import { retry } from "./retry.ts";
 
 /**
@@ -11,9 +11,7 @@ import { retry } from "./retry.ts";
  */
 export function withRetries(requester: Requester, retries: ReadRetries): Requester {
 	const retryIfRead = (options: RequestOptions, send: () => Promise<Answer>) =>
-		(options.method ?? "GET") === "GET"
-			? retry(send, { ...retries, ...(options.signal && { signal: options.signal }) })
-			: send();
+		isReadRequest(options) ? retry(send, { ...retries, ...(options.signal && { signal: options.signal }) }) : send();
 
 	return {
 		...requester,

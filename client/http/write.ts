@@ -7,6 +7,8 @@ interface WriteContent {
 	readonly json?: unknown;
 	readonly body?: string | Uint8Array;
 	readonly query?: Readonly<Record<string, QueryValue>>;
+	/** Set for a request that only reads, although its method is that of a write. */
+	readonly isRead?: true;
 }
 
 /** Sends a write whose response contains no data. The default method is `PUT`. */
