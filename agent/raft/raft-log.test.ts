@@ -250,6 +250,36 @@ describe("the log of several servers", () => {
 		expect(servers.machines.get("d")?.applied.map(([, text]) => text)).toEqual(["0", "1", "2", "3", "4"]);
 	});
 
+	it.each([
+		["a programming error once", new TypeError("x is undefined"), 1],
+		["no lost connection", new DiscoError("CONNECTION_LOST", "reset"), 0],
+	])("reports %s, and keeps calling", async (_, error, count) => {
+		const servers = new Servers();
+		const reported: unknown[] = [];
+		const leader = await servers.cluster(["a"], {
+			transport: { call: () => Promise.reject(error) },
+			onUnexpectedError: (_step, each) => reported.push(each),
+		});
+
+		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }));
+		await servers.clock.advanceAsync(5_000);
+		expect(reported).toEqual(Array(count).fill(error));
+		expect(leader.state().role).toBe("leader");
+	});
+
+	it("reports a snapshot from the leader that it cannot restore", async () => {
+		const servers = new Servers();
+		const leader = await servers.cluster(["a"], { snapshotAfterEntries: 4, trailingEntries: 0 });
+		for (let at = 0; at < 5; at++) await servers.during(leader.propose(bytes(`${at}`)));
+
+		const steps: string[] = [];
+		const machine = Object.assign(new Recorder(), { restore: () => Promise.reject(new TypeError("x is undefined")) });
+		await servers.start("b", { machine, onUnexpectedError: (step) => steps.push(step) });
+		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }));
+		await servers.clock.advanceAsync(5_000);
+		expect(steps).toEqual(["restore a snapshot from the leader"]);
+	});
+
 	it("a server refuses the leader of another cluster, whose log differs from its committed entries", async () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"]);

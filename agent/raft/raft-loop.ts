@@ -58,6 +58,11 @@ export interface RaftLoopOptions<Result> {
 	readonly onDiskFull?: (isFull: boolean) => void;
 	/** Called when a snapshot could not be written. The log continues, but it cannot be compacted. */
 	readonly onSnapshotFailed?: (error: unknown) => void;
+	/**
+	 * Called when a call or a snapshot from the leader fails for a reason that is not an ordinary network failure, such
+	 * as a programming error. The step is retried, and the same error is not reported twice in a row.
+	 */
+	readonly onUnexpectedError?: (step: string, error: unknown) => void;
 	/** Called when a damaged file was replaced. The text names the file. */
 	readonly onRepaired?: (text: string) => void;
 	/** Called every two seconds while a long log is read or applied. */
@@ -136,6 +141,7 @@ export class RaftLoop<Result> {
 	 */
 	#timerDueAtMs = Number.POSITIVE_INFINITY;
 	#lastTickAtMs = 0;
+	#lastUnexpectedError: string | undefined;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
 
 	private constructor(
@@ -423,7 +429,9 @@ export class RaftLoop<Result> {
 		let response: Response | undefined;
 		try {
 			response = await this.#send(call);
-		} catch {}
+		} catch (error) {
+			if (!(error instanceof DiscoError)) this.#reportUnexpected("send a Raft request", error);
+		}
 
 		if (!this.#running) return;
 		this.#runOrFail(() => {
@@ -469,7 +477,8 @@ export class RaftLoop<Result> {
 				throw new DiscoError("SNAPSHOT_BUSY", "another snapshot is already being received");
 			const { pieces, indexOffset } = await receiveState(incoming.state);
 			this.#receivedSnapshot = { incoming, request, head: { ...request.snapshot, indexOffset }, pieces };
-		} catch {
+		} catch (error) {
+			if (!(error instanceof DiscoError)) this.#reportUnexpected("receive a snapshot from the leader", error);
 			this.#isReceivingSnapshot = wasReceiving;
 			if (this.#running) this.#runOrFail(() => this.raft.installFailed(incoming));
 		}
@@ -490,6 +499,7 @@ export class RaftLoop<Result> {
 				await this.#options.machine.restore(paced(pieces, createYielder(this.#options.clock)));
 			} catch (error) {
 				if (isNewerData(error)) throw error;
+				this.#reportUnexpected("restore a snapshot from the leader", error);
 				this.raft.installFailed(incoming);
 				return;
 			}
@@ -515,6 +525,14 @@ export class RaftLoop<Result> {
 		});
 		this.#timer = { timer, dueMs };
 		this.#timerDueAtMs = dueMs;
+	}
+
+	#reportUnexpected(step: string, error: unknown): void {
+		const text = `${step}: ${errorMessage(error)}`;
+		if (!this.#running || text === this.#lastUnexpectedError) return;
+
+		this.#lastUnexpectedError = text;
+		this.#options.onUnexpectedError?.(step, error);
 	}
 
 	/** Runs `action`, and stops the loop permanently if it throws. */

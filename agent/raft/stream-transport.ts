@@ -1,6 +1,6 @@
 import { InOrder } from "../../lib/async/in-order.ts";
 import type { Address, Clock, Connection, Network } from "../../lib/env/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
 import { Reader } from "../../lib/msgpack/index.ts";
 import { Incoming } from "../util/stream/index.ts";
 import type { Call, Peer, Response } from "./core/index.ts";
@@ -19,7 +19,7 @@ const snapshotBytesPerTimeout = 256 * 1024;
 interface PendingCall {
 	readonly call: Call;
 	readonly resolve: (response: Response) => void;
-	readonly reject: (error: DiscoError) => void;
+	readonly reject: (error: Error) => void;
 }
 
 /**
@@ -143,7 +143,7 @@ class Lane {
 		this.#onRetired();
 	}
 
-	close(error: DiscoError): void {
+	close(error: Error): void {
 		if (this.isClosed) return;
 		this.isClosed = true;
 		for (const { reject } of this.#pending.splice(0)) reject(error);
@@ -219,6 +219,8 @@ function connectionLost(reason: string): DiscoError {
 	return new DiscoError("CONNECTION_LOST", reason, { retryable: true });
 }
 
-function toTransportError(error: unknown): DiscoError {
-	return error instanceof DiscoError ? error : connectionLost(String(error));
+/** Turns a system error into a lost connection. An error without a code is a programming error, and stays as it is. */
+function toTransportError(error: unknown): Error {
+	const isProgrammingError = error instanceof Error && errorCode(error) === undefined;
+	return error instanceof DiscoError || isProgrammingError ? error : connectionLost(String(error));
 }

@@ -118,6 +118,7 @@ export function createRaftEngine(parts: {
 			else logger.info("there is space on the disk again", { dir });
 		},
 		onRepaired: (text) => logger.error(text),
+		onUnexpectedError: (step, error) => logger.error(`failed to ${step}; trying again`, { error: errorMessage(error) }),
 		onSnapshotFailed: (error) => logger.warn("failed to take a snapshot", { error: errorMessage(error) }),
 		onProgress: ({ stage, entryCount, totalCount }) =>
 			logger.info(`recovering the log: entries ${stage}`, {
