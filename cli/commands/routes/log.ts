@@ -106,7 +106,7 @@ async function followLog(
  */
 function createTablePrinter(io: CommandIo, showsHost: boolean): RequestPrinter {
 	// Holds the header row until it has been printed. `splice` removes it, so that it is printed only once.
-	const pendingHeader = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
+	const pendingHeader = [["TIME", "CLIENT", "REQUEST", "STATUS", "DURATION", "INSTANCE", "CAUSE"]];
 	const widths: number[] = [];
 
 	return (requests) => {
