@@ -31,6 +31,7 @@ export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 		if (arePrefixesValid) return [{ service, path, without }];
 		throw invalidValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
 	},
+	mayBeSecret: true,
 	add: union,
 	rejects: "clients",
 	changesAccess: true,

@@ -32,6 +32,8 @@ export interface RouteOption<Value> {
 	 * the later value wins.
 	 */
 	add?(previous: Value, later: Value): Value;
+	/** Set if the value can contain a secret, such as a key in a query. Errors then do not quote it. */
+	readonly mayBeSecret?: true;
 	/** Another label that the route must also have, without `ROUTE_`. */
 	readonly needs?: string;
 	/**

@@ -34,7 +34,7 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 	// order.
 	for (const name of [...labels.keys()].sort()) {
 		const text = labels.get(name) ?? "";
-		const { key = "", label = "", read } = findOption(name) ?? {};
+		const { key = "", label = "", read, mayBeSecret } = findOption(name) ?? {};
 
 		// For a label such as `HEADER_*`, the rest of the name is a header name.
 		const wildcardPart = name.slice(label.length - 1).replaceAll("_", "-");
@@ -53,7 +53,8 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 
 			// The message of a `VALUE_WRONG` error describes only what was expected.
 			const isWrongValue = error.code === "VALUE_WRONG";
-			const reason = isWrongValue ? `invalid value ${quoteShort(text)}; expected ${error.message}` : error.message;
+			const quotedValue = mayBeSecret === true ? "" : ` ${quoteShort(text)}`;
+			const reason = isWrongValue ? `invalid value${quotedValue}; expected ${error.message}` : error.message;
 			throw invalidOption(`${fullLabel(name)}: ${reason}`);
 		}
 	}

@@ -9,6 +9,7 @@ export const probe: RouteOption<string | false> = {
 	example: "/login",
 	meaning:
 		"sets the path that disco requests after a failure and during a deployment (default: the route's own). `false` turns probes off",
+	mayBeSecret: true,
 	read(text) {
 		if (/^(?:true|yes|on|1)$/i.test(text)) return undefined;
 		if (/^(?:false|no|off|0)$/i.test(text)) return false;

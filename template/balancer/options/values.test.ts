@@ -26,3 +26,11 @@ test.each([
 ])("refuses %s=%s", (name, text) => {
 	expect(() => read(name, text)).toThrow("invalid value");
 });
+
+test("quotes a rejected value only if it cannot contain a secret", () => {
+	const parse = (name: string, text: string) => () => parseOptions({ prefix: "", options: new Map([[name, text]]) });
+
+	expect(parse("forward_auth", "auth/check?key=a,b")).toThrow(/^forward_auth: invalid value; expected/);
+	expect(parse("probe", "ready?key=a")).toThrow(/^probe: invalid value; expected/);
+	expect(parse("weight", "heavy")).toThrow(/^weight: invalid value "heavy"; expected/);
+});

@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { expect, test } from "vitest";
 import { parseContainer } from "../../../../registrator/docker/container.ts";
 import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
@@ -250,4 +251,15 @@ test("keeps the user's default options, and a set that replaces a plug-in", asyn
 		false,
 	);
 	expect(operations.map(({ value }) => value)).toEqual(["use=home,traefik-entry-points\nallow=lan\n", ""]);
+});
+
+test("does not repeat a forward auth address that it rejects", async () => {
+	const login = (query: string) =>
+		`http: { middlewares: { login: { forwardAuth: { address: "http://auth:9000/check?${query}" } } } }`;
+
+	const rejected = await plan(login("groups=a,b&key=hidden"));
+	expect(rejected.sets.get("login")?.options).toEqual({ problem: says("forward_auth: invalid value; expected") });
+	expect(inspect(rejected, { depth: null })).not.toContain("hidden");
+
+	expect(await sets(login("key=kept"))).toMatchObject({ login: { forward_auth: "auth/check?key=kept" } });
 });

@@ -216,8 +216,5 @@ function validateOptions(options: Options): Options {
 	const pairs = Object.entries(options).map(([key, value]) => [key, value.replaceAll(/\s/g, " ")] as const);
 	const { problem } = parseSet(pairs.map((pair) => pair.join("=")).join("\n"));
 
-	// Leave the forward auth address out of the problem, because it may contain a secret.
-	return problem === undefined
-		? Object.fromEntries(pairs)
-		: { problem: problemText(problem.replace(/^(forward_auth): ".* is not /, "$1 is not ")) };
+	return problem === undefined ? Object.fromEntries(pairs) : { problem: problemText(problem) };
 }
