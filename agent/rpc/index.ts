@@ -18,3 +18,4 @@ export { registerRequest } from "./wire/catalog-structs.ts";
 export { type AdmittedConnection, firstBytes, listenOnServerPort, nativeProtocols } from "./wire/first-byte.ts";
 export { methods } from "./wire/methods.ts";
 export type { ServedMethod } from "./wire/rpc.ts";
+export { isUnknownMethod } from "./wire/unknown-method.ts";

@@ -6,6 +6,7 @@ import { toUpdate } from "../../lib/tools/state-update.ts";
 import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
+import { isUnknownMethod } from "../rpc/index.ts";
 
 // Each agent reports its consumers to the leader. A report has two lists: clients, the programs that send requests to
 // the agent, and tools, disco's own programs such as balancers, which also report their state. Each list is sent after
@@ -194,8 +195,7 @@ export function reportConsumers(deps: {
 			return "stored";
 		} catch (error) {
 			const message = errorMessage(error);
-			const isUnsupported = message.includes("rpc: can't find");
-			const failurePauseMs = isUnsupported ? unsupportedPauseMs : retryMs;
+			const failurePauseMs = isUnknownMethod(error) ? unsupportedPauseMs : retryMs;
 			const pauseMs = errorCode(error) === "NO_LEADER" ? tickMs : failurePauseMs;
 			notBeforeMs = clock.monotonicMs() + pauseMs;
 			logger.debug("failed to report the programs that use this agent; trying again", { error: message });

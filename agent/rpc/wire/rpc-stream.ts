@@ -8,6 +8,7 @@ import { encodeMessage } from "./message.ts";
 import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { type CalledMethod, errorBody, requestHeader, responseHeader } from "./rpc.ts";
+import { unknownMethodPrefix } from "./unknown-method.ts";
 
 /** Each Consul server that forwards a call adds this prefix to the error text. */
 const hopPrefix = "rpc error making call: ";
@@ -148,7 +149,7 @@ export class RpcStream implements DeadlineWaiter {
 
 		this.#finish(call);
 		// A server closes the stream after a call to an unknown method.
-		if (error.startsWith("rpc: can't find")) this.isUsable = false;
+		if (error.startsWith(unknownMethodPrefix)) this.isUsable = false;
 		if (error === "") call.resolve(body.value as never);
 		else call.reject(decodeRpcError(error, body.value as Infer<typeof errorBody>));
 	}

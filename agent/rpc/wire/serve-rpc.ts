@@ -19,6 +19,7 @@ import {
 	type ServedCall,
 	type ServedMethod,
 } from "./rpc.ts";
+import { unknownMethodPrefix } from "./unknown-method.ts";
 import { isVitalCall } from "./vital-calls.ts";
 
 /** The stream on which calls arrive and replies are sent. */
@@ -268,5 +269,5 @@ function encodeError(header: Header, text: string, error?: unknown): Uint8Array 
 function unknownMethodText(name: string, methods: ReadonlyMap<string, ServedMethod>): string {
 	const service = `${name.split(".")[0]}.`;
 	const isKnown = [...methods.keys()].some((each) => each.startsWith(service));
-	return `rpc: can't find ${isKnown ? "method" : "service"} ${name}`;
+	return `${unknownMethodPrefix} ${isKnown ? "method" : "service"} ${name}`;
 }

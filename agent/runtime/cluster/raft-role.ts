@@ -3,7 +3,7 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { autopilotDefaults } from "../../datacenter/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
-import { callServer, methods } from "../../rpc/index.ts";
+import { callServer, isUnknownMethod, methods } from "../../rpc/index.ts";
 import { createAdmission } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
@@ -317,7 +317,7 @@ async function ifSupported<Response>(response: Promise<Response>): Promise<Respo
 	try {
 		return await response;
 	} catch (error) {
-		if (errorMessage(error).startsWith("rpc: can't find")) return undefined;
+		if (isUnknownMethod(error)) return undefined;
 		throw error;
 	}
 }

@@ -1,4 +1,4 @@
-import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import {
 	type AgentAction,
 	type AgentsEndpoints,
@@ -7,6 +7,7 @@ import {
 } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import { type Caller, sendWrite, toWriteOptions } from "../caller.ts";
 
 /** Returns endpoints that relay actions, such as enabling maintenance mode, to other agents through the servers. */
@@ -16,8 +17,7 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 			try {
 				await sendWrite(caller, methods.agentAct, { Node: node, ...actionToWire(action) }, options);
 			} catch (error) {
-				// "rpc: can't find" begins the error for an RPC method that the server does not have.
-				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+				if (!isUnknownMethod(error)) throw error;
 				const text = `the servers run Consul or an older disco and cannot reach other agents; run this on node "${node}": ${formatActionCommand("disco", action)}`;
 				throw new DiscoError("AGENT_FOREIGN", text, { cause: error });
 			}

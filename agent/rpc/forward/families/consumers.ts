@@ -7,7 +7,7 @@ import type {
 	TrafficQuestion,
 	TrafficReport,
 } from "../../../../lib/api/index.ts";
-import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
 import {
 	parseSubject,
@@ -20,6 +20,7 @@ import {
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 
@@ -162,7 +163,7 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 
 /** Turns the error for an unknown RPC method into a readable one, and rethrows any other error. */
 function explainUnknownMethod(error: unknown): never {
-	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+	if (!isUnknownMethod(error)) throw error;
 	const text = "the servers run Consul or an older disco, so they do not record which programs use the cluster";
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }

@@ -1,7 +1,8 @@
-import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import type { EndSignal, Explain, ExplainQuestion } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import type { Caller } from "../caller.ts";
 
 /**
@@ -19,8 +20,7 @@ export async function requestAclExplanation(
 	try {
 		return (await caller.call(methods.explainAcl, argument, kind)).Explanation;
 	} catch (error) {
-		// "rpc: can't find" begins the error for an RPC method that the server does not have.
-		if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+		if (!isUnknownMethod(error)) throw error;
 		throw new DiscoError(
 			"ACL_EXPLAIN_ELSEWHERE",
 			"the servers cannot explain requests, because they run Consul or an older disco; ask about a permission instead, such as key:write NAME",

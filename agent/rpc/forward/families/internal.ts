@@ -1,6 +1,6 @@
 import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { filterGroupsInSteps, flatMapInSteps } from "../../../../lib/async/steps.ts";
-import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
@@ -14,13 +14,11 @@ import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
+import { isUnknownMethod, unknownMethodPrefix } from "../../wire/unknown-method.ts";
 import { type Caller, sendRead, servedRead, toQueryMeta } from "../caller.ts";
 import { instanceFromWire, instanceToWire } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
 import { summariesClient, summariesServed } from "./summaries.ts";
-
-/** The start of the error that a server returns for a method that it does not have. */
-const unknownMethodPrefix = "rpc: can't find";
 
 /** Returns the endpoints for dumps and summaries of the whole catalog, which send each call to a server. */
 export function internalClient(caller: Caller): InternalEndpoints {
@@ -55,7 +53,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				options,
 				extract: ({ IsWhole, Services }) => ({ IsWhole, Services: Services ?? [] }),
 			}).catch((error: unknown) => {
-				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).includes(unknownMethodPrefix)) throw error;
+				if (!isUnknownMethod(error)) throw error;
 
 				// The server runs Consul or an older disco. An undefined value tells the caller that the method is not
 				// supported.

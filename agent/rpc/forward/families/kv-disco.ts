@@ -1,8 +1,9 @@
-import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import type { Author, KvChange, KvEndpoints, KvPage, KvPageEntry, WriteOptions } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { bindHandler, type ServedMethod } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 /**
@@ -41,7 +42,7 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
  * They can then fall back to requests that all servers support.
  */
 function explainUnknownMethod(error: unknown): never {
-	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+	if (!isUnknownMethod(error)) throw error;
 	const text =
 		"the servers run Consul or an older disco, so they cannot search keys or change several keys in one request";
 	throw new DiscoError("KV_METHOD_UNKNOWN", text, { cause: error });

@@ -2,7 +2,6 @@ import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
 import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
-import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { compareUtf8, type Decoder, listOf, mapOf, number, text } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
@@ -15,6 +14,7 @@ import {
 } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
+import { isUnknownMethod } from "../../wire/unknown-method.ts";
 import { type Caller, sendRead, servedRead } from "../caller.ts";
 import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 import { applyListChanges, createListVersions, type ListDelta } from "./list-versions.ts";
@@ -134,8 +134,7 @@ function createSummariesReader<Item extends object>(
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
 			return { ...reply, value: applyDelta(cacheKey, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
-			// "rpc: can't find" begins the error for an RPC method that the server does not have.
-			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+			if (!isUnknownMethod(error)) throw error;
 			return fallback(options);
 		}
 	};
