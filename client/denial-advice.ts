@@ -1,10 +1,9 @@
+import { explainTokenText, missingTokenText } from "../lib/api/matched-texts.ts";
+
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
 
-/**
- * Returns advice to append to an ACL denial message, or an empty string if no advice applies.
- * cli/output/error-advice.ts matches parts of these texts.
- */
+/** Returns advice to append to an ACL denial message, or an empty string if no advice applies. */
 export function aclDenialAdvice(denial: string): string {
 	if (denial.includes("ACL not found"))
 		return "; the token was deleted, has expired or never existed: use another token";
@@ -13,10 +12,10 @@ export function aclDenialAdvice(denial: string): string {
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(denial) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
 	if (accessor === anonymousAccessorId)
-		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or (if you use disco-edge) run: disco login -docker";
+		return `; ${missingTokenText}: set CONSUL_HTTP_TOKEN_FILE, or (if you use disco-edge) run: disco login -docker`;
 
 	const explainArguments = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
-	return `; to see what the token needs, run: disco acl explain -accessor-id ${accessor} ${explainArguments}`;
+	return `; ${explainTokenText}, run: disco acl explain -accessor-id ${accessor} ${explainArguments}`;
 }
 
 function quoteForShell(text: string): string {

@@ -1,8 +1,11 @@
+import { balancerSessionSuffix, deploySessionPrefix } from "../../lib/api/matched-texts.ts";
 import { routeKeys } from "../../lib/routes/keys.ts";
 import type { ChangeRecord, TimelineQuery } from "./timeline-records.ts";
 
-/** Matches the names of the sessions that disco itself creates, such as "DNS records of disco's balancers". */
-const internalSessionPattern = /^disco deploy | of disco's balancers$/;
+/** Returns whether disco itself has created a session, such as "DNS records of disco's balancers". */
+function isInternalSession(name: string): boolean {
+	return name.startsWith(deploySessionPrefix) || name.endsWith(balancerSessionSuffix);
+}
 
 /**
  * Returns whether a change concerns only the keys, locks and sessions that disco uses for its own coordination. The
@@ -11,7 +14,7 @@ const internalSessionPattern = /^disco deploy | of disco's balancers$/;
  */
 export function isBookkeeping({ kind, key, note, before, after }: ChangeRecord): boolean {
 	// For a session, `before` or `after` holds its name.
-	if (kind === "session") return internalSessionPattern.test(after ?? before ?? "");
+	if (kind === "session") return isInternalSession(after ?? before ?? "");
 
 	const isInternalKey = key?.startsWith(routeKeys.state) === true;
 	return isInternalKey && (kind === "lock" || note === undefined);

@@ -1,3 +1,4 @@
+import { explainTokenText, missingTokenText } from "../../lib/api/matched-texts.ts";
 import { errorMessage } from "../../lib/errors.ts";
 
 /** Advice for errors that any command can run into, matched by the error's text. The first match wins. */
@@ -11,11 +12,11 @@ const adviceByPattern: readonly (readonly [pattern: RegExp, text: string])[] = [
 	[/No path to datacenter/, "run disco catalog datacenters to list the known datacenters"],
 	[/bootstrap no longer allowed/, "see disco acl bootstrap -h for what to do if all management tokens are lost"],
 	[/wasn't created via login/, "use disco acl token delete to delete such a token"],
-	[/to see what the token needs/, "on a server of a secure cluster, run disco login -server to get a management token"],
+	[new RegExp(explainTokenText), "on a server of a secure cluster, run disco login -server to get a management token"],
 	// Do not match if the client has already added its own advice, which it does when the agent reports which permission
 	// is missing.
 	[
-		/Permission denied(?!.*; (?:to see what the token needs|the request had))/s,
+		new RegExp(`Permission denied(?!.*; (?:${explainTokenText}|${missingTokenText}))`, "s"),
 		"pass a token that has this permission with -token, or see disco login -h",
 	],
 ];

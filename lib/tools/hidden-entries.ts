@@ -1,3 +1,4 @@
+import { explainTokenText } from "../api/matched-texts.ts";
 import type { Logger } from "../log/index.ts";
 
 /** Maximum number of paths to remember. Additional paths are not reported. */
@@ -19,7 +20,7 @@ export function createHiddenEntriesWarner(
 		log.warn(
 			cause?.lacksToken === true
 				? `the response to ${path} is empty. Entries may be hidden, because this program has no token and the agent denies by default; set CONSUL_HTTP_TOKEN_FILE or CONSUL_HTTP_TOKEN`
-				: `the response to ${path} is empty because the token is not allowed to read the entries; to see what the token needs, run: disco acl explain GET ${path}`,
+				: `the response to ${path} is empty because the token is not allowed to read the entries; ${explainTokenText}, run: disco acl explain GET ${path}`,
 		);
 	};
 }

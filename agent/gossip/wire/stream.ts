@@ -1,6 +1,7 @@
 import { errorCode } from "../../../lib/errors.ts";
 import { decode, encode, Reader, Writer } from "../../../lib/msgpack/index.ts";
 import { decrypt, encrypt } from "./encryption.ts";
+import { encryptionFailures } from "./encryption-failures.ts";
 import {
 	additionalData,
 	compressMessage,
@@ -134,13 +135,12 @@ export class StreamReader {
 
 		const { keyring, verifyIncoming } = this.#framing;
 		if (first === messageType.encrypt) {
-			if (keyring === undefined) throw malformedGossip("Remote state is encrypted and encryption is not configured");
+			if (keyring === undefined) throw malformedGossip(encryptionFailures.notConfigured);
 			const body = this.#decryptFrame(received.subarray(start));
 			return body === undefined ? undefined : parseCompleteBody(body);
 		}
 
-		if (keyring !== undefined && verifyIncoming)
-			throw malformedGossip("Encryption is configured but remote state is not encrypted");
+		if (keyring !== undefined && verifyIncoming) throw malformedGossip(encryptionFailures.notEncrypted);
 		if (first === messageType.compress) return unlessTruncated(() => parseCompleteBody(received.subarray(start)));
 
 		this.#plainParser ??= new PlainParser(start);
@@ -179,7 +179,7 @@ export class StreamReader {
 
 		const additional = concat([framed.subarray(0, frameHeaderBytes), additionalData(label)]);
 		const plain = decrypt(framed.subarray(frameHeaderBytes, frameHeaderBytes + size), keyring, additional);
-		if (plain === undefined) throw malformedGossip("none of our keys opens the stream");
+		if (plain === undefined) throw malformedGossip(`${encryptionFailures.wrongKey} the stream`);
 		return plain;
 	}
 }

@@ -1,10 +1,12 @@
 import { expect, it } from "vitest";
+import { DiscoError } from "../../../lib/errors.ts";
 import { diagnoseJoinFailure } from "./join-failure.ts";
 
 it.each([
 	["Member 's1' part of wrong datacenter 'dc1'", "DATACENTER_DIFFERS", "-datacenter) to dc1"],
 	["Member 'c1' has conflicting node ID '85' with this agent's ID", "NODE_ID_DOUBLE", "was copied from c1"],
 	["malformed gossip: none of our keys opens the stream", "GOSSIP_KEY_DIFFERS", "-encrypt"],
+	["malformed gossip: a stream that none of our keys opens", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["malformed gossip: Remote state is encrypted and encryption is not configured", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["Encryption is configured but remote state is not encrypted", "GOSSIP_KEY_DIFFERS", "remove encrypt"],
 	["connect ECONNREFUSED 10.0.0.1:8301", "JOIN_UNREACHABLE", "-retry-join"],
@@ -14,4 +16,8 @@ it.each([
 		code,
 		advice: expect.stringContaining(advice),
 	});
+});
+
+it("recognizes a failed discovery by its code, whatever its message says", () => {
+	expect(diagnoseJoinFailure(new DiscoError("DISCOVERY_FAILED", "connection refused")).code).toBe("DISCOVERY_FAILED");
 });

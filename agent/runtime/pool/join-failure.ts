@@ -1,4 +1,5 @@
-import { errorMessage } from "../../../lib/errors.ts";
+import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import { encryptionFailures } from "../../gossip/index.ts";
 
 /** Why an agent cannot join others. `disco doctor` prints it. */
 export interface JoinFailure {
@@ -10,12 +11,6 @@ export interface JoinFailure {
 
 /** The known causes. Each has a pattern for the error message, a code, and a function that formats the advice. */
 const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => string])[] = [
-	[
-		/^failed to discover agents/,
-		"DISCOVERY_FAILED",
-		() =>
-			"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/operate/cluster.md)",
-	],
 	[
 		/part of wrong datacenter '([^']*)'/,
 		"DATACENTER_DIFFERS",
@@ -29,13 +24,13 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 			`this agent's data directory was copied from ${member}. Stop this agent, move its data directory away, and restart the agent with an empty directory. Do not recover a cluster from the copy`,
 	],
 	[
-		/none of our keys opens|Remote state is encrypted/,
+		new RegExp(`${encryptionFailures.wrongKey}|${encryptionFailures.notConfigured}`),
 		"GOSSIP_KEY_DIFFERS",
 		() =>
 			"start this agent with the same gossip key as the other agents (-encrypt). If its data directory has an old key, stop the agent and remove serf/local.keyring there first",
 	],
 	[
-		/remote state is not encrypted/,
+		new RegExp(encryptionFailures.notEncrypted),
 		"GOSSIP_KEY_DIFFERS",
 		() =>
 			"the other agents do not encrypt gossip, so turn off encryption here: (1) stop this agent; (2) remove encrypt from its configuration; (3) delete serf/local.keyring from its data directory; (4) start the agent again",
@@ -48,9 +43,14 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 	],
 ];
 
+const discoveryAdvice =
+	"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/operate/cluster.md)";
+
 /** Diagnoses a failed attempt to join other agents. The first matching cause wins. */
 export function diagnoseJoinFailure(error: unknown): JoinFailure {
 	const text = errorMessage(error);
+	if (errorCode(error) === "DISCOVERY_FAILED") return { code: "DISCOVERY_FAILED", text, advice: discoveryAdvice };
+
 	for (const [pattern, code, formatAdvice] of causes) {
 		const match = pattern.exec(text);
 		if (match !== null) return { code, text, advice: formatAdvice(match) };

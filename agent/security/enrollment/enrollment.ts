@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { notSecureClusterText } from "../../../lib/api/matched-texts.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -155,7 +156,7 @@ async function requireSecureCluster(server: Server, deps: Dependencies, options:
 	if (settings === undefined || acl === undefined || record === undefined)
 		throw new DiscoError(
 			"MEMBERSHIP_OFF",
-			"this cluster was not created with disco cluster init; add agents with -retry-join, and see docs/operate/secure-a-cluster.md",
+			`${notSecureClusterText}; add agents with -retry-join, and see docs/operate/secure-a-cluster.md`,
 		);
 	return { settings, acl, record };
 }

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { type Client, type ClusterStageReport, isHttpStatus, readProfile } from "../../../client/index.ts";
 import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
+import { notSecureClusterText } from "../../../lib/api/matched-texts.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
@@ -77,7 +78,7 @@ async function readStage({ membership }: Client): Promise<ClusterStageReport | u
 	try {
 		return await membership.stage();
 	} catch (error) {
-		if (isHttpStatus(error, 404) && error.body.includes("not created with disco cluster init")) return undefined;
+		if (isHttpStatus(error, 404) && error.body.includes(notSecureClusterText)) return undefined;
 		throw error;
 	}
 }

@@ -1,4 +1,5 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
+import { olderServersText } from "../../../lib/api/matched-texts.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { networksOverlap, parseBannedNetwork, parseCidr } from "../../../lib/routes/index.ts";
@@ -131,7 +132,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 	// The request log also reports each balancer's trusted proxies, so query it without any entries.
 	const log = await client.consumers.requests({ limit: 0 }).catch((error: unknown) => {
 		// Consul and older agents cannot query the balancers. Bans still work with them, so this is not an error.
-		if (isHttpStatus(error, 404) || (error instanceof HttpStatusError && error.message.includes("older disco")))
+		if (isHttpStatus(error, 404) || (error instanceof HttpStatusError && error.body.includes(olderServersText)))
 			return undefined;
 		throw error;
 	});

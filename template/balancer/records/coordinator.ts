@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { type Client, kvText } from "../../../client/index.ts";
+import { balancerSessionSuffix } from "../../../lib/api/matched-texts.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { asList, parseObject } from "../../../lib/json/json-object.ts";
@@ -7,7 +8,7 @@ import { parseLedger, type RecordLedger, recordKeys } from "../../../lib/routes/
 import type { OfferedAddresses } from "./address-choice.ts";
 
 const sessionRequest = {
-	Name: "DNS records of disco's balancers",
+	Name: `DNS records${balancerSessionSuffix}`,
 	TTL: "10s",
 	LockDelay: "5s",
 	Behavior: "delete",

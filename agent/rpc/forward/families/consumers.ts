@@ -7,6 +7,7 @@ import type {
 	TrafficQuestion,
 	TrafficReport,
 } from "../../../../lib/api/index.ts";
+import { olderServersText } from "../../../../lib/api/matched-texts.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
 import {
@@ -164,7 +165,7 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 /** Turns the error for an unknown RPC method into a readable one, and rethrows any other error. */
 function explainUnknownMethod(error: unknown): never {
 	if (!isUnknownMethod(error)) throw error;
-	const text = "the servers run Consul or an older disco, so they do not record which programs use the cluster";
+	const text = `${olderServersText}, so they do not record which programs use the cluster`;
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }
 

@@ -1,5 +1,6 @@
 import { type Client, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
+import { deploySessionPrefix } from "../../../../lib/api/matched-texts.ts";
 import { containerKey, isStartingCheck } from "../../../../lib/catalog/container-instances.ts";
 import {
 	type DeploymentProgress,
@@ -128,7 +129,7 @@ export class DirectAgent {
 	 * Acquires or keeps the lock, and stores the progress as its value. Returns false if another command holds the lock.
 	 */
 	async writeLock(project: string, progress: DeploymentProgress): Promise<boolean> {
-		this.#session ??= await this.#openSession(`disco deploy ${project}`);
+		this.#session ??= await this.#openSession(`${deploySessionPrefix}${project}`);
 		return this.#client.kv.put(deploymentKey(project, "lock"), JSON.stringify(progress), { acquire: this.#session });
 	}
 

@@ -1,5 +1,6 @@
 import dns from "node:dns";
 import { acquireLock } from "../../../../client/index.ts";
+import { balancerSessionSuffix } from "../../../../lib/api/matched-texts.ts";
 import { withoutProviderSecrets } from "../../../../lib/routes/secret-variables.ts";
 import { openProvider } from "../../dns/providers.ts";
 import { ProviderVariables } from "../../dns/variables.ts";
@@ -34,7 +35,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 		client,
 		prefix: storeKeys.lock,
 		holders: 1,
-		name: "certificates of disco's balancers",
+		name: `certificates${balancerSessionSuffix}`,
 		monitorRetries: 3,
 	};
 

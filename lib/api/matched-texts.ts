@@ -1,0 +1,18 @@
+/**
+ * The texts that one part of disco writes and another one recognizes, because no code travels with them. Both ends
+ * import them from here. Do not reword them: other releases send and match the same texts.
+ */
+
+/** Part of the agent's response to a request that the servers do not support. */
+export const olderServersText = "the servers run Consul or an older disco";
+
+/** Part of the agent's 404 response to a request that only a secure cluster supports. */
+export const notSecureClusterText = "this cluster was not created with disco cluster init";
+
+/** Parts of the advice after an ACL denial. The command line adds its own advice depending on them. */
+export const explainTokenText = "to see what the token needs";
+export const missingTokenText = "the request had no token";
+
+/** Parts of the names of disco's own sessions, which the timeline hides by default. */
+export const deploySessionPrefix = "disco deploy ";
+export const balancerSessionSuffix = " of disco's balancers";
