@@ -5,6 +5,7 @@ export type { ClusterConfig } from "./cluster.ts";
 export { toCheckFields, toServiceFields } from "./definitions.ts";
 export type { DnsConfig } from "./dns.ts";
 export type { EtcdEngineConfig } from "./engine.ts";
+export { DataDirMissingError, UnknownKeysError } from "./errors.ts";
 export { agentFlags } from "./flags.ts";
 export type { GossipConfig } from "./gossip.ts";
 export type { HttpSettings } from "./http.ts";

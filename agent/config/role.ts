@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { usesRaft } from "./engine.ts";
+import { DataDirMissingError } from "./errors.ts";
 import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
@@ -33,9 +34,7 @@ export function roleConfig(
 
 	// Only `-dev` agents and servers that keep their log in etcd can run without a data directory.
 	if (!dev && (fragment.data_dir ?? "") === "" && (!server || usesRaft(fragment))) {
-		throw invalid(
-			"data_dir is missing; set a directory for the data (-data-dir), or run disco agent -dev to try disco in memory",
-		);
+		throw new DataDirMissingError();
 	}
 
 	// With the etcd engine, bootstrapping is unnecessary, because etcd decides which server leads.

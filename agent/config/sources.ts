@@ -3,6 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type ConfigObject, decodeObject, isConfigError, parseConfig, parseJsonConfig } from "../../lib/hcl/index.ts";
 import { readTextFileSync } from "../../lib/node/index.ts";
+import { UnknownKeysError } from "./errors.ts";
 import { type Fragment, keys } from "./keys.ts";
 import { withKnownKeys } from "./unknown-keys.ts";
 
@@ -35,7 +36,11 @@ export interface ConfigReader {
 
 export function createConfigReader({ format, compat, warn, local }: ReaderOptions): ConfigReader {
 	const problems: DiscoError[] = [];
-	const report = (text: string) => problems.push(new DiscoError("CONFIG_KEY_UNKNOWN", text));
+	const unknownKeys: string[] = [];
+	const report = (text: string, keyPath: string) => {
+		problems.push(new DiscoError("CONFIG_KEY_UNKNOWN", text));
+		unknownKeys.push(keyPath);
+	};
 
 	// Parses and decodes one source. Errors in it are collected for `finish`, so that one run reports all invalid files.
 	function read(parse: () => ConfigObject): Fragment {
@@ -64,8 +69,10 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 		finish() {
 			const [first, ...more] = problems;
 			if (first === undefined) return;
-			if (more.length === 0) throw first;
-			throw new DiscoError(first.code, problems.map(({ message }) => message).join("\n"));
+
+			const text = problems.map(({ message }) => message).join("\n");
+			if (unknownKeys.length > 0) throw new UnknownKeysError(first.code, text, unknownKeys);
+			throw more.length === 0 ? first : new DiscoError(first.code, text);
 		},
 	};
 }

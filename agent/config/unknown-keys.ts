@@ -19,7 +19,7 @@ const noAliases: ReadonlyMap<string, string> = new Map();
 export function withKnownKeys(
 	object: ConfigObject,
 	schema: Fields,
-	report: (text: string) => void,
+	report: (text: string, keyPath: string) => void,
 	{ path = "", aliases = noAliases }: { readonly path?: string; readonly aliases?: ReadonlyMap<string, string> } = {},
 ): ConfigObject {
 	const names = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
@@ -29,7 +29,7 @@ export function withKnownKeys(
 	for (const original of object.entries) {
 		const entry = normalizeEntryKey(original, names, aliases);
 		if (entry === undefined) {
-			report(describeUnknownKey(original, schema, path));
+			report(describeUnknownKey(original, schema, path), path === "" ? original.key : `${path}.${original.key}`);
 			continue;
 		}
 

@@ -119,7 +119,20 @@ export function createCursor(source: string, file: string): Cursor {
 
 /** Returns a configuration error whose message starts with the position. */
 export function configError(code: string, at: Position, message: string): DiscoError {
-	return new DiscoError(code, `${at.file}:${at.line}:${at.column}: ${message}`);
+	return new ConfigError(code, at, message);
+}
+
+/** An error at a position in a configuration file. */
+export class ConfigError extends DiscoError {
+	readonly at: Position;
+	/** The message without the position. */
+	readonly reason: string;
+
+	constructor(code: DiscoError["code"], at: Position, reason: string) {
+		super(code, `${at.file}:${at.line}:${at.column}: ${reason}`);
+		this.at = at;
+		this.reason = reason;
+	}
 }
 
 /** Describes the text at the cursor for an "expected X, found Y" message. */

@@ -2,7 +2,7 @@
  * Reads configuration files. `parseConfig` turns HCL 1 and JSON into the same tree with positions, and `decodeObject`
  * turns that tree into typed values, using a table of known keys. All functions are pure.
  */
-export { type Cursor, createCursor, describeNext } from "./cursor.ts";
+export { ConfigError, type Cursor, createCursor, describeNext } from "./cursor.ts";
 export { parseHcl, readHcl } from "./hcl.ts";
 export { parseJsonConfig } from "./json.ts";
 export { type ConfigEntry, type ConfigNode, type ConfigObject, type Position, plainValue } from "./node.ts";

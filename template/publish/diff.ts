@@ -49,11 +49,11 @@ export function changeExcerpt(name: string, before: string | undefined, after: s
 	const skippedLines = (before ?? "").slice(0, windowStart).split("\n").length - 1;
 
 	const edits = editsBetween(splitLines(textInWindow(before ?? "")), splitLines(textInWindow(after)), excerptEditsMax);
-	const text = truncateLines(diffHeader(name, before, after) + formatHunks(edits, skippedLines), count);
+	const diff = diffHeader(name, before, after) + formatHunks(edits, skippedLines);
 
 	// If the texts continue beyond the window, the number of remaining lines is unknown.
 	const isTruncated = Math.max(before?.length ?? 0, after.length) - windowStart > excerptLengthMax;
-	return isTruncated ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
+	return truncateLines(diff, count, isTruncated);
 }
 
 function commonPrefixLength(left: string, right: string): number {
@@ -82,11 +82,11 @@ function dropPartialLastLine(text: string, fullLength: number): string {
 	return text.length < fullLength ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
 }
 
-/** Returns the first `count` lines, followed by the number of omitted lines. */
-function truncateLines(diff: string, count: number): string {
+/** Returns the first `count` lines, followed by the number of omitted lines unless the diff is partial. */
+function truncateLines(diff: string, count: number, isPartial: boolean): string {
 	const lines = diff.replace(/\n$/, "").split("\n");
 	if (lines.length <= count) return lines.join("\n");
-	return [...lines.slice(0, count), `... ${lines.length - count} more lines`].join("\n");
+	return [...lines.slice(0, count), isPartial ? "... and more" : `... ${lines.length - count} more lines`].join("\n");
 }
 
 /** Splits a text into lines. As in diff(1), a last line without a newline is marked. */

@@ -1,6 +1,6 @@
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
-import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
+import { agentFlags, DataDirMissingError, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
 import { invalidNodeNameMessage } from "../../../agent/security/identity/index.ts";
 import { isIdentityName } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
@@ -56,7 +56,7 @@ export function agentArguments(
 		const config = loadPersistentConfig(args, io);
 		if (config.dataDir !== "") return { args, config };
 	} catch (error) {
-		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
+		if (!(error instanceof DataDirMissingError)) throw error;
 	}
 
 	const withDataDir = [...args, `-data-dir=${defaultDataDir(io)}`];

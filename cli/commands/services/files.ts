@@ -5,6 +5,7 @@ import {
 	type ServiceDefinition,
 	toCheckFields,
 	toServiceFields,
+	UnknownKeysError,
 } from "../../../agent/config/index.ts";
 import { toApiCheck, toApiService } from "../../../agent/registration/index.ts";
 import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
@@ -120,7 +121,9 @@ function loadFragments(path: string, warn: (text: string) => void): ReturnType<t
 	} catch (error) {
 		// An unknown top-level key such as `name` means that the file holds an API request body, without the enclosing
 		// `service` block that configuration files need. Add a hint in that case.
-		if (!/unknown key "(?:name|id|port)"/i.test(errorMessage(error))) throw error;
+		const isRequestBody =
+			error instanceof UnknownKeysError && error.keys.some((key) => /^(?:name|id|port)$/i.test(key));
+		if (!isRequestBody) throw error;
 
 		throw new DiscoError(
 			"SERVICE_INVALID",

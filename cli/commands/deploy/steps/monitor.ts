@@ -344,10 +344,9 @@ export class Monitor {
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
-	async #notReadyError(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
+	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
-		if (!kind.startsWith("is not used"))
-			return this.containerError(container, text, detail === undefined ? [] : [detail]);
+		if (isUnused !== true) return this.containerError(container, text, detail === undefined ? [] : [detail]);
 
 		// Only the balancer knows why it rejected a route.
 		return this.containerError(container, text, await this.#target.host.agent.routeProblems(services));

@@ -41,6 +41,8 @@ export interface Obstacle {
 	readonly detail?: string;
 	/** Whether the container is accepted anyway when the time is up. */
 	readonly passesOnTimeout?: true;
+	/** Whether a balancer does not use the container. That balancer may know why. */
+	readonly isUnused?: true;
 }
 
 /** Creates an obstacle whose text is its kind followed by the limit, such as "does not listen after 60 s". */
@@ -74,7 +76,7 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 	if (silence !== undefined)
 		return { kind: "unknown", text: `cannot be probed, because ${silence}`, limitMs: silenceMsMax };
 	if (instances.some(({ id }) => !readings.some(({ ID }) => ID === id)))
-		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMsMax);
+		return { ...timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMsMax), isUnused: true };
 
 	for (const reading of readings) {
 		const obstacle = findFailedProbe(reading, state);
@@ -142,5 +144,5 @@ export function findRotationObstacle({
 		`is not used by the balancer on ${[...new Set(balancersNotUsing)].sort().join(", ")}`,
 		routingMsMax,
 	);
-	return { ...obstacle, kind: "is not used" };
+	return { ...obstacle, kind: "is not used", isUnused: true };
 }

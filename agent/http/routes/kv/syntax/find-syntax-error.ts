@@ -1,7 +1,7 @@
 import { parse as parseToml, TomlError } from "smol-toml";
 import type { Steps } from "../../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../../lib/errors.ts";
-import { readHcl } from "../../../../../lib/hcl/index.ts";
+import { ConfigError, readHcl } from "../../../../../lib/hcl/index.ts";
 import { findJsonSyntaxError } from "../../../../../lib/json/index.ts";
 import { readYamlDocuments, YamlError } from "../../../../../lib/yaml/index.ts";
 
@@ -39,12 +39,8 @@ export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProb
 	}
 }
 
-/**
- * The file name that is passed to the HCL parser. The parser starts its messages with this name, the line and the
- * column.
- */
+/** The file name that is passed to the HCL parser. */
 const hclFileName = "text";
-const hclPositionPattern = new RegExp(`^${hclFileName}:(\\d+):(\\d+): `);
 
 function tryParse(text: string, parse: () => unknown): SyntaxProblem | undefined {
 	try {
@@ -58,10 +54,9 @@ function tryParse(text: string, parse: () => unknown): SyntaxProblem | undefined
 function toSyntaxProblem(text: string, error: unknown): SyntaxProblem {
 	if (error instanceof YamlError) return { ...locateOffset(text, error.offset), reason: error.reason };
 	if (error instanceof TomlError) return tomlProblem(text, error);
+	if (error instanceof ConfigError) return { line: error.at.line, column: error.at.column, reason: error.reason };
 	if (!(error instanceof DiscoError)) throw error;
-
-	const [prefix = "", line = 1, column = 1] = hclPositionPattern.exec(error.message) ?? [];
-	return { line: Number(line), column: Number(column), reason: error.message.slice(prefix.length) };
+	return { line: 1, column: 1, reason: error.message };
 }
 
 /**
