@@ -14,7 +14,7 @@ export {
 } from "./counters.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
-export { selectInstances } from "./instances.ts";
+export { describeLeftOut, selectInstances } from "./instances.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { parseServers } from "./parse-replies.ts";
 export type { AppliedChange } from "./published-backend.ts";

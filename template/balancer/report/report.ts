@@ -3,7 +3,7 @@ import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../../lib/routes/index.ts";
-import { endpointText, type Server, selectInstances, takesRequests } from "../../haproxy/index.ts";
+import { describeLeftOut, endpointText, type Server, selectInstances, takesRequests } from "../../haproxy/index.ts";
 import { optionsIn } from "../options/list.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
@@ -373,10 +373,13 @@ function instanceReport(
 
 	if (server === undefined) {
 		// The backend has left the instance out. If `selectInstances` accepts it, the only other reason is its protocol.
-		const [reason = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([
-			instance,
-		]).leftOut;
-		return { ...base, State: "invalid", Problem: reason.replace(/^.* is left out: /s, "") };
+		const [description] = selectInstances([instance]).leftOut;
+		const reason = description?.slice(describeLeftOut(instance, "").length);
+		return {
+			...base,
+			State: "invalid",
+			Problem: reason ?? "its ROUTE_PROTOCOL differs from that of the newest instance",
+		};
 	}
 	if (server.state !== "ready" || server.weight === 0) return { ...base, State: "draining", Problem: "" };
 
