@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { DiscoError } from "../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../lib/errors.ts";
 import { exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 
-test.each<[string, number]>([
+test.each<[ErrorCode, number]>([
 	["FLAG_UNKNOWN", 13],
 	["CONFIG_KEY_UNKNOWN", 15],
 	["CONFIG_COMMAND_MISSING", 15],

@@ -1,3 +1,17 @@
+import type { KnownErrorCode } from "./error-codes.ts";
+
+/**
+ * The code of an error. Inside disco, the compiler checks it against the list of known codes. For users of
+ * `disco/client` it is any string, because they may create errors with codes of their own.
+ */
+export type ErrorCode = CodeTypes extends { readonly known: infer Code } ? Code : string;
+
+/** Empty in the published declarations, from which the compiler strips internal members. */
+interface CodeTypes {
+	/** @internal */
+	readonly known: KnownErrorCode;
+}
+
 /**
  * An expected error (a lost peer, bad input, no leader), with a code and a message for the user.
  *
@@ -6,11 +20,11 @@
  */
 export class DiscoError extends Error {
 	/** Stable name of this kind of error, in upper case with underscores: `KV_KEY_EMPTY`. */
-	readonly code: string;
+	readonly code: ErrorCode;
 	/** Whether the same call may succeed if it is retried unchanged (true for a lost connection, false for bad input). */
 	readonly retryable: boolean;
 
-	constructor(code: string, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
+	constructor(code: ErrorCode, message: string, options: { cause?: unknown; retryable?: boolean } = {}) {
 		super(message, options.cause === undefined ? undefined : { cause: options.cause });
 		this.name = "DiscoError";
 		this.code = code;
@@ -33,8 +47,9 @@ export function errorMessage(thrown: unknown): string {
 
 /**
  * Returns the `code` of a thrown value (ours, or one of Node's such as `ECONNREFUSED`), or undefined if it has none.
+ * The type lists only the codes that we compare with, so callers must expect others too.
  */
-export function errorCode(thrown: unknown): string | undefined {
+export function errorCode(thrown: unknown): ErrorCode | undefined {
 	if (typeof thrown !== "object" || thrown === null || !("code" in thrown)) return undefined;
-	return typeof thrown.code === "string" ? thrown.code : undefined;
+	return typeof thrown.code === "string" ? (thrown.code as ErrorCode) : undefined;
 }

@@ -1,4 +1,4 @@
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 
 /** The agent needs a data directory, and no source sets one. */
 export class DataDirMissingError extends DiscoError {
@@ -15,7 +15,7 @@ export class UnknownKeysError extends DiscoError {
 	/** The path of each key, such as `ports.htp`. */
 	readonly keys: readonly string[];
 
-	constructor(code: DiscoError["code"], message: string, keys: readonly string[]) {
+	constructor(code: ErrorCode, message: string, keys: readonly string[]) {
 		super(code, message);
 		this.keys = keys;
 	}

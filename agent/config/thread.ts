@@ -1,5 +1,5 @@
 import { parentPort, workerData } from "node:worker_threads";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import { type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
@@ -15,7 +15,7 @@ export interface LoadRequest {
  */
 export type LoadResponse =
 	| { readonly config: RuntimeConfig | undefined }
-	| { readonly code: string; readonly message: string };
+	| { readonly code: ErrorCode; readonly message: string };
 
 function handleRequest({ args, host }: LoadRequest): LoadResponse {
 	try {

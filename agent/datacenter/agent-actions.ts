@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { uuid } from "../../lib/env/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import {
 	type AgentAction,
 	type AgentsEndpoints,
@@ -123,7 +123,8 @@ export function agentsEndpoints(
 			await server.admit(options);
 			const entry = waiting.get(id);
 			if (entry?.node !== node.toLowerCase()) return;
-			entry.end(code === "" ? undefined : new DiscoError(code, message));
+			// The agent may run a newer release, whose codes are passed on as they are.
+			entry.end(code === "" ? undefined : new DiscoError(code as ErrorCode, message));
 		},
 	};
 }

@@ -1,7 +1,7 @@
 import { decode } from "dns-packet";
 import { beforeEach, describe, expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { createResponder } from "./responder.ts";
 import { withStaleAnswers } from "./stale-answers.ts";
@@ -116,7 +116,7 @@ describe("stale_if_error", () => {
 		expect(await ask("web.service.consul")).toMatchObject({ code: "SERVFAIL" });
 		catalog.failWith(undefined);
 		await ask("web.service.consul");
-		catalog.failWith(new DiscoError(error, "no permission"));
+		catalog.failWith(new DiscoError(error as ErrorCode, "no permission"));
 		expect(await ask("web.service.consul")).toMatchObject({ code });
 	});
 

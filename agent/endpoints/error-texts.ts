@@ -11,6 +11,7 @@ export function datacenterUnknown(datacenter: string): DiscoError {
  */
 export function consulErrorText(error: unknown): string {
 	if (!(error instanceof DiscoError)) return errorMessage(error);
+	// oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most codes need no text of their own
 	switch (error.code) {
 		case "DATACENTER_UNKNOWN":
 			return "No path to datacenter";

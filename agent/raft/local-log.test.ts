@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { between, type DiskOperation, FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import { MemoryLog, pendingProposalsMax } from "./index.ts";
 import { LocalLog } from "./testing/local-log.ts";
@@ -24,7 +24,7 @@ async function started(disk: Disk, more: { random?: Random; snapshotAfterEntries
 	return { log, machine, failures };
 }
 
-const failing = (operation: DiskOperation, code: string) => (tried: DiskOperation) =>
+const failing = (operation: DiskOperation, code: ErrorCode) => (tried: DiskOperation) =>
 	tried === operation ? new DiscoError(code, `${code}: no space left on device`) : undefined;
 
 testEngine({

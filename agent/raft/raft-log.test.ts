@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type DiskOperation, FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import { RaftLog, type RaftLogOptions, type RaftTransport, type StateMachine } from "./index.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -302,7 +302,7 @@ describe("the log of several servers", () => {
 		await expect(servers.during(leader.propose(bytes("x")))).rejects.toMatchObject({ code: "LEADERSHIP_LOST" });
 	});
 
-	it.each<{ operation: DiskOperation; code: string }>([
+	it.each<{ operation: DiskOperation; code: ErrorCode }>([
 		{ operation: "append", code: "EIO" },
 		{ operation: "sync", code: "EIO" },
 	])(

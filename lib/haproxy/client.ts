@@ -1,6 +1,6 @@
 import { formatDuration } from "../duration.ts";
 import type { Clock } from "../env/index.ts";
-import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { DiscoError, type ErrorCode, errorCode, errorMessage } from "../errors.ts";
 import { nodeClock } from "../node/index.ts";
 import { nodeTransport, type SocketAddress, type Transport } from "./transport.ts";
 
@@ -58,7 +58,7 @@ export class HaproxyClient {
 				timer.cancel();
 				close();
 			};
-			const fail = (code: string, reason: string, cause?: unknown) => {
+			const fail = (code: ErrorCode, reason: string, cause?: unknown) => {
 				cleanUp();
 				reject(commandError(command, code, reason, cause));
 			};
@@ -104,7 +104,7 @@ function isComplete(command: string, reply: string): boolean {
 	return isList ? reply === "\n" || reply.endsWith("\n\n") : reply.endsWith("\n");
 }
 
-export function commandError(command: string, code: string, reason: string, cause?: unknown): DiscoError {
+export function commandError(command: string, code: ErrorCode, reason: string, cause?: unknown): DiscoError {
 	// Quote only the first line. Any additional lines are a payload, which may be a private key.
 	const message = `"${command.split("\n")[0]}" failed: ${reason}`;
 	return new DiscoError(code, message, { cause, retryable: code !== "HAPROXY_ANSWER" });

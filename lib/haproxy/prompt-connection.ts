@@ -1,6 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { formatDuration } from "../duration.ts";
 import type { Clock } from "../env/index.ts";
+import type { ErrorCode } from "../errors.ts";
 import { commandBytesMax, commandError, describeSocketError } from "./client.ts";
 import { replyBytesMax, type SocketAddress } from "./transport.ts";
 
@@ -67,7 +68,7 @@ export class PromptConnection {
 				this.#listener = undefined;
 			};
 			// The connection stays closed until `close`, because a new one might reach another process.
-			const fail = (code: string, reason: string, cause?: unknown) => {
+			const fail = (code: ErrorCode, reason: string, cause?: unknown) => {
 				finish();
 				socket.destroy();
 				reject(commandError(command, code, reason, cause));

@@ -1,4 +1,4 @@
-import { DiscoError } from "../errors.ts";
+import { DiscoError, type ErrorCode } from "../errors.ts";
 import { quoteText, stripByteOrderMark } from "../text/index.ts";
 import type { Position } from "./node.ts";
 
@@ -118,7 +118,7 @@ export function createCursor(source: string, file: string): Cursor {
 }
 
 /** Returns a configuration error whose message starts with the position. */
-export function configError(code: string, at: Position, message: string): DiscoError {
+export function configError(code: ErrorCode, at: Position, message: string): DiscoError {
 	return new ConfigError(code, at, message);
 }
 
@@ -128,7 +128,7 @@ export class ConfigError extends DiscoError {
 	/** The message without the position. */
 	readonly reason: string;
 
-	constructor(code: DiscoError["code"], at: Position, reason: string) {
+	constructor(code: ErrorCode, at: Position, reason: string) {
 		super(code, `${at.file}:${at.line}:${at.column}: ${reason}`);
 		this.at = at;
 		this.reason = reason;

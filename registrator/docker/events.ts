@@ -249,6 +249,7 @@ function explainConnectionError(error: unknown, address: DockerAddress, callMs: 
 	if (address.kind === "socket" && code === "ENOENT")
 		return "no such socket; start Docker, mount the socket there, or set DOCKER_HOST";
 
+	// oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most codes need no text of their own
 	switch (code) {
 		case "EACCES":
 			return `no permission to open the socket; ${permissionAdvice(process.getuid?.())}`;

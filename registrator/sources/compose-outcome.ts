@@ -1,4 +1,4 @@
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import { plainYaml, readYamlDocuments } from "../../lib/yaml/index.ts";
 import { moveTagsToKeys } from "./compose/merge-tags.ts";
 import { readProject } from "./compose/project.ts";
@@ -13,7 +13,7 @@ export interface ComposeRequest {
 
 /** A `DiscoError` as plain data, so that it can be passed between threads. */
 export interface SerializedError {
-	readonly code: string;
+	readonly code: ErrorCode;
 	readonly message: string;
 }
 

@@ -1,4 +1,4 @@
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isReadFunction, preloadFunctions } from "../functions/index.ts";
 import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
@@ -84,7 +84,7 @@ export async function loadGoTemplate(
 }
 
 /** Runs a function and rethrows any error as a `DiscoError` with this code, and with `prefix` before its message. */
-function withErrorPrefix<T>(prefix: string, code: string, run: () => T): T {
+function withErrorPrefix<T>(prefix: string, code: ErrorCode, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {

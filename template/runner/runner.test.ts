@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock, settle } from "../../lib/env/testing/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { createRunner } from "./runner.ts";
 import type { Lookup } from "./template.ts";
@@ -556,7 +556,7 @@ describe("retries of commands", () => {
 	 * Runs a command that always fails with this error. Returns the times of its attempts in seconds, and the status
 	 * after an hour.
 	 */
-	async function attemptsWith(kind: string, code: string, options: Partial<RunnerSettings> = {}) {
+	async function attemptsWith(kind: string, code: ErrorCode, options: Partial<RunnerSettings> = {}) {
 		const seconds: number[] = [];
 		const attempt = () => {
 			seconds.push(Math.round(clock.monotonicMs() / 1000));
@@ -586,7 +586,11 @@ describe("retries of commands", () => {
 		});
 
 		it.each(["COMMAND_TIMEOUT", "COMMAND_INTERRUPTED"])("are only one after %s", async (code) => {
-			expect(await attemptsWith(kind, code)).toEqual({ first: [0, 1], state: "failed", runsAfterChange: 1 });
+			expect(await attemptsWith(kind, code as ErrorCode)).toEqual({
+				first: [0, 1],
+				state: "failed",
+				runsAfterChange: 1,
+			});
 		});
 
 		it("can be turned off", async () => {

@@ -79,6 +79,7 @@ function isTemporaryOverload(status: number, { retryable }: DiscoError): boolean
 
 /** Returns the body of the error response, with the prefix that Consul uses for this kind of error. */
 function responseText(error: DiscoError): string {
+	// oxlint-disable-next-line typescript/switch-exhaustiveness-check -- most codes need no text of their own
 	switch (error.code) {
 		case "JSON_INVALID":
 		case "JSON_FIELD_INVALID":

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock, FakeNetwork, fakeRandom, settle } from "../../../lib/env/testing/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../../lib/errors.ts";
 import { startServer } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
 import type { TxnOperation } from "../../state/index.ts";
@@ -46,7 +46,7 @@ it.each([
 	expect(made).toBe(calls);
 });
 
-it.each([
+it.each<[ErrorCode, string]>([
 	["ACL_NOT_FOUND", "from the leader"],
 	["NO_LEADER", "from the leader"],
 	["PERMISSION_DENIED", "PERMISSION_DENIED"],

@@ -1,5 +1,5 @@
 import type { Timer } from "../../../lib/env/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../../lib/errors.ts";
 import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 import type { Deadlines, DeadlineWaiter } from "../../util/deadlines.ts";
@@ -184,7 +184,7 @@ export class RpcStream implements DeadlineWaiter {
 }
 
 /** Maps the error texts of Consul's servers to our error codes. Disco's servers send the code itself. */
-const codesByText: readonly (readonly [text: string, code: string])[] = [
+const codesByText: readonly (readonly [text: string, code: ErrorCode])[] = [
 	["No cluster leader", "NO_LEADER"],
 	["Not ready to serve consistent reads", "NO_LEADER"],
 	["Raft leader not found in server lookup mapping", "NO_LEADER"],
@@ -212,6 +212,8 @@ const retryableCodes: ReadonlySet<string> = new Set([
  */
 export function decodeRpcError(text: string, body: { readonly Code: string; readonly Message: string }): DiscoError {
 	const originalText = text.replaceAll(hopPrefix, "");
-	const code = body.Code || (codesByText.find(([known]) => originalText.includes(known))?.[1] ?? "RPC_FAILED");
+	// The server may run a newer release, whose codes are passed on as they are.
+	const code =
+		(body.Code as ErrorCode | "") || (codesByText.find(([known]) => originalText.includes(known))?.[1] ?? "RPC_FAILED");
 	return new DiscoError(code, body.Message || originalText, { retryable: retryableCodes.has(code) });
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../../lib/errors.ts";
 import { buildZeroFamilies, createMetrics, formatMetrics } from "../../../lib/metrics/index.ts";
 import type { Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { agentMetrics, countClientCalls, countMemberEvents } from "./index.ts";
@@ -38,7 +38,7 @@ it("counts elections, also those that end between two looks, and measures follow
 
 it("counts the calls of a client agent and their failures, but not waits that the caller has ended", async () => {
 	const { metrics, counted } = registry();
-	const get = async (code: string) => {
+	const get = async (code: ErrorCode | "") => {
 		if (code !== "") throw new DiscoError(code, code);
 	};
 	const { kv } = countClientCalls({ kv: { get } } as unknown as Endpoints, metrics);

@@ -34,7 +34,7 @@ process.on("SIGTERM", () => {
 });
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const report = (what: Report) => process.stdout.write(`${JSON.stringify(what)}\n`);
-const wrong = (text: string, retryable = false) => new DiscoError("ANSWER_WRONG", text, { retryable });
+const wrong = (text: string, retryable = false) => new DiscoError("ANSWER_INVALID", text, { retryable });
 
 let succeeded = 0;
 async function request(kind: string, call: () => Promise<void>): Promise<void> {
