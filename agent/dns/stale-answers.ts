@@ -1,12 +1,16 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { errorCode } from "../../lib/errors.ts";
+import { type ErrorCode, errorCode } from "../../lib/errors.ts";
 import type { GuardedEndpoints, ReadOptions, Result } from "../endpoints/index.ts";
 
 /** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
 /** Errors that prove that the servers were reached. They are rethrown instead of triggering a stale answer. */
-const definitiveErrorCodes: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
+const definitiveErrorCodes: ReadonlySet<string> = new Set<ErrorCode>([
+	"DATACENTER_UNKNOWN",
+	"PERMISSION_DENIED",
+	"ACL_NOT_FOUND",
+]);
 /** How long to wait for a fresh answer before sending a stale one (RFC 8767, section 5: the client response timer). */
 const freshAnswerWaitMs = 1800;
 /**

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
-import { type DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { type DiscoError, type ErrorCode, errorCode, errorMessage } from "../../lib/errors.ts";
 import { leadershipLost, logUnavailable, noLeader } from "../raft/index.ts";
 import { type Batch, decodeBatch, encodeBatch } from "./batch.ts";
 import type { EtcdClient, Transaction, TransactionResult } from "./client/index.ts";
@@ -100,4 +100,4 @@ export function rejectedWriteError(error: unknown): DiscoError {
 const adviceByCode: Readonly<Record<string, string>> = {
 	ETCD_NO_SPACE: '; compact and defragment it, then run "etcdctl alarm disarm"',
 	ETCD_REFUSED: "; check the engine's user, password and certificate, and the user's role in etcd",
-};
+} satisfies Partial<Record<ErrorCode, string>>;

@@ -1,6 +1,6 @@
 import { backoffMs, withJitter } from "../async/backoff.ts";
 import type { Timer } from "../env/index.ts";
-import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { DiscoError, type ErrorCode, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { FailureLog } from "./failure-log.ts";
 import { type FetchDependencies, type Fetched, fetchSecret } from "./fetch.ts";
@@ -28,9 +28,9 @@ export interface SecretDependencies extends FetchDependencies {
 }
 
 /** Errors that only a configuration change can fix. */
-const permanentErrorCodes: ReadonlySet<string> = new Set(["ADDRESS_INVALID", "PROXY_INVALID"]);
+const permanentErrorCodes: ReadonlySet<string> = new Set<ErrorCode>(["ADDRESS_INVALID", "PROXY_INVALID"]);
 /** Errors after which `-once` does not retry. */
-const loginErrorCodes: ReadonlySet<string> = new Set([
+const loginErrorCodes: ReadonlySet<string> = new Set<ErrorCode>([
 	"VAULT_LOGIN_REFUSED",
 	"VAULT_TOKEN_INVALID",
 	"TLS_FILE_UNREADABLE",

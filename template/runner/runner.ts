@@ -1,5 +1,5 @@
 import { pause, type Timer } from "../../lib/env/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { asDiscoError, TemplateCommands } from "./commands.ts";
 import { ExecRuns } from "./exec-runs.ts";
@@ -10,7 +10,7 @@ import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
 
 /** The codes of `write` errors that are caused by the rendered data, so new data may resolve them. */
-const dataDependentErrors: ReadonlySet<string> = new Set(["CHECK_FAILED", "DESTINATION_INVALID"]);
+const dataDependentErrors: ReadonlySet<string> = new Set<ErrorCode>(["CHECK_FAILED", "DESTINATION_INVALID"]);
 
 /** How long to wait before logging which data is still missing. */
 const waitingNoticeMs = 5_000;

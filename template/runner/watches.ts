@@ -1,6 +1,6 @@
 import { watch } from "../../client/index.ts";
 import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../lib/errors.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts";
 import { createStartOrder, type StartOrder } from "./start-order.ts";
 
@@ -29,7 +29,7 @@ const abortReason = new DiscoError("WATCH_ENDED", "the watch has ended");
  * Errors that a retry cannot resolve: a value that does not exist although `errOnFailedLookup` requires it, and a
  * request for data that the source does not have (etcd has only keys).
  */
-const permanentErrors: ReadonlySet<string> = new Set(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
+const permanentErrors: ReadonlySet<string> = new Set<ErrorCode>(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
 
 /**
  * An error that persists until the server's configuration is changed. A long-running process keeps retrying until that

@@ -1,4 +1,4 @@
-import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode, errorMessage } from "../../../lib/errors.ts";
 import { consulErrorText } from "../../endpoints/index.ts";
 import { plainText, type Reply } from "./reply.ts";
 
@@ -54,7 +54,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	BODIES_TOO_LARGE: 503,
 	WAIT_ABORTED: 503,
 	STATE_FULL: 507,
-};
+} satisfies Partial<Record<ErrorCode, number>>;
 
 /** Creates an error that results in status 400. */
 export function badRequest(message: string): DiscoError {

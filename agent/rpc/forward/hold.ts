@@ -1,16 +1,20 @@
 import type { Clock, Random } from "../../../lib/env/index.ts";
-import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode, errorCode } from "../../../lib/errors.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 
 /** A pause between attempts lasts at most the hold timeout divided by this, as in Consul. */
 const pauseDivisor = 16;
 
 /** These errors mean that nothing was sent, so the call was not executed. */
-const unsentCodes: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
+const unsentCodes: ReadonlySet<string> = new Set<ErrorCode>(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
 /** These errors mean that a server that is not (or no longer) the leader rejected the call before doing anything. */
-const notLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
+const notLeaderCodes: ReadonlySet<string> = new Set<ErrorCode>(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
 /** These errors leave it unknown whether the server executed the call, so only reads can be retried. */
-const connectionLostCodes: ReadonlySet<string> = new Set(["CONNECTION_LOST", "CONNECTION_REPLACED", "STREAM_ENDED"]);
+const connectionLostCodes: ReadonlySet<string> = new Set<ErrorCode>([
+	"CONNECTION_LOST",
+	"CONNECTION_REPLACED",
+	"STREAM_ENDED",
+]);
 
 /** Returns whether the call can be retried without the risk of executing a write twice. */
 export function isSafeToRetry(error: unknown, isRead: boolean): boolean {

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../lib/env/index.ts";
-import { errorCode } from "../../../lib/errors.ts";
+import { type ErrorCode, errorCode } from "../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../datacenter/index.ts";
 import {
 	type AnyMethod,
@@ -40,7 +40,7 @@ export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own
  * A stale read that fails locally with one of these codes is retried on the leader. Some methods need the leader even
  * if the caller accepts stale data, and a new token may not have been replicated to this server yet.
  */
-const retryOnLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "ACL_NOT_FOUND"]);
+const retryOnLeaderCodes: ReadonlySet<string> = new Set<ErrorCode>(["NO_LEADER", "ACL_NOT_FOUND"]);
 
 /**
  * Returns a method that calls either this server's implementation or the leader's, with retries. The last parameter of

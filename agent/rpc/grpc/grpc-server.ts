@@ -1,7 +1,7 @@
 import type { Http2Server } from "node:http2";
 import grpc, { type ServerWritableStream } from "@grpc/grpc-js";
 import type { Connection } from "../../../lib/env/index.ts";
-import { errorCode } from "../../../lib/errors.ts";
+import { type ErrorCode, errorCode } from "../../../lib/errors.ts";
 import { CallEnd, consulErrorText } from "../../endpoints/index.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { decodeSubscribeRequest, type SubscribeRequest } from "./messages.ts";
@@ -35,7 +35,7 @@ const statuses: Readonly<Record<string, number>> = {
 	PERMISSION_DENIED: status.PERMISSION_DENIED,
 	WAITERS_TOO_MANY: status.RESOURCE_EXHAUSTED,
 	NO_LEADER: status.UNAVAILABLE,
-};
+} satisfies Partial<Record<ErrorCode, number>>;
 
 /**
  * The protobuf replies to requests about peered clusters, which disco does not support. The first is an empty list, in

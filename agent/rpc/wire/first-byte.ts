@@ -1,5 +1,5 @@
 import type { Address, Clock, Connection, Listener, Network } from "../../../lib/env/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../../../lib/errors.ts";
 import type { FairQueue } from "../../util/fair-queue/index.ts";
 import { Incoming } from "../../util/stream/index.ts";
 import { ConnectionStream } from "./connection-stream.ts";
@@ -37,7 +37,7 @@ export const nativeProtocols: Readonly<Record<string, number>> = {
 };
 
 /** The codes of the errors that are reported to `onRefused`. */
-const refusalCodes: ReadonlySet<string> = new Set(["TLS_FAILED", "TLS_REFUSED"]);
+const refusalCodes: ReadonlySet<string> = new Set<ErrorCode>(["TLS_FAILED", "TLS_REFUSED"]);
 
 /** A connection that has been admitted. If it uses TLS, the handshake is complete. */
 export interface AdmittedConnection {

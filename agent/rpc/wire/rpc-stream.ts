@@ -198,12 +198,11 @@ const codesByText: readonly (readonly [text: string, code: ErrorCode])[] = [
 	["RPC rate limit exceeded", "SERVER_OVERLOADED"],
 ];
 
-const retryableCodes: ReadonlySet<string> = new Set([
+const retryableCodes: ReadonlySet<string> = new Set<ErrorCode>([
 	"NO_LEADER",
 	"LOG_BUSY",
 	"SERVER_OVERLOADED",
 	"WAITERS_TOO_MANY",
-	"SERVER_CLOSING",
 ]);
 
 /**

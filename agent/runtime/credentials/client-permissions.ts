@@ -1,7 +1,7 @@
 import { inSlices, type MaybePromise } from "../../../lib/async/in-slices.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError, type ErrorCode, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AclConfig } from "../../config/index.ts";
@@ -42,7 +42,11 @@ const aclOffMs = 30_000;
 const unknownAccessorId = "primary-dc-down";
 
 /** Error codes that concern the token itself. Any other code means that no server could handle the request. */
-const tokenErrorCodes: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED", "PERMISSION_DENIED"]);
+const tokenErrorCodes: ReadonlySet<string> = new Set<ErrorCode>([
+	"ACL_NOT_FOUND",
+	"ACL_ROOT_DENIED",
+	"PERMISSION_DENIED",
+]);
 
 /** How long callers may rely on permissions that no server has confirmed, such as those from `down_policy`. */
 const unconfirmedMs = 1_000;
