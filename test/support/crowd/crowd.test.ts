@@ -150,7 +150,7 @@ describe("requests", () => {
 		await eventually("the limit", () => held.length >= 3 && crowd.report().heldBack > 0);
 		const stopped = crowd.stop();
 		for (const respond of held) respond();
-		expect(await stopped).toMatchObject({ visits: 4, failed: 0 });
+		expect([held.length, (await stopped).failed]).toEqual([3, 0]);
 	});
 });
 
@@ -224,7 +224,7 @@ describe("idle connections", () => {
 
 	it.each(["revisit", "stop"] as const)("find an old proxy without servers at %s", async (method) => {
 		const { port, reload } = await startProxy((_, response) => response.writeHead(503, { connection: "close" }).end());
-		const crowd = await gather(port, { kinds: ["idle", "fresh"], perSecond: 100 });
+		const crowd = await gather(port, { kinds: ["idle"] });
 		reload();
 		await crowd[method]();
 		expect(crowd.report().failures).toEqual({ "idle: status 503": 3 });

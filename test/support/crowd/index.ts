@@ -23,8 +23,11 @@ export interface CrowdOptions {
 	readonly openMax?: number;
 	/** The time after which a visitor gives up waiting for a response or a message (default: 20 s). */
 	readonly patienceMs?: number;
-	/** The file in which the instances list their POSTs. Without it, the crowd cannot notice doubled POSTs. */
-	readonly deliveries?: string;
+	/**
+	 * The file in which the instances list their POSTs, or a function that collects those lines at the stop. Without it,
+	 * the crowd cannot notice doubled POSTs.
+	 */
+	readonly deliveries?: string | (() => Promise<string>);
 	/** The time after which a crowd stops by itself, which counts as a failure (default: 30 minutes). */
 	readonly limitMs?: number;
 	readonly onVisit?: (visit: Visit) => void;
@@ -54,15 +57,18 @@ export async function startCrowd(options: CrowdOptions): Promise<Crowd> {
 
 	const visitors = gatherVisitors(options, tally, stopping.signal);
 	if (visitors.length === 0) throw new Error("the crowd is empty; give it a site, and a kind that can visit it");
-	await Promise.all(visitors.map((visitor) => visitor.arrive()));
-	const stopSending = sendSteadily(visitors, options, tally);
+	const requests = sendSteadily(visitors, options, tally);
+	await Promise.all([requests.first, ...visitors.map(async (visitor) => visitor.arrive?.())]);
 
 	async function disperse(): Promise<void> {
 		clearTimeout(limit);
 		stopping.abort();
-		await stopSending();
+		await requests.stop();
 		await Promise.all(visitors.map(async (visitor) => visitor.leave()));
-		if (deliveries !== undefined) tally.checkDeliveries(readFileSync(deliveries, "utf8").split("\n"));
+		if (deliveries === undefined) return;
+
+		const lines = typeof deliveries === "string" ? readFileSync(deliveries, "utf8") : await deliveries();
+		tally.checkDeliveries(lines.split("\n"));
 	}
 
 	let dispersed: Promise<void> | undefined;
@@ -102,8 +108,8 @@ function gatherVisitors(options: CrowdOptions, tally: Tally, signal: AbortSignal
 	return kinds.flatMap((kind) => sites.flatMap((site) => create(kind, site)));
 }
 
-/** Lets the visitors send requests in turn. The returned function stops them, and waits for the open requests. */
-function sendSteadily(visitors: readonly Visitor[], options: CrowdOptions, tally: Tally): () => Promise<unknown> {
+/** Lets each visitor send a first request immediately, and more in turn. `stop` waits for the open requests. */
+function sendSteadily(visitors: readonly Visitor[], options: CrowdOptions, tally: Tally) {
 	const { perSecond = 50, isIrregular = false, openMax = Number.POSITIVE_INFINITY } = options;
 	const senders = visitors.filter((visitor) => visitor.send !== undefined);
 	const nextGapMs = () => (1_000 / perSecond) * (isIrregular ? -Math.log(1 - Math.random()) : 1);
@@ -117,6 +123,9 @@ function sendSteadily(visitors: readonly Visitor[], options: CrowdOptions, tally
 		void request.then(() => open.delete(request));
 	};
 
+	while (turn < senders.length) sendOne();
+	const first = Promise.all(open);
+
 	let dueMs = performance.now() + nextGapMs();
 	const timer = setInterval(() => {
 		for (const nowMs = performance.now(); dueMs <= nowMs; dueMs += nextGapMs()) {
@@ -125,8 +134,9 @@ function sendSteadily(visitors: readonly Visitor[], options: CrowdOptions, tally
 		}
 	}, 5);
 
-	return () => {
+	const stop = () => {
 		clearInterval(timer);
 		return Promise.all(open);
 	};
+	return { first, stop };
 }

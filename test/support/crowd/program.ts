@@ -19,7 +19,7 @@ export interface CrowdProgram {
  */
 export async function startCrowdProgram(
 	node: readonly string[],
-	options: Omit<CrowdOptions, "onVisit">,
+	options: Omit<CrowdOptions, "onVisit" | "deliveries"> & { readonly deliveries?: string },
 ): Promise<CrowdProgram> {
 	const [program = "", ...args] = [...node, "--input-type=module", "--eval", await bundle(), JSON.stringify(options)];
 	const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });

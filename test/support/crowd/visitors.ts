@@ -42,9 +42,9 @@ export interface VisitorContext {
 }
 
 export interface Visitor {
-	/** Makes the first visit. */
-	arrive(): Promise<void>;
-	/** Makes one more visit. Only the visitors that share the crowd's rate have this method. */
+	/** Starts a visitor that keeps its own pace, and resolves after its first visit. */
+	arrive?(): Promise<void>;
+	/** Sends one request of a visitor that shares the crowd's rate. */
 	send?(): Promise<void>;
 	/** Uses an idle connection. */
 	revisit?(): Promise<void>;
@@ -79,7 +79,7 @@ export function createVisitors(kind: Kind, context: VisitorContext): readonly Vi
 
 function reader(browser: Browser, { record, patienceMs }: VisitorContext): Visitor {
 	const send = () => record(() => browser.visit(patienceMs));
-	return { arrive: send, send, leave: () => browser.close() };
+	return { send, leave: () => browser.close() };
 }
 
 function buyer(browser: Browser | Http2Browser, { record, patienceMs }: VisitorContext): Visitor {
@@ -87,7 +87,7 @@ function buyer(browser: Browser | Http2Browser, { record, patienceMs }: VisitorC
 		const order = randomUUID();
 		return record(() => browser.visit(patienceMs, order), order);
 	};
-	return { arrive: send, send, leave: () => browser.close() };
+	return { send, leave: () => browser.close() };
 }
 
 function idler(pauseMs: number, { site, record, patienceMs, signal }: VisitorContext): Visitor {
