@@ -5,10 +5,10 @@ import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { freezeTree } from "../support/balancer.ts";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { eventually, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { problemOf, startDnsSite } from "./dns-site.ts";
-import { repeat } from "./support.ts";
 
 const wildcard = { DISCO_ACME_WILDCARDS: "example.org" };
 const photos = "photos.example.org";
@@ -78,11 +78,11 @@ test.each(["haproxy", "haproxy-3.2"])(
 		await refused.stop();
 
 		const second = await site.balancer({ ...program, ...wildcard });
-		const load = repeat(() => second.ask(url), 1);
+		const crowd = await startCrowd({ sites: [second.site(url)], kinds: withoutStreams, perSecond: 100, openMax: 8 });
 		await eventually("the wildcard", async () =>
 			(await site.certificate(second, photos)).subjectaltname?.includes("*"),
-		).finally(load.stop);
-		expect(new Set(load.replies.map(({ status }) => status))).toEqual(new Set([200]));
+		).finally(crowd.stop);
+		expect(crowd.report().failures).toEqual({});
 		await second.stop();
 
 		const third = await site.balancer({ ...program, ...wildcard }, await site.otherAuthority());

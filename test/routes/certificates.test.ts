@@ -15,6 +15,7 @@ import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { freezeTree } from "../support/balancer.ts";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { isLong, longIt } from "../support/long.ts";
 import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
@@ -25,7 +26,6 @@ import {
 	type BalancerOptions,
 	newDir,
 	register,
-	repeat,
 	startApplication,
 	startBalancer,
 	type TestBalancer,
@@ -111,7 +111,8 @@ class Site {
 		for (const name of names) await balancer.until(`https://${name}/`, "app");
 		const serials = () => Promise.all(names.map((name) => this.serial(balancer, name)));
 		const [before, reloads] = [await serials(), await balancer.reloads()];
-		const load = repeat((count) => balancer.ask(`https://${names[count % names.length]}/`), 1);
+		const sites = names.map((name) => balancer.site(`https://${name}/`));
+		const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 100, openMax: 8 });
 
 		try {
 			await cause();
@@ -122,12 +123,10 @@ class Site {
 				60_000,
 			);
 		} finally {
-			await load.stop();
+			await crowd.stop();
 		}
 
-		expect(new Set(load.replies.map(({ status, text }) => (status === 200 ? "answered" : text)))).toEqual(
-			new Set(["answered"]),
-		);
+		expect(crowd.report().failures).toEqual({});
 		expect(await balancer.reloads()).toBe(reloads);
 	}
 }

@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
@@ -8,16 +7,20 @@ import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
+import {
+	type ApplicationSettings,
+	type RunningApplication,
+	startApplication as startInstance,
+} from "../support/application.mjs";
 import { haproxyPrograms } from "../support/balancer.ts";
+import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { startLoad } from "../support/load.ts";
 import { background, eventually, succeed, whileRunning } from "../support/programs.ts";
 import {
 	type Application,
 	type BalancerOptions,
 	newDir,
 	register,
-	repeat,
 	send,
 	startApplication,
 	startBalancer,
@@ -51,8 +54,20 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		applications.push(await startApplication(host, name));
 		return applications.at(-1) as Application;
 	};
-	const loadOn = (name: string) =>
-		startLoad({ address: `${host}:${balancer.httpPort}`, host: name, requestsPerSecond: 100 });
+	const instances: RunningApplication[] = [];
+
+	/** Starts the crowd's application. */
+	async function instance(settings: ApplicationSettings) {
+		const running = await startInstance({ host, ...settings });
+		instances.push(running);
+		return { Address: host, Port: running.port };
+	}
+
+	async function visit(url: string, more: Partial<CrowdOptions> = {}) {
+		const crowd = await startCrowd({ sites: [balancer.site(url)], perSecond: 100, openMax: 64, ...more });
+		onTestFinished(async () => void (await crowd.stop()));
+		return crowd;
+	}
 
 	beforeAll(async () => {
 		agent = await startDevAgent(words, host);
@@ -70,20 +85,16 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		client?.close();
 		await balancer?.stop();
 		await Promise.all([agent?.stop(), ...applications.map((one) => one.close())]);
+		for (const running of instances) running.kill();
 		dir.remove();
 	});
 
 	test("twenty routes come and go under load without a reload or a failure, and a WebSocket stays open", async () => {
-		const steady = await application("steady");
+		const steady = await instance({ instance: "steady" });
 		await register(client, "steady", steady, { route: "http://steady.example.com" });
 		await balancer.until("http://steady.example.com/", "steady");
 
-		const socket = connect(balancer.httpPort, host).setEncoding("utf8");
-		const upgrade = `Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: ${btoa("0123456789abcdef")}`;
-		socket.write(`GET / HTTP/1.1\r\nHost: steady.example.com\r\n${upgrade}\r\n\r\n`);
-		expect((await once(socket, "data"))[0]).toContain("101");
-
-		const load = loadOn("steady.example.com");
+		const crowd = await visit("http://steady.example.com/");
 		for (let number = 1; number <= 20; number++) {
 			await register(client, `site${number}`, steady, { route: `site${number}.example.com` });
 			await balancer.until(`https://site${number}.example.com/`, "steady");
@@ -93,40 +104,40 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await eventually("the file has the last route", () =>
 			readFileSync(join(dataDir, "run/routes.map"), "utf8").includes("site20"),
 		);
-		expect(await load.stop()).toMatchObject({ failed: 0, instances: 1 });
+		const report = await crowd.stop();
+		expect(report.failures, report.details).toEqual({});
+		expect(report).toMatchObject({ instances: ["steady"], succeeded: { webSocket: 1, eventStream: 1 } });
 		expect(await balancer.reloads()).toBe(0);
-
-		socket.write("ping");
-		expect(await once(socket, "data")).toEqual(["ping"]);
-		socket.destroy();
 	});
 
 	test("reloads once when the spare backends run out", async () => {
-		const load = loadOn("steady.example.com");
+		const crowd = await visit("http://steady.example.com/");
 		const route = Array.from({ length: 15 }, (_, at) => `many${at}.example.com`).join(",");
 		await register(client, "many", await application("many"), { route });
 		await balancer.until("https://many14.example.com/", "many");
-		expect(await load.stop()).toMatchObject({ failed: 0 });
+		expect((await crowd.stop()).failures).toEqual({});
 		expect(await eventually("a reload", async () => (await balancer.reloads()) || undefined)).toBe(1);
 		await balancer.oldWorkersEnded();
 	});
 
 	test("replacing the only instance under load fails no POST and delivers none twice", async () => {
-		const [old, next] = [await application("old"), await application("next")];
+		const deliveries = join(dir.path, "deliveries");
+		const old = await instance({ instance: "old", version: "old", deliveries });
 		const url = "http://orders.example.com/";
 		await register(client, "orders/1", old, { route: url });
 		await balancer.until(url, "old");
 
-		let sent = 0;
-		const load = repeat((count) => {
-			sent++;
-			return balancer.ask(url, { method: "POST", body: String(count) });
-		});
+		const crowd = await visit(url, { kinds: ["freshPost", "post"], openMax: 3, deliveries });
+		const ordersAt = (version: string) => {
+			const { streak } = crowd.report();
+			return streak.version === version && streak.count > 10;
+		};
 
-		await eventually("some orders", () => old.posts.length > 10);
+		await eventually("some orders", () => ordersAt("old"));
 		await client.agent.deregisterService("1");
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 0);
-		await eventually("requests wait", () => sent - load.replies.length === 3);
+		const { heldBack } = crowd.report();
+		await eventually("requests wait", () => crowd.report().heldBack > heldBack);
 
 		// This needs a reload, which must not strand requests in a process that gets no new servers.
 		await register(client, "packed", old, { route: "http://packed.example.com", route_compress: "true" });
@@ -135,16 +146,15 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		);
 
 		// A container is registered before its program listens.
-		next.server.close();
-		await register(client, "orders/2", next, { route: url });
+		const port = await freePort(host);
+		await register(client, "orders/2", { Address: host, Port: port }, { route: url });
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 1);
-		next.server.listen(next.Port, host);
-		await eventually("more orders", () => next.posts.length > 10);
+		await instance({ version: "next", port, deliveries });
+		await eventually("more orders", () => ordersAt("next"));
 		await balancer.until("http://packed.example.com/", "old");
 
-		const replies = await load.stop();
-		expect(replies.filter(({ status }) => status !== 200)).toEqual([]);
-		expect([...old.posts, ...next.posts].map(Number).sort((a, b) => a - b)).toEqual(replies.map((_, at) => at));
+		const { failures, details } = await crowd.stop();
+		expect(failures, details).toEqual({});
 
 		await balancer.oldWorkersEnded();
 	});
@@ -180,11 +190,11 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 
 	test("a rolling replacement that changes options fails no request", async () => {
 		const url = "http://rolling.example.com/";
-		await register(client, "rolling/v1", await application("v1"), { route: url });
+		await register(client, "rolling/v1", await instance({ instance: "v1" }), { route: url });
 		await balancer.until(url, "v1");
 
-		const load = loadOn("rolling.example.com");
-		await register(client, "rolling/v2", await application("v2"), {
+		const crowd = await visit(url);
+		await register(client, "rolling/v2", await instance({ instance: "v2" }), {
 			route: url,
 			route_allow: "127.0.0.0/8",
 			route_header_x_version: "2",
@@ -192,9 +202,9 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 
 		expect((await balancer.until(url, "v2")).headers["x-version"]).toBe("2");
 		await client.agent.deregisterService("v1");
-		const { answered } = load.report();
-		await eventually("more answers", () => load.report().answered > answered + 20);
-		expect(await load.stop()).toMatchObject({ failures: {}, failed: 0 });
+		const { visits } = crowd.report();
+		await eventually("more responses", () => crowd.report().visits > visits + 20);
+		expect((await crowd.stop()).failures).toEqual({});
 	});
 
 	test("the first service keeps a route across replacements and restarts, until a reservation switches it", async () => {

@@ -5,9 +5,10 @@ import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { whileRunning } from "../support/programs.ts";
 import { useSite } from "./site.ts";
-import { type Reply, register, repeat, startApplication } from "./support.ts";
+import { register, startApplication } from "./support.ts";
 
 describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	const site = useSite(`-program=${program}`);
@@ -60,10 +61,11 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		await balancer.until(labels.route, "relay");
 		await replica.close();
 
-		const replies: Promise<Reply>[] = [];
-		const visit = () => replies.length < 500 && replies.push(balancer.ask(labels.route));
-		const visitors = setInterval(visit, 2);
-		onTestFinished(() => clearInterval(visitors));
+		// The crowd arrives only when its first request has a response.
+		const sites = [balancer.site(labels.route)];
+		const crowd = startCrowd({ sites, kinds: ["fresh"], perSecond: 500, openMax: 500, patienceMs: 90_000 });
+		const stop = async () => (await crowd).stop();
+		onTestFinished(async () => void (await stop()));
 
 		const active = async () =>
 			(await readCounters()).filter(({ inRotation }) => inRotation).map(({ server }) => server);
@@ -72,10 +74,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 			await agent.client.agent.deregisterService(`relay-${next - 1}`);
 			await expect.poll(active).toContainEqual(expect.stringMatching(`^relay-${next}\\.\\w+$`));
 		}
-		clearInterval(visitors);
 
 		await register(agent.client, "relay/relay-10", await start("relay"), labels);
-		expect((await Promise.all(replies)).filter(({ status }) => status !== 200)).toHaveLength(0);
+		expect((await stop()).failures).toEqual({});
 	});
 
 	test("an allow list outlasts a stale replica, and a rolling update removes it without a failed request", async () => {
@@ -84,7 +85,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		await register(agent.client, "wiki/closed", shop, { route, route_allow: office });
 		await balancer.until(route, "shop", { from: office });
 		await balancer.oldWorkersEnded();
-		const visits = repeat(() => balancer.ask(route, { from: office }));
+		const sites = [{ ...balancer.site(route), localAddress: office }];
+		const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 300, openMax: 8 });
+		onTestFinished(async () => void (await crowd.stop()));
 
 		await register(agent.client, "wiki/open", await start("open"), { route });
 		await balancer.until(route, "open", { from: office });
@@ -93,6 +96,6 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 
 		await agent.client.agent.deregisterService("closed");
 		await balancer.until(route, "open", { from: outside });
-		expect((await visits.stop()).filter(({ status }) => status !== 200)).toEqual([]);
+		expect((await crowd.stop()).failures).toEqual({});
 	});
 });

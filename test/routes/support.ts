@@ -14,6 +14,7 @@ import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.t
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
 import { childrenOf, listeningAmong } from "../support/balancer.ts";
+import type { Site } from "../support/crowd/index.ts";
 import { type Background, background, whileRunning } from "../support/programs.ts";
 
 export const templateProgram = resolve("dist/disco-template.js");
@@ -129,6 +130,8 @@ export interface TestBalancer extends Background {
 	readonly httpsPort: number;
 	/** Sends one request on a new connection. The path is sent as it is. */
 	ask(url: string, question?: Question): Promise<Reply>;
+	/** Returns the way to a URL for the crowd. */
+	site(url: string): Site;
 	/**
 	 * Waits until a response comes from this application or has this status, and no worker from before a reload still
 	 * accepts connections.
@@ -193,6 +196,11 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 		httpPort,
 		httpsPort,
 		ask,
+		site: (url) => ({
+			url,
+			address: `${host}:${url.startsWith("https:") ? httpsPort : httpPort}`,
+			ca: options.ca ?? "",
+		}),
 		status,
 		async until(url, wanted, question) {
 			const found = await whileRunning([running], `${wanted} at ${url}`, async () => {
@@ -254,7 +262,7 @@ export async function send(
 
 /**
  * Repeats a request on several connections until `stop`, which returns the replies. A failed request counts as status
- * 0.
+ * 0. It is for tests that examine the replies; those that count failed requests use test/support/crowd.
  */
 export function repeat(ask: (count: number) => Promise<Reply>, connections = 3) {
 	const replies: Reply[] = [];

@@ -1,64 +1,28 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { errorCode } from "../../lib/errors.ts";
 import { signalProcess } from "../../lib/process/group.ts";
+import { startApplication } from "./application.mjs";
 import { isLong } from "./long.ts";
 import { type Background, background, eventually } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
-/**
- * Servers behind a load balancer. Each responds with `{ instance }`, and serves `/download/BYTES` in 1 kB chunks every
- * 10 ms.
- */
+/** Instances of application.mjs behind a load balancer. Each is named after its port. */
 export interface Upstreams {
 	readonly ports: readonly number[];
 	close(): Promise<void>;
 }
 
 export async function startUpstreams(host: string, count: number): Promise<Upstreams> {
-	const servers = await Promise.all(Array.from({ length: count }, () => startUpstream(host)));
+	const applications = await Promise.all(Array.from({ length: count }, () => startApplication({ host })));
 	return {
-		ports: servers.map((server) => (server.address() as AddressInfo).port),
+		ports: applications.map(({ port }) => port),
 		async close() {
-			await Promise.all(
-				servers.map((server) => {
-					server.closeAllConnections();
-					return new Promise((resolve) => server.close(resolve));
-				}),
-			);
+			for (const application of applications) application.kill();
 		},
 	};
-}
-
-function startUpstream(host: string): Promise<Server> {
-	const server = createServer((request, response) => {
-		const bytes = Number(/^\/download\/(\d+)$/.exec(request.url ?? "")?.[1] ?? 0);
-		if (bytes === 0) {
-			response.setHeader("content-type", "application/json");
-			response.end(JSON.stringify({ instance: String((server.address() as AddressInfo).port) }));
-			return;
-		}
-
-		response.writeHead(200, { "content-length": bytes, "x-instance": String((server.address() as AddressInfo).port) });
-		let left = bytes;
-
-		const timer = setInterval(() => {
-			const piece = Math.min(1000, left);
-			left -= piece;
-			response.write("x".repeat(piece));
-			if (left > 0) return;
-			clearInterval(timer);
-			response.end();
-		}, 10);
-
-		response.on("close", () => clearInterval(timer));
-	});
-	// HAProxy reuses connections. If we closed one just as it was reused, the test itself would cause the error.
-	server.keepAliveTimeout = 120_000;
-	return new Promise((resolve) => server.listen(0, host, () => resolve(server)));
 }
 
 /**

@@ -1,10 +1,10 @@
 import { get } from "node:http";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { Client } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer, startUpstreams, type Upstreams } from "../support/balancer.ts";
+import { type CrowdOptions, startCrowd, withoutHeldStreams } from "../support/crowd/index.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
-import { startLoad } from "../support/load.ts";
 import { eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
@@ -20,6 +20,12 @@ const http = `${network}.3:9480`;
 const program = process.env["DISCO_HAPROXY"] ?? "haproxy";
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 const { path, file, daemon, run } = useDir();
+
+async function visit(options: Omit<CrowdOptions, "sites">) {
+	const crowd = await startCrowd({ sites: [{ url: "http://api/", address: bind }], openMax: 64, ...options });
+	onTestFinished(async () => void (await crowd.stop()));
+	return crowd;
+}
 
 /** Creates instances of `api`, one for each port, on their own node. */
 function createTestCatalog(client: Client, ports: readonly number[]) {
@@ -126,16 +132,15 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		["slots", 'server_line = "check inter 2s" mode = "slots" slots = 9'],
 	])("%s change under load without a reload and without a failed request", async (_name, block) => {
 		const { balancer } = await setUp(block, 4);
-		const load = startLoad({ address: bind, host: "api", requestsPerSecond: 500 });
+		const crowd = await visit({ perSecond: 500 });
 
 		for (let event = 0; event < (isExploring ? 1_000 : 30); event++) {
 			await catalog.change(event * 3 + Math.floor(event / 8));
 			await balanced(balancer);
 		}
 
-		const { answered, failed, failures } = await load.stop();
-		expect({ failed, failures }).toEqual({ failed: 0, failures: {} });
-		expect(answered).toBeGreaterThan(0);
+		const { failures, details } = await crowd.stop();
+		expect(failures, details).toEqual({});
 		expect(balancer.reloads()).toBe(1);
 
 		await fileIsEqual(balancer);
@@ -165,7 +170,8 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			}).on("error", reject);
 		});
 
-		const load = startLoad({ address: bind, host: "api", requestsPerSecond: 100 });
+		// A held stream would keep the server from being removed.
+		const crowd = await visit({ kinds: withoutHeldStreams, perSecond: 100 });
 		await catalog.drain(download.port);
 		await eventually("draining", async () =>
 			(await balancer.servers()).includes(`api-${download.port} ${host}:${download.port} drain`),
@@ -179,7 +185,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		await eventually("removed when its last request has ended", async () =>
 			(await balancer.ask("show servers state api")).includes(`api-${download.port} `) ? undefined : true,
 		);
-		expect(await load.stop()).toMatchObject({ failed: 0 });
+		expect((await crowd.stop()).failures).toEqual({});
 	});
 
 	test("killed renderers and load balancers restore their state, and no backend is ever empty", async () => {
