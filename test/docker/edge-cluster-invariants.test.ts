@@ -24,7 +24,7 @@ it(`three machines keep the invariants through an upgrade and ${length} events`,
 	const system = new System(edges, { entrances, insider: `${network}.100`, outsider: `${network}.101` });
 	test.onTestFinished(async ({ task }) => {
 		if (task.result?.state === "fail") console.error(await cluster.describe());
-		system.visitors.close();
+		system.oracle.close();
 		await Promise.all(edges.map((edge) => edge.remove()));
 	});
 

@@ -25,7 +25,7 @@ it(`one machine keeps the invariants through ${length} events`, async (test) => 
 	const system = new System([edge], { entrances: ["127.0.0.1"], insider: `${network}.1`, outsider: `${network}.2` });
 	test.onTestFinished(async ({ task }) => {
 		if (task.result?.state === "fail") console.error(await edge.machine.logs());
-		system.visitors.close();
+		system.oracle.close();
 		await edge.remove();
 	});
 

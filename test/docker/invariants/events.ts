@@ -1,5 +1,4 @@
 import { renameSync } from "node:fs";
-import { Agent } from "node:http";
 import { join } from "node:path";
 import { eventually, outcome } from "../../support/programs.ts";
 import type { ThreeMachines } from "../edge-cluster.ts";
@@ -28,12 +27,12 @@ const interruption =
 async function withStranger(system: System, { site, machine }: Replica, work: () => Promise<void>): Promise<void> {
 	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
 	const { docker, command } = system.edgeOf(stranger).machine;
-	await system.runContainer(stranger, `--env=REPLICA=${JSON.stringify(stranger)}`);
+	await system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
 
 	const address = await docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", stranger.name);
 	const curl = command("curl", "-sf", "-m", "2", `http://${address.trim()}:5000/`);
 	await eventually("the stranger listens", async () => (await outcome(...curl)).exitCode === 0);
-	const visit = () => system.visitors.visit({ site, entrance: machine, client: "insider" });
+	const visit = () => system.oracle.visit({ site, entrance: machine, client: "insider" });
 	await Promise.all(Array.from({ length: 2 * replicasMax }, visit));
 
 	await work();
@@ -78,7 +77,7 @@ export const containerEvents: Readonly<Record<string, Event>> = {
 	async "slow start"(system, { site }) {
 		const all = system.model.of(site);
 		await Promise.all(all.map((replica) => system.remove(replica)));
-		await Promise.all(all.map((replica) => system.run(replica, "--env=DELAY=2000")));
+		await Promise.all(all.map((replica) => system.run(replica, "--env=START_MS=2000")));
 	},
 
 	async "changed network"(system, replica) {
@@ -94,7 +93,7 @@ export const containerEvents: Readonly<Record<string, Event>> = {
 
 	async "shared network"(system, replica) {
 		const { docker } = system.edgeOf(replica).machine;
-		await system.runContainer({ ...replica, name: "vpn" }, "--env=DELAY=1000000");
+		await system.runContainer({ ...replica, name: "vpn" }, "--env=START_MS=1000000");
 		const tenant = await system.run({ ...replica, name: undefined }, "--network=container:vpn");
 		await system.settled();
 
@@ -132,8 +131,8 @@ export const edgeEvents = {
 
 	async "lost address after a reload"(system, replica, entrance) {
 		const visit = { site: replica.site, entrance, client: "insider" } as const;
-		const browsers = Array.from({ length: replicasMax }, () => new Agent({ keepAlive: true }));
-		const browse = () => Promise.all(browsers.map((browser) => system.visitors.visit(visit, browser)));
+		const browsers = Array.from({ length: replicasMax }, () => system.oracle.browser(visit, "idle"));
+		const browse = () => Promise.all(browsers.map((browser) => system.oracle.visit(visit, browser)));
 		await browse();
 
 		const added = await addProtectedSite(system, replica.machine);
@@ -145,7 +144,7 @@ export const edgeEvents = {
 			await browse();
 		});
 
-		for (const browser of browsers) browser.destroy();
+		for (const browser of browsers) browser.close();
 		await system.remove(added);
 	},
 
@@ -214,7 +213,7 @@ export function powerCut(cluster: ThreeMachines): Event {
 		await edge.restarting(() => edge.machine.docker("start", "disco"));
 		for (const site of new Set(system.model.replicas.map((replica) => replica.site))) {
 			const visit = { site, entrance: machine, client: "insider" } as const;
-			await system.converges(`${site} is back`, async () => (await system.visitors.visit(visit)).status === 200);
+			await system.converges(`${site} is back`, async () => (await system.oracle.visit(visit)).status === 200);
 		}
 	};
 }

@@ -20,7 +20,7 @@ export async function startSites(system: System): Promise<void> {
 export async function observe(system: System, title: string, event: () => Promise<void>): Promise<void> {
 	console.info(new Date().toISOString(), title);
 	system.event = title;
-	await system.visitors.during(async () => {
+	await system.oracle.during(async () => {
 		await event();
 		await system.settled();
 	});
@@ -64,7 +64,7 @@ export async function runSequence(
 				const sorted = model.replicas.toSorted((a, b) => a.name.localeCompare(b.name));
 				const replica = sorted[choice % sorted.length] as Replica;
 				await observe(system, `${at + 1} ${name} (${replica.name})`, () => event(system, replica, machine));
-				await system.visitors.returnToKeptConnections(at);
+				await system.oracle.returnToKeptConnections(at);
 				// Later events would only repeat the failure. An earlier release is expected to have several.
 				if (image === "disco-edge") expect([...system.violations]).toEqual([]);
 			},
@@ -72,7 +72,7 @@ export async function runSequence(
 	);
 	await fc.asyncModelRun(() => ({ model: system.model, real: system }), commands);
 
-	console.info(`${length} events, ${system.visitors.count} requests`);
+	console.info(`${length} events, ${system.oracle.count} requests`);
 	expect([...system.violations]).toEqual([]);
 }
 

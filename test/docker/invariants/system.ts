@@ -1,20 +1,22 @@
+import { applicationMount } from "../../support/application.mjs";
 import { eventually } from "../../support/programs.ts";
 import type { Edge } from "./edge.ts";
 import { Model, type Outcome, type Replica, type Visit } from "./model.ts";
-import { type Addresses, Visitors } from "./visitors.ts";
+import { type Addresses, Oracle } from "./oracle.ts";
 
 /** The image under test. Running against an earlier release's image shows which bugs the test can find. */
 export const image = process.env["DISCO_TESTED_IMAGE"] ?? "disco-edge";
 
-const application = `const { REPLICA, DELAY = 0 } = process.env;
-	const server = require("http").createServer((_, response) => response.setHeader("connection", "close").end(REPLICA));
-	setTimeout(() => server.listen(5000), DELAY);
-	process.on("SIGTERM", () => { server.close(); setTimeout(process.exit, 100); });`;
+const applicationOptions = [
+	`--volume=${applicationMount}`,
+	"--env=CLOSES_CONNECTIONS=true",
+	"--env=FINISHES_REQUESTS=true",
+];
 
 /** The real machines. Each operation on a container also updates the model. */
 export class System {
 	readonly model = new Model();
-	readonly visitors: Visitors;
+	readonly oracle: Oracle;
 	readonly edges: readonly Edge[];
 	readonly violations = new Set<string>();
 	/** Describes the current event. */
@@ -25,7 +27,7 @@ export class System {
 	constructor(edges: readonly Edge[], addresses: Addresses) {
 		this.edges = edges;
 		this.#insider = addresses.insider;
-		this.visitors = new Visitors(this.model, addresses, (violation) => this.report(violation));
+		this.oracle = new Oracle(this.model, addresses, (violation) => this.report(violation));
 	}
 
 	report(violation: string): void {
@@ -42,7 +44,7 @@ export class System {
 	async run(wanted: Omit<Replica, "name"> & { name?: string | undefined }, ...options: string[]): Promise<Replica> {
 		const replica = { ...wanted, name: wanted.name ?? `${wanted.site}-${++this.#created}` };
 		const variables = [
-			`REPLICA=${JSON.stringify(replica)}`,
+			`INSTANCE=${JSON.stringify(replica)}`,
 			`SERVICE_5000_NAME=${replica.site}`,
 			`SERVICE_5000_ROUTE=http://${replica.site}.example.com`,
 			...(replica.site === "blog" ? ["SERVICE_5000_CHECK_HTTP=/", "SERVICE_5000_CHECK_INTERVAL=1s"] : []),
@@ -55,8 +57,14 @@ export class System {
 	}
 
 	async runContainer(container: Pick<Replica, "name" | "machine">, ...options: string[]): Promise<void> {
-		const words = [`--name=${container.name}`, "--label=invariants", ...options, "disco-demo-api"];
-		await this.edgeOf(container).machine.docker("run", "-d", ...words, "node", "-e", application);
+		const words = [
+			`--name=${container.name}`,
+			"--label=invariants",
+			...applicationOptions,
+			...options,
+			"disco-demo-api",
+		];
+		await this.edgeOf(container).machine.docker("run", "-d", ...words, "node", "/app.mjs");
 	}
 
 	async down(replica: Replica, how: "stop" | "kill" | "pause"): Promise<void> {
@@ -91,7 +99,7 @@ export class System {
 		const isConverged = async (visit: Visit) => {
 			const outcomes: Outcome[] = [];
 			while (outcomes.length < 3 * this.model.of(visit.site).length) {
-				const outcome = await this.visitors.visit(visit);
+				const outcome = await this.oracle.visit(visit);
 				outcomes.push(outcome);
 				if (outcome.status !== 200 && outcome.status !== 403) break;
 			}
@@ -101,7 +109,7 @@ export class System {
 
 		// Two clients in lockstep would each see only half of a round robin.
 		for (const client of ["insider", "outsider"]) {
-			const visits = this.visitors.visits().filter((visit) => visit.client === client);
+			const visits = this.oracle.visits().filter((visit) => visit.client === client);
 			await Promise.all(visits.map((visit) => this.converges(JSON.stringify(visit), () => isConverged(visit))));
 		}
 	}

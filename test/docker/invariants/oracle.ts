@@ -1,8 +1,5 @@
-import { once } from "node:events";
-import { Agent, get } from "node:http";
-import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorCode } from "../../../lib/errors.ts";
+import { Browser } from "../../support/crowd/browser.ts";
 import type { Model, Outcome, Visit } from "./model.ts";
 
 export interface Addresses {
@@ -15,13 +12,13 @@ const paceMs = 100;
 /** A browser leaves its connection idle for this many events. */
 const browsers = 3;
 
-/** Sends requests, and checks each response against the model. */
-export class Visitors {
+/** Sends the crowd's browsers to each site, and lets the model judge the responses, because some must be denials. */
+export class Oracle {
 	count = 0;
 	readonly #model: Model;
 	readonly #addresses: Addresses;
 	readonly #report: (violation: string) => void;
-	readonly #kept = new Map<string, Agent>();
+	readonly #kept = new Map<string, Browser>();
 
 	constructor(model: Model, addresses: Addresses, report: (violation: string) => void) {
 		this.#model = model;
@@ -38,13 +35,26 @@ export class Visitors {
 		);
 	}
 
-	async visit(visit: Visit, agent: Agent | false = false): Promise<Outcome> {
-		const outcome = await this.#send(visit, agent);
+	/** Returns a browser for a visit. An idle one keeps its connection until it is closed. */
+	browser({ site, entrance, client }: Visit, habit: "fresh" | "idle"): Browser {
+		const address = this.#addresses.entrances[entrance] ?? "";
+		return new Browser({ url: `http://${site}.example.com/`, address, localAddress: this.#addresses[client] }, habit);
+	}
+
+	async visit(visit: Visit, kept?: Browser): Promise<Outcome> {
+		const patienceMs = this.#model.disrupted.has(visit.site) ? 2_000 : 30_000;
+		const { status, failure, responder } = await (kept ?? this.browser(visit, "fresh")).visit(patienceMs);
+
+		// An instance's name is its record.
+		const outcome: Outcome =
+			failure === undefined
+				? { status: 200, replica: JSON.parse(responder?.instance ?? "") }
+				: { status: failure === `status ${status}` ? Number(status) : failure };
 		this.count++;
 
 		const broken = this.#model.violation(visit, outcome);
 		if (broken !== undefined) {
-			const who = `the ${visit.client}${agent ? " on a kept connection" : ""} at machine ${visit.entrance}`;
+			const who = `the ${visit.client}${kept ? " on a kept connection" : ""} at machine ${visit.entrance}`;
 			this.#report(`${broken}: ${who} asked for ${visit.site} and got ${outcome.replica?.name ?? outcome.status}`);
 		}
 		return outcome;
@@ -65,35 +75,14 @@ export class Visitors {
 	async returnToKeptConnections(eventNumber: number): Promise<void> {
 		const visits = this.visits().map((visit) => {
 			const key = JSON.stringify([visit, eventNumber % browsers]);
-			const agent = this.#kept.get(key) ?? new Agent({ keepAlive: true });
-			this.#kept.set(key, agent);
-			return this.visit(visit, agent);
+			const browser = this.#kept.get(key) ?? this.browser(visit, "idle");
+			this.#kept.set(key, browser);
+			return this.visit(visit, browser);
 		});
 		await Promise.all(visits);
 	}
 
 	close(): void {
-		for (const agent of this.#kept.values()) agent.destroy();
-	}
-
-	async #send(visit: Visit, agent: Agent | false): Promise<Outcome> {
-		const { site, entrance, client } = visit;
-		const request = get({
-			host: this.#addresses.entrances[entrance],
-			localAddress: this.#addresses[client],
-			headers: { host: `${site}.example.com` },
-			agent,
-			signal: AbortSignal.timeout(this.#model.disrupted.has(site) ? 2_000 : 30_000),
-		});
-
-		try {
-			const [response] = await once(request, "response");
-			const body = await text(response);
-			return response.statusCode === 200 ? { status: 200, replica: JSON.parse(body) } : { status: response.statusCode };
-		} catch (error) {
-			// Browsers retry if the server has closed an idle connection.
-			if (request.reusedSocket && errorCode(error) === "ECONNRESET") return this.#send(visit, agent);
-			return { status: errorCode(error) ?? String(error) };
-		}
+		for (const browser of this.#kept.values()) browser.close();
 	}
 }
