@@ -4,12 +4,13 @@
  *
  *   npm run bench -- deploy [one] [three] [bad] [compose]
  */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { applicationMount, DeployProject, startVisitors } from "../test/docker/deploy-project.ts";
+import { DeployProject } from "../test/docker/deploy-project.ts";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
 import { edgeMachine } from "../test/docker/edge-machine.ts";
+import { applicationMount } from "../test/support/application.mjs";
 import { eventually, succeed } from "../test/support/programs.ts";
 import { insidePrivateEngine, isInsideEngine, provideEdgeImage } from "./private-engine.ts";
 import { figure } from "./report/cells.ts";
@@ -60,14 +61,13 @@ async function measure(
 	work: (see: (version: string) => boolean) => Promise<unknown>,
 ) {
 	writeFileSync(deliveries, "");
-	const visitors = startVisitors("bench.test", 100, addresses);
-	await work(visitors.see);
-	const { sent, failures } = await visitors.stop();
+	const crowd = await project.visit(addresses, { kinds: ["post"], perSecond: 100, deliveries });
+	await work(crowd.sees).finally(crowd.stop);
 
-	const paths = readFileSync(deliveries, "utf8").split("\n");
-	const duplicated = paths.length - new Set(paths).size;
-	const failed = `${failures.length.toLocaleString("en-US")} of ${sent.toLocaleString("en-US")} failed`;
-	addCell(title, duplicated === 0 ? failed : `${failed}, ${duplicated} duplicated`);
+	const { visits, failed, doubled, failures } = await crowd.stop();
+	if (Object.keys(failures).length > 0) console.error(title, failures);
+	const cell = `${failed.toLocaleString("en-US")} of ${visits.toLocaleString("en-US")} failed`;
+	addCell(title, doubled === 0 ? cell : `${cell}, ${doubled} duplicated`);
 }
 
 async function goodVersions(title: string, hosts: readonly string[], addresses: readonly string[]): Promise<void> {

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import Docker from "dockerode";
 import { writeCertificate } from "../test/routes/support.ts";
-import { startLoad } from "../test/support/load.ts";
+import { startCrowd } from "../test/support/crowd/index.ts";
 import { succeed } from "../test/support/programs.ts";
 import { type Contender, contenderCpuMs, startCaddy, startDisco, startTraefik } from "./edge/balancers.ts";
 import { localPortsReport } from "./edge/local-ports.ts";
@@ -140,8 +140,11 @@ async function measureReplacements(): Promise<void> {
 	await Promise.all(running.map((one) => firstResponse(one, host)));
 
 	for (const overlaps of [true, false]) {
-		const loads = running.map(({ httpPort }) =>
-			startLoad({ address: `127.0.0.1:${httpPort}`, host, requestsPerSecond: 100 }),
+		const crowds = await Promise.all(
+			running.map(({ httpPort }) => {
+				const sites = [{ url: `http://${host}/`, address: `127.0.0.1:${httpPort}` }];
+				return startCrowd({ sites, kinds: ["fresh", "kept"], perSecond: 100, openMax: 64 });
+			}),
 		);
 		for (let round = 0; round < rounds; round++) {
 			const next = await create("shop", host);
@@ -152,8 +155,8 @@ async function measureReplacements(): Promise<void> {
 			container = next;
 			await sleep(settleMs);
 		}
-		const results = await Promise.all(loads.map((load) => load.stop()));
-		const percentages = results.map(({ failed, answered }) => [(100 * failed) / (failed + answered)]);
+		const results = await Promise.all(crowds.map((crowd) => crowd.stop()));
+		const percentages = results.map(({ failed, visits }) => [(100 * failed) / visits]);
 		const event = overlaps ? "one of two containers stops" : "the only container is replaced";
 		addRow(`failed requests while ${event}`, "%", percentages);
 	}

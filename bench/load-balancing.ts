@@ -11,13 +11,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Balancer, createBalancer, startUpstreams, type Upstreams } from "../test/support/balancer.ts";
-import { startLoad } from "../test/support/load.ts";
+import { startCrowd } from "../test/support/crowd/index.ts";
 import { spread } from "./statistics.ts";
 import { cpuMs, dist, type SourceAgent, startSource, stopProgram, until } from "./template-agents.ts";
 
 const events = Number(process.argv[2] ?? 1_000);
 const kind = process.argv[3] === "consul" ? "consul" : "disco";
-const requestsPerSecond = 500;
+const perSecond = 500;
 /** Delay between the end of one event and the start of the next. */
 const pauseMs = 60;
 const host = "127.72.8.4";
@@ -34,7 +34,7 @@ const ways = [
 const dir = mkdtempSync(join(tmpdir(), "bench-load-balancing-"));
 const agent = await startSource(kind, "127.72.8.2");
 const upstreams = await startUpstreams(host, 10);
-console.log(`${events} events each, ${requestsPerSecond} requests/s, agent ${kind}`);
+console.log(`${events} events each, ${perSecond} requests/s, agent ${kind}`);
 console.log("way                reloads  requests  failed  applied ms: median  90%  99%  most  processor ms per event");
 try {
 	for (const way of ways) await measure(way);
@@ -54,7 +54,8 @@ async function measure({ name, block }: (typeof ways)[number]): Promise<void> {
 		await until("the file and its command", () => balancer.reloads() === 1);
 		await balancer.start();
 		await until("the first servers", async () => (await balancer.ready())?.length === 5);
-		const load = startLoad({ address: bind, host: "api", requestsPerSecond });
+		const sites = [{ url: "http://api/", address: bind }];
+		const crowd = await startCrowd({ sites, kinds: ["fresh", "kept"], perSecond, openMax: 64 });
 		const reloads = balancer.reloads();
 		const appliedMs: number[] = [];
 		const cpuBeforeMs = cpuMs(renderer);
@@ -70,14 +71,14 @@ async function measure({ name, block }: (typeof ways)[number]): Promise<void> {
 			appliedMs.push(performance.now() - beganMs);
 		}
 		const perEventMs = (cpuMs(renderer) - cpuBeforeMs) / events;
-		const { answered, failed, failures } = await load.stop();
+		const { visits, failed, failures } = await crowd.stop();
 		const ascending = [...appliedMs].sort((a, b) => a - b);
 		const at = (share: number) => (ascending[Math.floor((ascending.length - 1) * share)] ?? 0).toFixed(1);
 		console.log(
 			[
 				name.padEnd(18),
 				String(balancer.reloads() - reloads).padStart(7),
-				String(answered + failed).padStart(9),
+				String(visits).padStart(9),
 				String(failed).padStart(7),
 				spread(appliedMs).median.toFixed(1).padStart(19),
 				at(0.9).padStart(5),

@@ -4,13 +4,13 @@
  *
  *   npm run bench -- machines [throughput] [starts] [replacements] [power]
  */
-import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { request } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
 import { newDir, writeCertificate } from "../test/routes/support.ts";
+import { Browser } from "../test/support/crowd/browser.ts";
+import { type CrowdOptions, type Site, startCrowd, type Visit } from "../test/support/crowd/index.ts";
 import { startKnot, type TestNameServer } from "../test/support/name-servers.ts";
 import { eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
@@ -37,8 +37,9 @@ const file = (name: string, text: string) => {
 // The application logs its POSTs, and accepts requests for half a second after its stop signal.
 const application = file(
 	"app.cfg",
-	`global\n maxconn 4000\n nbthread 1\n grace 500ms\nfrontend app\n mode http\n timeout client 5m\n bind :8000\n log stdout format raw local0\n log-format %HU
- http-request set-log-level silent unless METH_POST\n http-request return content-type text/plain string app\n`,
+	`global\n maxconn 4000\n nbthread 1\n grace 500ms\nfrontend app\n mode http\n timeout client 5m\n bind :8000\n log stdout format raw local0\n log-format %[var(txn.order)]
+ http-request set-var(txn.order) req.hdr(x-order)\n http-request set-log-level silent unless METH_POST
+ http-request return content-type text/plain string app hdr x-instance app\n`,
 );
 const powerHost = "power.example.org";
 const rows: (readonly string[])[] = [];
@@ -86,41 +87,27 @@ async function run(machine: number, name: string): Promise<string> {
 	return id;
 }
 
-/** Returns the HTTP status, or 0 if there was no response. */
-function ask(
-	machine: number,
-	name: string,
-	more: { path?: string; method?: string; port?: number } = {},
-): Promise<number> {
-	const options = {
-		host: addressOf(machine),
-		headers: { host: `${name}.example.org` },
-		signal: AbortSignal.timeout(30_000),
-		...more,
-	};
-	return once(request(options).end(more.method && "order"), "response").then(
-		([response]) => response.resume().statusCode,
-		() => 0,
-	);
+function siteAt(machine: number, name: string, port = 80): Site {
+	return { url: `http://${name}.example.org/`, address: `${addressOf(machine)}:${port}` };
 }
 
-/** Sends a request every 10 ms until `stop`. Requests do not wait for each other. */
-function sendSteadily<Result>(send: (count: number) => Promise<Result>) {
-	const all: Promise<Result>[] = [];
-	const timer = setInterval(() => all.push(send(all.length)), 10);
-	return () => {
-		clearInterval(timer);
-		return Promise.all(all);
-	};
+/** Starts a crowd that sends a request every 10 ms. */
+function visit(sites: readonly Site[], options: Omit<CrowdOptions, "sites">) {
+	return startCrowd({ sites, perSecond: 100, patienceMs: 30_000, ...options });
 }
 
 /** Returns the time at which the last machine sent its first response, as a `performance.now` value. */
 async function servedByAll(name: string): Promise<number> {
-	const times = new Map<number, number>();
-	const stop = sendSteadily(async (count) => {
-		if ((await ask(count % 3, name)) === 200 && !times.has(count % 3)) times.set(count % 3, performance.now());
-	});
-	await eventually(`${name} at all machines`, () => times.size === 3).finally(stop);
+	const times = new Map<Site, number>();
+	const onVisit = ({ site, failure }: Visit) => {
+		if (failure === undefined && !times.has(site)) times.set(site, performance.now());
+	};
+
+	const crowd = await visit(
+		[0, 1, 2].map((machine) => siteAt(machine, name)),
+		{ kinds: ["kept"], onVisit },
+	);
+	await eventually(`${name} at all machines`, () => times.size === 3).finally(crowd.stop);
 	return Math.max(...times.values());
 }
 
@@ -145,7 +132,8 @@ async function startTraefik(machine: number, url: string, ca: string): Promise<v
 		"--providers.file.filename=/routes.yaml",
 	];
 	await at(machine).docker("run", "-d", ...options, `-v${routes}:/routes.yaml`, baseImage, "/traefik", ...flags);
-	await eventually("Traefik", async () => (await ask(machine, "load", { port: 9080 })) === 200);
+	const browser = new Browser(siteAt(machine, "load", 9080), "fresh");
+	await eventually("Traefik", async () => (await browser.visit(30_000)).status === 200);
 }
 
 /**
@@ -216,7 +204,9 @@ async function replacements(): Promise<void> {
 	for (const name of ["replaced", "moved"]) {
 		let last = { machine: 1, id: await run(1, name) };
 		const containers = [last];
-		const stop = sendSteadily((count) => ask(0, name, { method: "POST", path: `/${count}` }));
+		const deliveries = async () =>
+			(await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)))).join("");
+		const crowd = await visit([siteAt(0, name)], { kinds: ["post"], deliveries });
 		for (let round = 0; round < rounds; round++) {
 			await at(last.machine).docker("stop", last.id);
 			const machine = name === "moved" ? 3 - last.machine : 1;
@@ -224,11 +214,8 @@ async function replacements(): Promise<void> {
 			containers.push(last);
 			await sleep(2_000);
 		}
-		const statuses = await stop();
-		const logs = await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)));
-		const orders = logs.join("").match(/^\/\d+$/gm) ?? [];
-		const [failed, doubled] = [statuses.filter((each) => each !== 200).length, orders.length - new Set(orders).size];
-		const result = `${failed} failed and ${doubled} duplicated, of ${statuses.length.toLocaleString("en-US")}`;
+		const { visits, failed, doubled } = await crowd.stop();
+		const result = `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
 		rows.push([`POSTs while the only container is ${name === "moved" ? "moved to another machine" : name}`, result]);
 	}
 }
@@ -252,17 +239,21 @@ async function power(): Promise<void> {
 
 	for (const [lost, container] of containers.entries()) {
 		await sleep(5_000);
-		const stop = sendSteadily(async (count) => {
-			const sentMs = performance.now();
-			const status = await ask((lost + 1 + (count % 2)) % 3, "power");
-			return status !== 200 || performance.now() - sentMs > 900 ? sentMs : 0;
-		});
+		let lastSuspectMs = 0;
+		const onVisit = ({ failure, durationMs }: Visit) => {
+			const sentMs = performance.now() - durationMs;
+			if (failure !== undefined || durationMs > 900) lastSuspectMs = Math.max(lastSuspectMs, sentMs);
+		};
+		const others = [1, 2].map((step) => siteAt((lost + step) % 3, "power"));
+		const crowd = await visit(others, { kinds: ["kept"], onVisit });
+
 		await cluster.setCable(lost, "down");
 		const cutMs = performance.now();
 		await at(lost).docker("kill", "disco", container);
 		await eventually("it has left DNS", async () => !(await inDns()).includes(addressOf(lost)), 120_000);
 		unlisted.push(performance.now() - cutMs);
-		unused.push(Math.max(cutMs, ...(await stop())) - cutMs);
+		await crowd.stop();
+		unused.push(Math.max(cutMs, lastSuspectMs) - cutMs);
 		await cluster.setCable(lost, "up");
 		const startedMs = performance.now();
 		await at(lost).docker("start", "disco", container);

@@ -1,8 +1,10 @@
 import { once } from "node:events";
-import { Agent, request } from "node:http";
+import { request } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Behaviour, faults, type Replica, respondsAfter, startReplica } from "../../test/routes/faulty-replica.ts";
+import { Browser } from "../../test/support/crowd/browser.ts";
+import { type CrowdOptions, startCrowd } from "../../test/support/crowd/index.ts";
 
 export const host = "127.32.0.1";
 const durationMs = 40_000;
@@ -58,29 +60,15 @@ export async function startSite(scenario: Scenario, number: number): Promise<Sit
 	return { ...scenario, name: `site${number}`, replicas: await Promise.all(weights.map(start)) };
 }
 
-const agent = new Agent({ keepAlive: true });
+const pageOf = ({ name }: Site, port: number, path = "/") => ({
+	url: `http://${name}.test${path}`,
+	address: `${host}:${port}`,
+});
 
-/** Sends a request and returns whether it succeeded in time. */
-export function visit({ name }: Site, port: number, path = "/"): Promise<boolean> {
-	const startMs = performance.now();
-	return new Promise((resolve) => {
-		// Some balancers retry a GET, which would hide failures.
-		const sent = request({
-			host,
-			port,
-			path,
-			agent,
-			method: "POST",
-			headers: { host: `${name}.test` },
-			timeout: patienceMs,
-		});
-
-		sent.on("response", (response) =>
-			resolve(response.resume().statusCode === 200 && performance.now() - startMs <= badMs),
-		);
-		sent.on("timeout", () => sent.destroy());
-		sent.on("error", () => resolve(false)).end();
-	});
+/** Sends one POST, and returns whether it succeeded. */
+export async function visit(site: Site, port: number): Promise<boolean> {
+	const { failure } = await new Browser(pageOf(site, port), "fresh").visit(patienceMs, "order");
+	return failure === undefined;
 }
 
 export async function openWebSockets({ name, webSockets = 0 }: Site, port: number): Promise<readonly Socket[]> {
@@ -100,19 +88,20 @@ export interface Visit {
 /** Sends requests at random times, without waiting for earlier ones to complete. */
 export async function sendLoad(site: Site, port: number, lengthMs = durationMs): Promise<readonly Visit[]> {
 	const { perSecond = 60, sidePath } = site;
-	const endMs = Date.now() + lengthMs;
-	const visits: Promise<Visit>[] = [];
+	const visits: Visit[] = [];
+	const onVisit: CrowdOptions["onVisit"] = ({ atMs, failure, durationMs }) =>
+		visits.push({ atMs, isGood: failure === undefined && durationMs <= badMs });
 
-	for (
-		let dueMs = Date.now();
-		perSecond > 0 && dueMs < endMs;
-		dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond
-	) {
-		if (dueMs > Date.now()) await sleep(dueMs - Date.now());
-		const atMs = Date.now();
-		if (sidePath !== undefined && Math.random() < 0.2) void visit(site, port, sidePath);
-		else visits.push(visit(site, port).then((isGood) => ({ atMs, isGood })));
-	}
-	await sleep(Math.max(0, endMs - Date.now()));
-	return Promise.all(visits);
+	// Some balancers retry a GET, which would hide failures.
+	const common = { kinds: ["post"], isIrregular: true, patienceMs } as const;
+	const sidePerSecond = sidePath === undefined ? 0 : perSecond / 5;
+	const shares = [
+		{ sites: [pageOf(site, port)], perSecond: perSecond - sidePerSecond, onVisit },
+		{ sites: [pageOf(site, port, sidePath)], perSecond: sidePerSecond },
+	].filter((share) => share.perSecond > 0);
+
+	const crowds = shares.map((share) => startCrowd({ ...common, ...share }));
+	await sleep(lengthMs);
+	await Promise.all(crowds.map(async (crowd) => (await crowd).stop()));
+	return visits;
 }

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
@@ -7,11 +6,12 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
+import { applicationMount } from "../support/application.mjs";
+import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
 import { background, outcome, succeed } from "../support/programs.ts";
 
 const disco = resolve("dist/disco.js");
 const deployCommand = [disco, "deploy"];
-export const applicationMount = `${resolve("test/docker/deploy-application.cjs")}:/app.cjs:ro`;
 
 interface ServiceOptions {
 	readonly replicas?: number;
@@ -30,14 +30,19 @@ export class DeployProject {
 		this.name = name;
 	}
 
-	/** Returns a service that runs deploy-application.cjs with a route. */
+	/** Returns a service that runs the crowd's application with a route. It exits immediately at the stop signal. */
 	web(version: string, { replicas = 1, update, environment, ...fields }: ServiceOptions = {}) {
 		return {
 			image: "node:24-trixie-slim",
-			command: ["node", "/app.cjs"],
+			command: ["node", "/app.mjs"],
 			restart: "unless-stopped",
 			volumes: [applicationMount],
-			environment: { VERSION: version, SERVICE_5000_ROUTE: `http://${this.name}.test`, ...environment },
+			environment: {
+				VERSION: version,
+				RESPONSE_MS: "20",
+				SERVICE_5000_ROUTE: `http://${this.name}.test`,
+				...environment,
+			},
 			deploy: { replicas, update_config: { monitor: "1s", ...update } },
 			...fields,
 		};
@@ -45,6 +50,22 @@ export class DeployProject {
 
 	write(services: object, more: object = {}): void {
 		writeFileSync(join(this.directory, "compose.yaml"), JSON.stringify({ name: this.name, services, ...more }));
+	}
+
+	/**
+	 * Starts a crowd that posts orders and leaves connections idle. It holds no streams, because each drain would wait for
+	 * them, and a stop first would spend the route's hold on that.
+	 */
+	async visit(addresses: readonly string[], options: Partial<CrowdOptions> = {}) {
+		const sites = addresses.map((address) => ({ url: `http://${this.name}.test/`, address }));
+		const crowd = await startCrowd({ sites, kinds: ["post", "idle"], perSecond: 20, patienceMs: 30_000, ...options });
+
+		/** Returns whether the last responses all came from this version. */
+		const sees = (version: string) => {
+			const { streak } = crowd.report();
+			return streak.version === version && streak.count >= 6;
+		};
+		return { ...crowd, sees };
 	}
 
 	readonly docker = (...words: string[]) => succeed("docker", words, this.#options);
@@ -95,51 +116,10 @@ export async function relayDocker(path: string): Promise<{ cut(): void }> {
 }
 
 /**
- * Sends POSTs with unique paths at a fixed rate, and keeps cookies. It never retries, and stops by itself after 20
- * minutes.
- */
-export function startVisitors(host: string, perSecond = 20, addresses: readonly string[] = ["127.0.0.1"]) {
-	const pending: Promise<void>[] = [];
-	const failures: string[] = [];
-	const bodies: string[] = [];
-	let cookie = "";
-
-	async function post(address: string | undefined): Promise<void> {
-		const options = { host: address, method: "POST", path: `/${randomUUID()}`, headers: { host, cookie } };
-		const sent = request({ ...options, signal: AbortSignal.timeout(30_000) }).end("order");
-		const [response] = (await once(sent, "response")) as [IncomingMessage];
-		cookie = response.headers["set-cookie"]?.[0]?.split(";")[0] ?? cookie;
-
-		const body = await text(response);
-		if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);
-		bodies.push(body);
-	}
-
-	const startMs = performance.now();
-	const timer = setInterval(() => {
-		const due = (Math.min(performance.now() - startMs, 1_200_000) * perSecond) / 1_000;
-		while (pending.length < due) {
-			const address = addresses[pending.length % addresses.length];
-			pending.push(post(address).catch((error: Error) => void failures.push(error.message)));
-		}
-	}, 10).unref();
-
-	return {
-		/** Returns whether the last responses all came from this version. */
-		see: (version: string) => bodies.length >= 6 && bodies.slice(-6).every((body) => body === version),
-		async stop() {
-			clearInterval(timer);
-			await Promise.all(pending);
-			return { sent: pending.length, failures };
-		},
-	};
-}
-
-/**
  * Starts a request that stays open. The returned function completes it, and returns whether its response was complete.
  */
 export async function openStream(host: string): Promise<() => Promise<boolean>> {
-	const sent = request({ host: "127.0.0.1", method: "PUT", path: "/stream", headers: { host }, agent: false });
+	const sent = request({ host: "127.0.0.1", method: "PUT", path: "/echo", headers: { host }, agent: false });
 	sent.write("first ");
 	const [response] = (await once(sent, "response")) as [IncomingMessage];
 	sent.on("error", (error) => response.destroy(error));

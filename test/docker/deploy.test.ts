@@ -7,9 +7,10 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
+import { applicationMount } from "../support/application.mjs";
 import { longIt } from "../support/long.ts";
 import { type Background, eventually, outcome, whileRunning } from "../support/programs.ts";
-import { applicationMount, DeployProject, openStream, relayDocker, startVisitors } from "./deploy-project.ts";
+import { DeployProject, openStream, relayDocker } from "./deploy-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
 // Runs disco deploy with the real docker-compose on one machine.
@@ -37,12 +38,13 @@ function newProject(name: string): DeployProject {
 	return project;
 }
 
-function visit({ name }: DeployProject) {
-	const visitors = startVisitors(`${name}.test`);
-	onTestFinished(async () => void (await visitors.stop()), timeoutMs);
+async function visit(project: DeployProject) {
+	const crowd = await project.visit(["127.0.0.1"]);
+	onTestFinished(async () => void (await crowd.stop()), timeoutMs);
 	return {
-		get: (version: string) => eventually(`visitors get ${version}`, () => visitors.see(version)),
-		failures: async () => (await visitors.stop()).failures,
+		get: (version: string) => eventually(`visitors get ${version}`, () => crowd.sees(version)),
+		stop: crowd.stop,
+		failures: async () => (await crowd.stop()).failures,
 	};
 }
 
@@ -56,12 +58,12 @@ async function recordUsualTraffic(project: DeployProject): Promise<void> {
 	onTestFinished(() => client.close());
 	const route = `http://${project.name}.test`;
 
-	const visitors = visit(project);
+	const visitors = await visit(project);
 	await eventually("the history has the requests", async () => {
 		const report = await client.consumers.traffic({ Routes: [route], View: "summary" });
 		return recentCounts(report, route).Responses >= 20;
 	});
-	expect(await visitors.failures()).toEqual([]);
+	expect(await visitors.failures()).toEqual({});
 }
 
 const status = async () => (await outcome(...machine.command("docker", "exec", "disco", "disco", "status"))).stdout;
@@ -89,7 +91,7 @@ it(
 		const write = (version: string) => shop.write({ web: shop.web(version, { environment: { PASSWORD: "hunter2" } }) });
 		write("one");
 		expect(await shop.deploy()).toContain("too little traffic");
-		const [visitors, first] = [visit(shop), await shop.containers()];
+		const [visitors, first] = [await visit(shop), await shop.containers()];
 
 		write("crashes");
 		const output = await shop.failToDeploy();
@@ -110,7 +112,7 @@ it(
 		await eventually("the status reports it", async () => /deployment of shop .* is unfinished/.test(await status()));
 
 		expect(await shop.deploy()).toMatch(/Continuing the unfinished.*drained and removed shop-web-1\n/s);
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 		expect(await status()).not.toContain("unfinished");
 		await expectComposeAgrees(shop);
 		await eventually("a message", () => messages.some((body) => body.includes("deployment of shop: Rolled back")));
@@ -138,7 +140,7 @@ it(
 		await shop.docker("compose", "up", "-d", "--build", "--wait");
 		await shop.docker("exec", "back-web-1", "touch", "/uploads/picture");
 		await eventually("the route", async () => (await machine.disco("catalog", "services")).includes("back-web"));
-		const visitors = visit(shop);
+		const visitors = await visit(shop);
 
 		dockerfile("fails");
 		expect(await shop.failToDeploy("-build")).toMatch(
@@ -153,7 +155,7 @@ it(
 		expect(await shop.rollBack()).toContain("still names the newer images");
 		await visitors.get("one");
 		expect(await shop.docker("exec", "back-web-1", "ls", "/uploads")).toContain("picture");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 	},
 	timeoutMs,
 );
@@ -181,12 +183,12 @@ longIt(
 			[shop.web("two", { environment: noRoute }), /has no route/, 0],
 			[shop.web("two", { environment: { SERVICE_5000_ROUTE_LIMIT: "many" } }), /is not used.*LIMIT/s, 0],
 		] as const) {
-			const visitors = visit(shop);
+			const visitors = await visit(shop);
 			shop.write({ web });
 			const output = await shop.failToDeploy("-timeout=8s");
 			expect(output).toMatch(cause);
 			expect(await shop.containers()).toEqual(first);
-			expect((await visitors.failures()).length, output).toBeLessThanOrEqual(failuresMax);
+			expect((await visitors.stop()).failed, output).toBeLessThanOrEqual(failuresMax);
 		}
 	},
 	timeoutMs,
@@ -199,7 +201,7 @@ longIt(
 		const environment = { SERVICE_5000_ROUTE_STICKY: "true" };
 		shop.write({ web: shop.web("one", { environment }) });
 		await shop.deploy();
-		const [visitors, endStream] = [visit(shop), await openStream("sticky.test")];
+		const [visitors, endStream] = [await visit(shop), await openStream("sticky.test")];
 
 		// The new option reloads HAProxy.
 		const fields = {
@@ -219,7 +221,7 @@ longIt(
 		expect(await Promise.all([first.exited, second.exited])).toMatchObject([{ code: 0 }, { code: 0 }]);
 		expect(first.output()).toContain("pre_stop of sticky-web-1 exited with code 7");
 		expect(second.output()).toContain("Everything is up to date");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 	},
 	timeoutMs,
 );
@@ -247,7 +249,7 @@ longIt(
 		dockerfile("1");
 		await shop.deploy("-build");
 		await shell("printf a >/anonymous/x; printf n >/named/x; printf i >/image/x");
-		const [visitors, firstImage] = [visit(shop), await imageId()];
+		const [visitors, firstImage] = [await visit(shop), await imageId()];
 
 		write("crashes");
 		dockerfile("2");
@@ -257,7 +259,7 @@ longIt(
 		write("two");
 		await shop.deploy();
 		await visitors.get("two");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 
 		write("crashes", { failure_action: "pause" });
 		expect(await shop.failToDeploy()).toMatch(/data.test is down.*run: disco deploy\n$/);
@@ -288,7 +290,7 @@ longIt(
 		write("true", "one", "one");
 		await shop.deploy();
 		await expectComposeAgrees(shop);
-		const visitors = visit(shop);
+		const visitors = await visit(shop);
 
 		write("echo no such column; exit 1", "two", "two");
 		expect(await shop.failToDeploy()).toMatch(/no such column.*api: whole-api-1 .* untouched/s);
@@ -305,7 +307,7 @@ longIt(
 		expect(await shop.failToDeploy()).toMatch(/web: whole-web-1 .* whole-web-2 .*Paused/s);
 		write("true", "one", "one");
 		expect(await shop.deploy()).toContain("removed whole-web-2");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 
 		write("true", "one", "crashes", { failure_action: "continue" });
 		expect(await shop.failToDeploy()).toMatch(/removed whole-web-1.*Deployed, although/s);
@@ -334,7 +336,7 @@ longIt(
 		});
 		shop.write(behind("one"));
 		await shop.deploy();
-		const visitors = visit(shop);
+		const visitors = await visit(shop);
 
 		shop.write(behind("fails"));
 		expect(await shop.failToDeploy()).toMatch(/proxy.test fails with the new web.*Rolled back/s);
@@ -352,7 +354,7 @@ longIt(
 		expect(await shop.deploy()).toContain("takes over from site");
 		await visitors.get("four");
 		expect(await shop.containers()).toEqual([expect.stringContaining("proxy-last-1")]);
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 	},
 	timeoutMs,
 );
@@ -371,7 +373,7 @@ longIt(
 
 		write("crashes");
 		expect(await shop.failToDeploy()).toMatch(/restoring shared-vpn-1.*restoring shared-web-1.*Rolled back/s);
-		await visit(shop).get("one");
+		await (await visit(shop)).get("one");
 	},
 	timeoutMs,
 );
@@ -382,7 +384,7 @@ longIt(
 		const shop = newProject("input");
 		shop.write({ web: shop.web("one") });
 		await shop.deploy();
-		const [visitors, first, web] = [visit(shop), await shop.containers(), shop.web("two")];
+		const [visitors, first, web] = [await visit(shop), await shop.containers(), shop.web("two")];
 		writeFileSync(join(shop.directory, ".env"), "PASSWORD=hunter2\n");
 		writeFileSync(join(shop.directory, "wrong.env"), 'A="hunter3\nB=hunter4\n');
 		const own = `-H=${process.env["DOCKER_HOST"]}`;
@@ -419,7 +421,7 @@ longIt(
 			expect(await shop.containers()).toHaveLength(replicas);
 		}
 		expect(await shop.containers()).toEqual(first);
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 	},
 	timeoutMs,
 );
@@ -434,11 +436,11 @@ longIt(
 		const migrate = { ...migration("echo >>/tries; test $$(wc -l </tries) -ge 5"), restart: "on-failure" };
 		shop.write({ migrate, web: shop.web("one", fields) });
 		await shop.deploy();
-		const visitors = visit(shop);
+		const visitors = await visit(shop);
 
 		shop.write({ migrate, web: shop.web("two", fields) });
 		expect(await shop.deploy()).not.toContain("pre_stop");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 
 		shop.write({ web: shop.web("three") });
 		const [endStream, killed] = [await openStream("lease.test"), shop.start()];
@@ -459,7 +461,7 @@ longIt(
 		shop.write({ web: shop.web("one", fields) });
 		await shop.deploy();
 		await shop.docker("exec", "cut-web-1", "touch", "/anonymous/x");
-		const [visitors, first] = [visit(shop), await shop.containers()];
+		const [visitors, first] = [await visit(shop), await shop.containers()];
 
 		shop.write({ web: shop.web("two", fields) });
 		const socket = join(shop.directory, "relay.sock");
@@ -471,11 +473,11 @@ longIt(
 		expect(await run.exited).toMatchObject({ code: 1 });
 
 		await eventually("the successor is removed", async () => (await shop.containers()).join() === first.join(), 90_000);
-		await visit(shop).get("one");
+		await (await visit(shop)).get("one");
 		expect(await shop.deploy()).toContain("Continuing the unfinished deployment");
 		await visitors.get("two");
 		expect(await shop.docker("exec", "cut-web-1", "ls", "/anonymous")).toContain("x");
-		expect(await visitors.failures()).toEqual([]);
+		expect(await visitors.failures()).toEqual({});
 	},
 	timeoutMs,
 );
@@ -493,7 +495,7 @@ for (const order of ["start-first", "stop-first"]) {
 				});
 			write("v0");
 			await shop.deploy();
-			const visitors = visit(shop);
+			const visitors = await visit(shop);
 
 			const hasSuccessor = async () => (await shop.containers()).length > 3;
 			const isMigrating = async () => (await shop.docker("ps")).includes(`${order}-migrate`);
@@ -543,7 +545,7 @@ for (const order of ["start-first", "stop-first"]) {
 				await visitors.get("last");
 			}
 			await expectComposeAgrees(shop);
-			expect(await visitors.failures()).toEqual([]);
+			expect(await visitors.failures()).toEqual({});
 		},
 		timeoutMs,
 	);

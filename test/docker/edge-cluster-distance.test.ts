@@ -1,16 +1,16 @@
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
-import { eventually, outcome } from "../support/programs.ts";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed, onTestFinished } from "vitest";
+import { newDir } from "../routes/support.ts";
+import { applicationMount } from "../support/application.mjs";
+import { startCrowdProgram } from "../support/crowd/program.ts";
+import { eventually } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 
 const cluster = new ThreeMachines("203.0.113");
 const { all: machines, at: machine, addressOf } = cluster;
-
-/** Logs each POST before responding, and accepts requests for a second after its stop signal. */
-const application = `const server = require("http").createServer((request, answer) => request.resume().on("end", () => {
-		if (request.method === "POST") console.log(request.url);
-		answer.end("shop");
-	})).listen(5000);
-	process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit()), 1000))`;
+const dir = newDir();
+const deliveries = join(dir.path, "deliveries");
 
 beforeAll(async () => {
 	await cluster.start("disco-demo-api");
@@ -19,21 +19,29 @@ beforeAll(async () => {
 	await Promise.all([0, 1, 2].map((at) => cluster.lengthenCable(at, { delayMs: 25, lossPercent: 0.5 })));
 }, 600_000);
 beforeEach(() => onTestFailed(async () => console.error(await cluster.describe())));
-afterAll(() => cluster.stop(), 180_000);
+afterAll(() => cluster.stop().finally(dir.remove), 180_000);
 
+/** Starts a shop that accepts requests for a second after its stop signal. */
 async function runShop(at: number, name: string): Promise<void> {
-	const labels = ["-eSERVICE_5000_NAME=shop", "-eSERVICE_5000_ROUTE=shop.test"];
-	await machine(at).docker("run", "-d", `--name=${name}`, ...labels, "disco-demo-api", "node", "-e", application);
-}
-
-/** Sends a POST to the first machine's balancer, and returns the status. */
-async function post(path: string): Promise<string> {
-	const options = ["-ks", "--max-time", "30", "-o", "/dev/null", "-w", "%{http_code}", "-d", "order"];
-	const target = ["--resolve", "shop.test:443:127.0.0.1", `https://shop.test${path}`];
-	return (await outcome(...machine(0).command("curl", ...options, ...target))).stdout;
+	const labels = ["SERVICE_5000_NAME=shop", "SERVICE_5000_ROUTE=shop.test"];
+	const settings = [`VERSION=${name}`, "STOP_MS=1000", "FINISHES_REQUESTS=true", "DELIVERIES=/deliveries"];
+	const variables = [...labels, ...settings].map((each) => `--env=${each}`);
+	const mounts = [`--volume=${applicationMount}`, `--volume=${deliveries}:/deliveries`];
+	await machine(at).docker(
+		"run",
+		"-d",
+		`--name=${name}`,
+		...variables,
+		...mounts,
+		"--user=0",
+		"disco-demo-api",
+		"node",
+		"/app.mjs",
+	);
 }
 
 it("distant machines that lose packets form a cluster, and no POST fails or arrives twice while its container moves", async () => {
+	writeFileSync(deliveries, "");
 	await cluster.formCluster();
 	await runShop(1, "first");
 	for (const each of machines) await each.answers("shop.test", "shop");
@@ -41,21 +49,27 @@ it("distant machines that lose packets form a cluster, and no POST fails or arri
 	const ways = await eventually("all links work", () => machine(0).disco("routes", "shop.test"), 60_000);
 	expect(ways).toContain("across the link from m0, m2");
 
-	const statuses: Promise<string>[] = [];
-	const timer = setInterval(() => statuses.push(post(`/${statuses.length}`)), 100);
-	try {
-		await eventually("some POSTs", () => statuses.length >= 30);
-		await machine(1).docker("stop", "first");
-		await runShop(2, "second");
-		await machine(2).answers("shop.test", "shop");
-		const count = statuses.length;
-		await eventually("more POSTs", () => statuses.length >= count + 30);
-	} finally {
-		clearInterval(timer);
-	}
-	expect((await Promise.all(statuses)).filter((status) => status !== "200")).toEqual([]);
-	const logs = (await machine(1).docker("logs", "first")) + (await machine(2).docker("logs", "second"));
-	expect(logs.trim().split("\n").sort()).toEqual(statuses.map((_, at) => `/${at}`).sort());
+	const sites = [{ url: "https://shop.test/", address: "127.0.0.1" }];
+	const node = machine(0).command(process.execPath).flat();
+	const crowd = await startCrowdProgram(node, { sites, perSecond: 20, patienceMs: 30_000, deliveries });
+	onTestFinished(async () => void (await crowd.stop()));
+	const untilServedBy = (name: string) =>
+		eventually(
+			`some responses of ${name}`,
+			async () => {
+				const { streak } = await crowd.report();
+				return streak.version === name && streak.count >= 60;
+			},
+			90_000,
+		);
+
+	await untilServedBy("first");
+	await machine(1).docker("stop", "first");
+	await runShop(2, "second");
+	await untilServedBy("second");
+
+	const { failures, details } = await crowd.stop();
+	expect(failures, details).toEqual({});
 }, 600_000);
 
 it("the others serve a new container after the leader has lost its power, and report no problem once it is back", async () => {

@@ -2,7 +2,7 @@ import { chmodSync } from "node:fs";
 import { hashSync } from "bcryptjs";
 import { expect, it } from "vitest";
 import { newDir } from "../routes/support.ts";
-import { startLoad } from "../support/load.ts";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { startPebble } from "../support/pebble.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
@@ -79,7 +79,8 @@ it("a cluster of 0.3.0 with published ports upgrades one machine at a time, whil
 	for (const number of [2, 1, 0]) {
 		const { docker, start, socketOptions, disco, logs } = at(number);
 		const others = [1, 2].map((step) => `${addressOf((number + step) % 3)}:80`);
-		const loads = others.map((address) => startLoad({ address, host: "plain.test", requestsPerSecond: 20 }));
+		const sites = others.map((address) => ({ url: "http://plain.test/", address }));
+		const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 40 });
 		try {
 			await docker("rename", "disco", "disco-old");
 			await docker("tag", "disco-edge:new", "disco-edge");
@@ -94,11 +95,8 @@ it("a cluster of 0.3.0 with published ports upgrades one machine at a time, whil
 				expect((await disco("routes", "shop.test")).match(/across the link from m., m./g)).toHaveLength(3);
 			if (number === 0) await eventually("all links", () => ways().then(() => true), 90_000);
 		} finally {
-			const reports = await Promise.all(loads.map((load) => load.stop()));
-			expect.soft(reports.map(({ failures, answered }) => [failures, answered > 0])).toEqual([
-				[{}, true],
-				[{}, true],
-			]);
+			const { failures, details } = await crowd.stop();
+			expect.soft(failures, details).toEqual({});
 		}
 	}
 	expect(await at(0).disco("kv", "get", "kept")).toBe("yes\n");

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { get } from "node:https";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
+import { withoutHeldStreams } from "../support/crowd/index.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { runEcho, upgrade, withoutFailedRequest } from "./edge-upgrade.ts";
@@ -75,7 +76,9 @@ it("no request fails while the machines are upgraded in turn", async () => {
 	await Promise.all(hosts.map((host, at) => runEcho(machine(at), host)));
 	for (const each of machines) for (const host of hosts) await each.answers(host, "echo", ca);
 	await cluster.allVote();
-	await withoutFailedRequest(machine(0), { addresses: [0, 1, 2].map(addressOf), hosts }, async () => {
+	// Stopping an old container closes the streams that it still has (docs/operate/upgrade.md).
+	const visits = { addresses: [0, 1, 2].map(addressOf), hosts, kinds: withoutHeldStreams };
+	await withoutFailedRequest(machine(0), visits, async () => {
 		for (const each of machines) await upgrade(each);
 	});
 	await cluster.allVote();

@@ -28,7 +28,7 @@ afterAll(() => machine.remove("echo", "disco-old"));
 /** Begins a request, and returns a function that completes it. */
 async function beginRequest(): Promise<() => Promise<string>> {
 	const options = { method: "POST", headers: { host: "echo.test" }, rejectUnauthorized: false, agent: false };
-	const asked = request("https://127.0.0.1/", options);
+	const asked = request("https://127.0.0.1/echo", options);
 	asked.write("begun");
 	const [response] = await once(asked, "response");
 	return () => {

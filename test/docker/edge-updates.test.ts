@@ -1,8 +1,9 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { Agent, request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed, onTestFinished } from "vitest";
+import { applicationMount } from "../support/application.mjs";
+import { startCrowd } from "../support/crowd/index.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { type SocketProxy, startSocketProxy } from "./socket-proxy.ts";
@@ -14,21 +15,21 @@ const dir = mkdtempSync(join(tmpdir(), "disco-edge-"));
 const deliveries = join(dir, "deliveries");
 
 /** An ordinary application: it needs a second to start, and closes its port half a second after the stop signal. */
-const application = `
-const server = require("node:http").createServer((request, response) => {
-	if (request.method === "POST") require("node:fs").appendFileSync("/test/deliveries", request.url + "\\n");
-	request.resume().on("end", () => setTimeout(() => response.end(process.env.ANSWER), 10));
-});
-setTimeout(() => server.listen(5000), 1000);
-process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit()), 500));
-`;
 const composeFile = `
 services:
   web:
     image: edge-app:\${TAG}
-    command: [node, /test/application.cjs]
-    volumes: ["${dir}:/test"]
-    environment: { SERVICE_5000_ROUTE: "\${COMPOSE_PROJECT_NAME}.test", ANSWER: "\${COMPOSE_PROJECT_NAME} \${TAG}" }
+    command: [node, /app.mjs]
+    volumes: ["${dir}:/test", "${applicationMount}"]
+    environment:
+      SERVICE_5000_ROUTE: \${COMPOSE_PROJECT_NAME}.test
+      VERSION: \${COMPOSE_PROJECT_NAME} \${TAG}
+      START_MS: 1000
+      STOP_MS: 500
+      RESPONSE_MS: 10
+      KEEP_ALIVE_MS: 5000
+      FINISHES_REQUESTS: "true"
+      DELIVERIES: /test/deliveries
 `;
 const compose = (project: string, tag: number, ...words: string[]) =>
 	succeed("docker-compose", ["-f", join(dir, "compose.yaml"), ...words], {
@@ -39,7 +40,6 @@ let proxy: SocketProxy;
 const start = () => machine.start([], ["-e", `DOCKER_HOST=${proxy.address}`, "-e", "DISCO_LABELS=nginx-proxy,traefik"]);
 
 beforeAll(async () => {
-	writeFileSync(join(dir, "application.cjs"), application);
 	writeFileSync(join(dir, "compose.yaml"), composeFile);
 	for (const tag of [1, 2]) await machine.docker("tag", "node:24-trixie-slim", `edge-app:${tag}`);
 	proxy = await startSocketProxy();
@@ -61,50 +61,22 @@ it("two Compose projects with the same image respond on their own hosts", async 
 }, 180_000);
 
 it("docker compose up -d with a new image fails no request, and delivers no POST twice", async () => {
-	const agent = new Agent({ keepAlive: true, ca: readFileSync(await machine.authority()) });
-	const responses: string[] = [];
+	const ca = readFileSync(await machine.authority(), "utf8");
+	const sites = [{ url: "https://shop.test/", address: "127.0.0.1", ca }];
+	const crowd = await startCrowd({ sites, perSecond: 300, openMax: 16, deliveries });
+	onTestFinished(async () => void (await crowd.stop()));
 
-	const post = (path: string) =>
-		new Promise<string>((resolve) => {
-			const options = {
-				agent,
-				host: "127.0.0.1",
-				servername: "shop.test",
-				headers: { host: "shop.test" },
-				method: "POST",
-				path,
-			};
-			httpsRequest(options, (response) =>
-				resolve(response.toArray().then((parts) => `${response.statusCode} ${parts.join("")}`)),
-			)
-				.on("error", (error) => resolve(error.message))
-				.end("body");
+	for (const tag of [2, 1, 2, 1, 2]) {
+		await compose("shop", tag, "up", "-d");
+		await eventually(`version ${tag} responds`, () => {
+			const { version, count } = crowd.report().streak;
+			return version === `shop ${tag}` && count >= 100;
 		});
-
-	let sent = 0;
-	let isRunning = true;
-
-	const clients = Array.from({ length: 8 }, async () => {
-		while (isRunning) responses.push(await post(`/${sent++}`));
-	});
-
-	try {
-		for (const tag of [2, 1, 2, 1, 2]) {
-			await compose("shop", tag, "up", "-d");
-			await eventually(`version ${tag} answers`, () =>
-				responses.slice(-100).every((each) => each === `200 shop ${tag}`),
-			);
-		}
-	} finally {
-		isRunning = false;
-		await Promise.all(clients);
-		agent.destroy();
 	}
 
-	console.info(`${sent} requests`);
-	expect(responses.filter((each) => !each.startsWith("200 "))).toEqual([]);
-	const delivered = readFileSync(deliveries, "utf8").trim().split("\n");
-	expect([delivered.length, new Set(delivered).size]).toEqual([sent, sent]);
+	const { succeeded, failures, details } = await crowd.stop();
+	console.info("succeeded:", succeeded);
+	expect(failures, details).toEqual({});
 }, 300_000);
 
 it("serves containers with the labels of nginx-proxy and Traefik, but none with an unknown middleware", async () => {

@@ -1,49 +1,43 @@
-import { spawn } from "node:child_process";
-import { json } from "node:stream/consumers";
 import { expect } from "vitest";
+import { applicationMount } from "../support/application.mjs";
+import type { Kind } from "../support/crowd/index.ts";
+import { startCrowdProgram } from "../support/crowd/program.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import type { EdgeMachine } from "./edge-machine.ts";
-
-/** Echoes what it receives, including over WebSockets. */
-const echoServer = `require("http")
-	.createServer({ keepAliveTimeout: 600000 }, (request, answer) => request.method === "GET" ? answer.end("echo") : request.pipe(answer))
-	.on("upgrade", ({ headers }, socket) => {
-		const accept = require("crypto").hash("sha1", headers["sec-websocket-key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11", "base64");
-		socket.write("HTTP/1.1 101 OK\\r\\nConnection: Upgrade\\r\\nUpgrade: websocket\\r\\nSec-WebSocket-Accept: " + accept + "\\r\\n\\r\\n");
-		socket.on("error", () => socket.destroy()).pipe(socket);
-	}).listen(5000)`;
 
 /** Starts the container `echo`. Its check runs so rarely that a new agent must take over the last result. */
 export async function runEcho(machine: EdgeMachine, host: string, ...options: readonly string[]): Promise<void> {
 	const labels = [`ROUTE=${host}`, `NAME=${host.split(".")[0]}`, "CHECK_HTTP=/", "CHECK_INTERVAL=1h"];
 	const variables = labels.flatMap((label) => ["-e", `SERVICE_5000_${label}`]);
-	await machine.docker(
-		"run",
-		"-d",
-		"--name",
-		"echo",
-		...variables,
-		...options,
-		"disco-demo-api",
-		"node",
-		"-e",
-		echoServer,
-	);
+	const application = ["--env=INSTANCE=echo", `--volume=${applicationMount}`, "disco-demo-api", "node", "/app.mjs"];
+	await machine.docker("run", "-d", "--name=echo", ...variables, ...options, ...application);
 }
 
-/** Visits all hosts at all addresses during `work`, and expects that no request fails. */
+interface Visits {
+	readonly addresses: readonly string[];
+	readonly hosts: readonly string[];
+	readonly kinds?: readonly Kind[];
+}
+
+/** Visits all hosts at all addresses over HTTPS during `work`, and expects that no request fails. */
 export async function withoutFailedRequest(
 	machine: EdgeMachine,
-	{ addresses, hosts }: Readonly<Record<"addresses" | "hosts", readonly string[]>>,
+	{ addresses, hosts, ...options }: Visits,
 	work: () => Promise<void>,
 ): Promise<void> {
-	const command = machine.command(process.execPath, "test/docker/edge-visitors.mjs", addresses.join(), hosts.join());
-	const visitors = spawn(...command, { stdio: ["pipe", "pipe", "inherit"] });
-	const [printed] = await Promise.all([json(visitors.stdout), work().finally(() => visitors.stdin.end())]);
-	const { failures, declined, ...answered } = printed as Readonly<Record<string, unknown>>;
-	console.info("answered:", answered, "declined with GOAWAY and repeated:", declined);
-	expect(failures).toEqual([]);
-	expect(Object.values(answered)).not.toContain(0);
+	const sites = addresses.flatMap((address) => hosts.map((host) => ({ url: `https://${host}/`, address })));
+	const node = machine.command(process.execPath).flat();
+	const crowd = await startCrowdProgram(node, {
+		...options,
+		sites,
+		perSecond: 50 * addresses.length,
+		patienceMs: 30_000,
+	});
+	await work().finally(crowd.stop);
+
+	const { succeeded, failures, details } = await crowd.stop();
+	console.info("succeeded:", succeeded);
+	expect(failures, details).toEqual({});
 }
 
 /** Waits until a container's log contains `text` `count` times. */

@@ -1,5 +1,5 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { startLoad } from "../support/load.ts";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 import {
 	answeringExactly,
@@ -19,7 +19,7 @@ import {
 const isExploring = process.env["DISCO_EXPLORE"] === "1";
 /** Each pass replaces the two containers of `api`. */
 const passes = isExploring ? 50 : 1;
-const requestsPerSecond = 300;
+const perSecond = 300;
 
 const site = "127.0.0.1:8080";
 const through = (path: string) => ["-sS", "-H", `Host: ${apiHost}`, `http://${site}${path}`];
@@ -63,7 +63,9 @@ describe("containers of the demo under load", () => {
 		async () => {
 			const first = await containers();
 			const workersBefore = await workersStarted();
-			const load = startLoad({ address: site, host: apiHost, requestsPerSecond });
+			const sites = [{ url: `http://${apiHost}/`, address: site }];
+			const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond, openMax: 64 });
+			onTestFinished(async () => void (await crowd.stop()));
 
 			for (let pass = 0; pass < passes; pass++) {
 				const { exitCode, stdout, stderr } = await rolling();
@@ -71,10 +73,10 @@ describe("containers of the demo under load", () => {
 				expect(stdout.match(/ replaced /g)).toHaveLength(2);
 			}
 
-			const report = await load.stop();
+			const report = await crowd.stop();
 			console.log(`${2 * passes} containers replaced:`, JSON.stringify(report));
-			expect(report).toMatchObject({ failed: 0, failures: {} });
-			expect(report.instances).toBe(2 + 2 * passes);
+			expect(report.failures, report.details).toEqual({});
+			expect(report.instances).toHaveLength(2 + 2 * passes);
 
 			// All changes were made through HAProxy's Runtime API, without a reload.
 			expect(await workersStarted()).toBe(workersBefore);

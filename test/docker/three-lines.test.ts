@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../agent/support.ts";
 import { readBlocks } from "../documents/pages.ts";
-import { startLoad } from "../support/load.ts";
+import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 
 /** Runs the README's three commands in slim containers. disco-template is PID 1 in a container that has no `ps`. */
@@ -87,8 +87,9 @@ it("ten changes leave one HAProxy and no zombie, and no request fails", async ()
 		"{{ range .NetworkSettings.Networks }}{{ .IPAddress }}{{ end }}",
 		balancer,
 	);
-	const load = startLoad({ address: `${host}:8080`, host: "api.localhost", requestsPerSecond: 100 });
-	onTestFinished(async () => void (await load.stop()));
+	const sites = [{ url: "http://api.localhost/", address: `${host}:8080` }];
+	const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 100, openMax: 64 });
+	onTestFinished(async () => void (await crowd.stop()));
 
 	for (let round = 0; round < 5; round++) {
 		const next = await startApi();
@@ -98,9 +99,9 @@ it("ten changes leave one HAProxy and no zombie, and no request fails", async ()
 		previous = next;
 	}
 
-	const { failures, instances } = await load.stop();
-	expect(failures).toEqual({});
-	expect(instances).toBeGreaterThanOrEqual(5);
+	const { failures, details, instances } = await crowd.stop();
+	expect(failures, details).toEqual({});
+	expect(instances.length).toBeGreaterThanOrEqual(5);
 
 	// A zombie still has its name.
 	const countHaproxies = () => inBalancer("cat /proc/[0-9]*/comm | grep -c haproxy");
