@@ -59,6 +59,10 @@ export class Browser {
 			const isRedirect = order === undefined && redirectStatuses.has(status);
 			if (!isRedirect || headers.location === undefined) return judge(this.#site, status, headers, body);
 
+			// A redirect can come from a proxy, but not from another service.
+			const hop = judge(this.#site, status, headers, body, status);
+			if (hop.responder !== undefined && hop.failure !== undefined) return hop;
+
 			const next = new URL(headers.location, url);
 			if (next.origin !== url.origin) return { status, failure: `redirected to ${next.origin}` };
 			url = next;

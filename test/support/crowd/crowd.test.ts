@@ -136,6 +136,16 @@ describe("requests", () => {
 		expect(details).toContain(`kept for http://shop.test/ at 127.0.0.1:${port}: ${reason}`);
 	});
 
+	it("fail if another service redirects them to the right one", async () => {
+		const { port } = await serve(({ url }, response) => {
+			if (url === "/") response.writeHead(302, { ...named, "x-service": "blog", location: "/login" }).end();
+			else response.writeHead(200, { ...named, "x-service": "shop" }).end();
+		});
+
+		const { failures } = await visitOnce(port, { kinds: ["fresh"], sites: [siteAt(port, { service: "shop" })] });
+		expect(failures).toEqual({ "fresh: reached the service blog": 1 });
+	});
+
 	it("are not sent beyond openMax", async () => {
 		const held: (() => void)[] = [];
 		let isHolding = false;
