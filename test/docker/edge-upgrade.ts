@@ -30,7 +30,7 @@ export async function withoutFailedRequest(
 	const crowd = await startCrowdProgram(node, {
 		...options,
 		sites,
-		perSecond: 50 * addresses.length,
+		perSecond: 100 * addresses.length,
 		patienceMs: 30_000,
 	});
 	await work().finally(crowd.stop);
