@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import { get } from "node:https";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
-import { withoutHeldStreams } from "../support/crowd/index.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { runEcho, upgrade, withoutFailedRequest } from "./edge-upgrade.ts";
@@ -76,8 +75,11 @@ it("no request fails while the machines are upgraded in turn", async () => {
 	await Promise.all(hosts.map((host, at) => runEcho(machine(at), host)));
 	for (const each of machines) for (const host of hosts) await each.answers(host, "echo", ca);
 	await cluster.allVote();
-	// Stopping an old container closes the streams that it still has (docs/operate/upgrade.md).
-	const visits = { addresses: [0, 1, 2].map(addressOf), hosts, kinds: withoutHeldStreams };
+
+	// Stopping an old container closes its streams (docs/operate/upgrade.md), so none is held. Few requests open a new
+	// connection, because each also costs a handshake on the link, which fails after a second on a busy machine.
+	const kinds = ["freshPost", "post", "post", "http2", "http2", "briefWebSocket", "idle"] as const;
+	const visits = { addresses: [0, 1, 2].map(addressOf), hosts, kinds };
 	await withoutFailedRequest(machine(0), visits, async () => {
 		for (const each of machines) await upgrade(each);
 	});

@@ -27,12 +27,8 @@ export async function withoutFailedRequest(
 ): Promise<void> {
 	const sites = addresses.flatMap((address) => hosts.map((host) => ({ url: `https://${host}/`, address })));
 	const node = machine.command(process.execPath).flat();
-	const crowd = await startCrowdProgram(node, {
-		...options,
-		sites,
-		perSecond: 100 * addresses.length,
-		patienceMs: 30_000,
-	});
+	const limits = { perSecond: 100 * addresses.length, openMax: 4 * sites.length, patienceMs: 30_000 };
+	const crowd = await startCrowdProgram(node, { ...options, ...limits, sites });
 	await work().finally(crowd.stop);
 
 	const { succeeded, failures, details } = await crowd.stop();

@@ -13,7 +13,7 @@ export { type Kind, withoutHeldStreams, withoutStreams } from "./visitors.ts";
 export interface CrowdOptions {
 	/** Each kind of visitor goes to each of these sites. */
 	readonly sites: readonly Site[];
-	/** The default is all kinds. */
+	/** The default is all kinds. A kind that is listed twice gets twice the share of the rate. */
 	readonly kinds?: readonly Kind[];
 	/** The requests per second for all sites together, however slowly they respond (default: 50). */
 	readonly perSecond?: number;
