@@ -214,7 +214,8 @@ async function replacements(): Promise<void> {
 			containers.push(last);
 			await sleep(2_000);
 		}
-		const { visits, failed, doubled } = await crowd.stop();
+		const { visits, failed, doubled, details } = await crowd.stop();
+		if (failed > 0) console.error(details);
 		const result = `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
 		rows.push([`POSTs while the only container is ${name === "moved" ? "moved to another machine" : name}`, result]);
 	}
