@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../agent/support.ts";
 import { readBlocks } from "../documents/pages.ts";
+import { Browser } from "../support/crowd/browser.ts";
 import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 
@@ -45,7 +46,7 @@ async function startRegistry(): Promise<{ readonly bridge: string; readonly addr
 	return { bridge, address };
 }
 
-it("ten changes leave one HAProxy and no zombie, and no request fails", async () => {
+it("ten reloads leave one HAProxy and no zombie, and no request fails", async () => {
 	const containers: string[] = [];
 	onTestFinished(async () => {
 		await outcome("docker", ["rm", "-f", ...containers]);
@@ -73,29 +74,43 @@ it("ten changes leave one HAProxy and no zombie, and no request fails", async ()
 		"disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload",
 	);
 	const inBalancer = (script: string) => docker("exec", balancer, "sh", "-c", script);
-	const untilServers = (count: number) =>
-		eventually(`${count} servers`, async () => {
-			const loaded = "[ ! -e .haproxy.cfg.exec.pending ] && [ haproxy.pid -nt haproxy.cfg ]";
-			return (await inBalancer(`${loaded} && grep -c '^.server ' haproxy.cfg`)) === String(count);
-		});
-
-	let previous = await startApi();
-	await untilServers(1);
 	const host = await docker(
 		"inspect",
 		"-f",
 		"{{ range .NetworkSettings.Networks }}{{ .IPAddress }}{{ end }}",
 		balancer,
 	);
-	const sites = [{ url: "http://api.localhost/", address: `${host}:8080` }];
-	const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 100, openMax: 64 });
+	const site = { url: "http://api.localhost/", address: `${host}:8080` };
+	const browser = new Browser(site, "fresh");
+
+	async function addApi(): Promise<string> {
+		const id = await startApi();
+		await eventually(
+			"the new instance",
+			async () => (await browser.visit(20_000)).responder?.instance === id.slice(0, 12),
+		);
+		return id;
+	}
+
+	/** Causes a reload, which a change of instances does not. */
+	async function addService(name: string): Promise<void> {
+		const readPid = () => inBalancer("grep . haproxy.pid");
+		const before = await readPid();
+
+		const body = JSON.stringify({ Name: name, Address: "127.0.0.1", Port: 1 });
+		expect((await fetch(`http://${address}/v1/agent/service/register`, { method: "PUT", body })).status).toBe(200);
+		await eventually("a new HAProxy", async () => (await readPid()) !== before);
+	}
+
+	let previous = await addApi();
+	const crowd = await startCrowd({ sites: [site], kinds: withoutStreams, perSecond: 100, openMax: 64 });
 	onTestFinished(async () => void (await crowd.stop()));
 
 	for (let round = 0; round < 5; round++) {
-		const next = await startApi();
-		await untilServers(2);
+		const next = await addApi();
+		await addService(`before${round}`);
 		await docker("stop", previous);
-		await untilServers(1);
+		await addService(`after${round}`);
 		previous = next;
 	}
 
