@@ -58,6 +58,8 @@ export class ChangeCommand {
 	readonly #dependencies: Dependencies;
 	#isClosing = false;
 	#running: SupervisedProgram | undefined;
+	/** Stops the running command because disco-env is exiting. */
+	#interrupt: (() => void) | undefined;
 	#applying: Promise<ChangeOutcome> | undefined;
 	/** Cuts the delay before a retry short if the retry is no longer needed. */
 	#wakeIfObsolete: (() => void) | undefined;
@@ -97,11 +99,15 @@ export class ChangeCommand {
 		this.#running?.kill();
 	}
 
-	/** Stops a running command, which may need time to undo its work, and resolves when it has exited. */
+	/**
+	 * Stops a running command, which may need time to undo its work, and resolves when it has exited. A rollback first
+	 * gets `killTimeoutMs` to finish, because the application would otherwise stay down.
+	 */
 	async close(): Promise<void> {
 		this.#isClosing = true;
 		this.#wakeIfObsolete?.();
-		await Promise.allSettled([this.#running?.stop(), this.#applying]);
+		this.#interrupt?.();
+		await Promise.allSettled([this.#applying]);
 	}
 
 	async #apply(change: Change): Promise<ChangeOutcome> {
@@ -168,10 +174,11 @@ export class ChangeCommand {
 		pending: PendingChange,
 	): Promise<CommandOutcome | undefined> {
 		const { logger } = this.#dependencies;
+		const limits = config.changeLimits;
 		const restored = await pending.rollBack();
 		if (restored === undefined) return undefined;
 
-		const { outcome, reason } = await this.#run(line, environmentFor(restored), config.changeLimits);
+		const { outcome, reason } = await this.#run(line, environmentFor(restored), limits, limits.killTimeoutMs);
 		if (outcome === "applied") logger.warn("the -on-change command has applied the previous file");
 		else logger.error(`the previous file could not be applied either: ${reason}`);
 		return outcome;
@@ -189,11 +196,15 @@ export class ChangeCommand {
 		this.#wakeIfObsolete = undefined;
 	}
 
-	/** Runs the command once. Daemons that it starts are left running after it exits. */
+	/**
+	 * Runs the command once. Daemons that it starts are left running after it exits. When disco-env exits, the command
+	 * may continue for `graceMs`.
+	 */
 	async #run(
 		line: string,
 		variables: Variables,
 		{ timeoutMs, killTimeoutMs }: Config["changeLimits"],
+		graceMs = 0,
 	): Promise<RunResult> {
 		const { path, clock } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
@@ -205,18 +216,26 @@ export class ChangeCommand {
 			return { outcome: "failed", reason: `-on-change: ${errorMessage(error)}` };
 		}
 
+		let stopReason = "";
+		const stopAfter = (ms: number, reason: string) =>
+			clock.after(ms, () => {
+				stopReason ||= reason;
+				void program.stop();
+			});
+		const timers = [stopAfter(timeoutMs, `did not finish within ${formatDuration(timeoutMs)} (exec.timeout)`)];
+
 		this.#running = program;
-		if (this.#isClosing) void program.stop();
-		const timeout = clock.after(timeoutMs, () => void program.stop());
+		this.#interrupt = () => void timers.push(stopAfter(graceMs, "was stopped, because disco-env is exiting"));
+		if (this.#isClosing) this.#interrupt();
+
 		const { code, signal } = await program.exited;
-		timeout.cancel();
+		this.#interrupt = undefined;
+		for (const timer of timers) timer.cancel();
 		await program.cleanUp();
 		this.#running = undefined;
 
-		if (program.wasAskedToExit) {
-			const reason = `the -on-change command did not finish within ${formatDuration(timeoutMs)} (exec.timeout)`;
-			return { outcome: "unknown", reason };
-		}
+		if (program.wasAskedToExit)
+			return { outcome: "unknown", reason: `the -on-change command ${stopReason || "was killed"}` };
 		if (code === 0) return { outcome: "applied", reason: "" };
 
 		const advice = exitAdvice(toInvocation({ text: line }), code, path);

@@ -67,6 +67,19 @@ describe("a failed -on-change command", () => {
 		await eventually("the next change", () => read("runs")?.endsWith(`${goodRun}better A=better\n`));
 	});
 
+	test("finishes its run with the previous values when disco-env is stopped", async () => {
+		// The run after the failure takes a second, unless it is stopped.
+		const command =
+			'if [ "$A" = bad ]; then touch failed; exit 1; fi; [ ! -e failed ] || { touch began; sleep 1; }; echo "$A" >>runs';
+		const program = start(...toFile, "-on-change", `exec=${command}`);
+		await eventually("the first run", () => read("runs") === "good\n");
+
+		await put("app/A", "bad");
+		await eventually("the rollback", () => read("began") === "");
+		await program.stop("SIGTERM");
+		expect(read("runs")).toBe("good\ngood\n");
+	});
+
 	test("gets the values of an earlier run from the restored file", async () => {
 		await once(...apply);
 		await put("app/A", "bad");
