@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, statSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
@@ -81,35 +81,20 @@ test("the plain template reloads for each change, and loses no request", async (
 	await eventually("three reloads", () => site.reloads() === 3);
 });
 
-/** Each setting of "Reloads" in the manual, alone and with the lines that it needs. */
-const settings: Readonly<Record<string, (text: string, isComplete: boolean, site: Site) => string>> = {
-	chroot(text, isComplete, site) {
-		const jailed = text.replace("global\n", `$&\tchroot "${site.path("")}"\n\tuser nobody\n`);
-		return isComplete
-			? jailed.replace("accept-proxy", "$& user nobody").replace(/(server next) \{\{.*\}\}/, "$1 unix@/successor.sock")
-			: jailed;
-	},
-	ssl(text, isComplete) {
-		const secured = text.replace(/\tbind .*/, "$& ssl crt site.pem\n\tredirect scheme https unless { ssl_fc }");
-		if (!isComplete) return secured;
-
-		const manual = readFileSync("docs/reference/load-balancing.md", "utf8");
-		const [, bind, servers] = /frontend http\n(.*successor-tls.*\n)\nbackend successor\n([^`]*)/.exec(manual) ?? [];
-		return secured
-			.replace(" !{ ssl_fc }", "")
-			.replace("frontend http\n", `$&${bind}`)
-			.replace("\nbackend successor\n", `$&${servers}`);
-	},
+/** The settings with which a replaced HAProxy cannot forward requests. */
+const settings: Readonly<Record<string, (text: string, site: Site) => string>> = {
+	user: (text) => text.replace("global\n", "$&\tuser nobody\n"),
+	chroot: (text, site) => text.replace("global\n", `$&\tchroot "${site.path("bin")}"\n`),
+	ssl: (text) =>
+		text
+			.replace(/\tbind .*/, "$& ssl crt site.pem")
+			.replace("\tuse_backend", "\tredirect scheme https unless { ssl_fc }\n$&"),
 };
 
-test.each([
-	["chroot", false],
-	["chroot", true],
-	["ssl", false],
-	["ssl", true],
-])("with %s, kept connections survive a reload (with the manual's lines: %s)", async (name, isComplete) => {
-	const site = prepareExampleSite(agent);
-	site.edit("haproxy.ctmpl", (text) => settings[name]?.(text, isComplete, site) ?? "");
+const settingCases = routeHaproxies().flatMap((haproxy) => Object.keys(settings).map((name) => [name, haproxy]));
+test.each(settingCases)("with %s, a replaced %s does not use its old servers", async (name, haproxy) => {
+	const site = prepareExampleSite(agent, haproxy);
+	site.edit("haproxy.ctmpl", (text) => settings[name]?.(text, site) ?? "");
 	const pem = site.path("site.pem");
 	const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", pem];
 	await succeed("openssl", ["req", "-x509", ...key, "-subj", "/CN=api.localhost", "-out", pem]);
@@ -122,15 +107,13 @@ test.each([
 
 	await site.addInstance("w", { service: "web" });
 	await eventually("the reload", () => site.reloads() === 2);
-	if (isComplete) {
-		await site.addInstance("b");
-		await first.deregister();
-		await eventually("only the new instance", () => {
-			const { instances } = crowd.report();
-			return instances.includes("b") && !site.read("haproxy.cfg").includes("server a ");
-		});
-		await first.stop();
-	}
+	await site.addInstance("b");
+	await first.deregister();
+	await eventually("only the new instance", () => {
+		const { instances } = crowd.report();
+		return instances.includes("b") && !site.read("haproxy.cfg").includes("server a ");
+	});
+	await first.stop();
 
 	await crowd.revisit();
 	expect((await crowd.stop()).failures).toEqual({});
