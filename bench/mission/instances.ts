@@ -39,7 +39,8 @@ export async function createContainers(instances: readonly Instance[]): Promise<
 	}
 
 	const events = (await docker.getEvents({ filters: { type: ["container"], event: ["start"] } })) as Readable;
-	const lines = createInterface({ input: events }).on("line", (line) => {
+	const lines = createInterface({ input: events }).setMaxListeners(0);
+	lines.on("line", (line) => {
 		const { Actor, timeNano } = JSON.parse(line) as { Actor: { Attributes: { name: string } }; timeNano: number };
 		lines.emit(`start ${Actor.Attributes.name}`, timeNano / 1e6);
 	});

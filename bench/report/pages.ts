@@ -7,16 +7,16 @@ const blockPattern = /(<!-- (.+): begin -->\n)[\s\S]*?(<!-- \2: end -->)/g;
 /** The README's figures: the label there, the peer, and the table and the row that have the figures. */
 const headlines = [
 	[
-		"Docker's event until HAProxy serves the container",
+		"Docker's event until HAProxy serves one more container",
 		"Consul and consul-template",
 		"From Docker to HAProxy",
-		"one container: until HAProxy serves it",
+		"one more instance: until HAProxy serves it",
 	],
 	[
 		"CPU time of that path for 100 containers",
 		"Consul and consul-template",
 		"From Docker to HAProxy",
-		"100 containers: CPU time of the three programs",
+		"100 instances: CPU time",
 	],
 	[
 		"CPU time to render one change among 10,000 instances",
