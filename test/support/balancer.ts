@@ -39,14 +39,15 @@ export function routeHaproxies(): readonly string[] {
 	return haproxyPrograms().filter((_, at, all) => isLong || at === 0 || at === all.length - 1);
 }
 
-/** Returns the HAProxy processes whose working directory is `dir`. */
+/** Returns the HAProxy processes whose working directory is `dir` or, after `chroot`, one below it. */
 export function findHaproxies(dir: string): readonly number[] {
 	return readdirSync("/proc")
 		.map(Number)
 		.filter((pid) => {
 			try {
 				return (
-					readlinkSync(`/proc/${pid}/cwd`) === dir && readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
+					`${readlinkSync(`/proc/${pid}/cwd`)}/`.startsWith(`${dir}/`) &&
+					readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy")
 				);
 			} catch (error) {
 				// It is not a process, has ended, or belongs to another user.
