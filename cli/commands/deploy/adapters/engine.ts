@@ -1,5 +1,5 @@
 import { type Agent, type IncomingMessage, request } from "node:http";
-import { buffer } from "node:stream/consumers";
+import { ByteQueue } from "../../../../lib/collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
 import type { Container, Image } from "../plan/container.ts";
@@ -7,6 +7,7 @@ import type { Hook } from "../plan/project.ts";
 
 const responseTimeoutMs = 60_000;
 const logLinesMax = 30;
+const responseMibMax = 64;
 
 /** A client for Docker's API. It acts on individual containers, which Compose cannot do. No method deletes a volume. */
 export class Engine {
@@ -169,7 +170,9 @@ export class Engine {
 			const outgoing = request({ agent: this.#connections, method, path, headers, signal }, resolve);
 			outgoing.on("error", reject).end(isArchive ? body : body && JSON.stringify(body));
 		}).catch(throwUnreachable);
-		const content = await buffer(response).catch(throwUnreachable);
+		const content = await readContent(response).catch(throwUnreachable);
+		if (content === undefined)
+			throw deployError(`${this.#name}: the response to ${method} ${path} is larger than ${responseMibMax} MiB`);
 
 		const { statusCode = 500, statusMessage } = response;
 		if (statusCode < 400) return content;
@@ -178,6 +181,16 @@ export class Engine {
 		const reason = isJson ? (JSON.parse(content.toString()) as { message: string }).message : statusMessage;
 		throw new DiscoError(statusCode === 404 ? "DOCKER_NOT_FOUND" : "DOCKER_REFUSED", `${this.#name}: ${reason}`);
 	}
+}
+
+/** Returns the body of a response, or undefined if it exceeds the limit. */
+async function readContent(response: AsyncIterable<Buffer>): Promise<Buffer | undefined> {
+	const content = new ByteQueue();
+	for await (const chunk of response) {
+		content.push(chunk);
+		if (content.sizeBytes > responseMibMax * 1024 * 1024) return undefined;
+	}
+	return content.takeAll();
 }
 
 /** Returns how long a stop request may take, which includes the time that the container gets to shut down. */
