@@ -95,6 +95,17 @@ describe("the simulator finds that", () => {
 	});
 });
 
+it("the workload of cached responses gets responses from the cache", async () => {
+	let workload: ReturnType<typeof cachedResponsesWorkload> | undefined;
+	const { violation } = await runCluster({
+		seed: 1,
+		workloads: [(world) => (workload = cachedResponsesWorkload(world))],
+	});
+
+	expect(violation).toBeUndefined();
+	expect(workload?.cacheHits).toBeGreaterThan(100);
+});
+
 function rememberPermissions(permissions: ServerPermissions, { clock }: StartedServer): ServerPermissions {
 	const known = new Map<
 		string,
