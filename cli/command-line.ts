@@ -1,3 +1,4 @@
+import { unknownCommandText } from "../lib/api/matched-texts.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, mistypedCommandError } from "./command.ts";
 import { processIo } from "./process-io.ts";
@@ -189,7 +190,7 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 		if (name === undefined) io.stderr(await formatHelp());
 		else {
 			const mistypedError = mistypedCommandError("disco", name, commands);
-			io.stderr(mistypedError ?? `Error: unknown command "${name}"\n\n${await formatHelp()}`);
+			io.stderr(mistypedError ?? `Error: ${unknownCommandText} "${name}"\n\n${await formatHelp()}`);
 		}
 		return exitCodeUnknown;
 	}

@@ -1,3 +1,4 @@
+import { unknownCommandText } from "../lib/api/matched-texts.ts";
 import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
@@ -163,7 +164,9 @@ export function commandGroup(about: string, commands: Readonly<Record<string, Co
 
 			if (name === undefined) io.stderr(help);
 			else
-				io.stderr(mistypedCommandError(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
+				io.stderr(
+					mistypedCommandError(path, name, commands) ?? `Error: ${unknownCommandText} "${path} ${name}"\n\n${help}`,
+				);
 			return 1;
 		},
 	};
@@ -190,7 +193,7 @@ export function mistypedCommandError(
 
 	const helpCommand = path === "disco" ? "disco help -all" : `${path} -h`;
 	const sentence = suggestion.endsWith("?") ? suggestion : `${suggestion}.`;
-	return `Error: unknown command "${typed}"; ${sentence} Run ${helpCommand} to list all commands\n`;
+	return `Error: ${unknownCommandText} "${typed}"; ${sentence} Run ${helpCommand} to list all commands\n`;
 }
 
 /** Returns names and summaries in two columns. */

@@ -7,8 +7,10 @@ export class HttpStatusError extends DiscoError {
 	readonly status: number;
 	/** The response body, truncated to 1,000 characters. */
 	readonly body: string;
+	/** @internal The path of the request, or an empty string if it is unknown. */
+	readonly path: string;
 
-	constructor(status: number, body: string, summary: string) {
+	constructor(status: number, body: string, summary: string, path = "") {
 		const excerpt = body.trim().slice(0, 1000);
 		const advice = status === 403 ? aclDenialAdvice(excerpt) : "";
 		const reason = excerpt === "" ? (STATUS_CODES[status] ?? "no reason given") : excerpt.replaceAll("\n", " ");
@@ -16,6 +18,7 @@ export class HttpStatusError extends DiscoError {
 		super("HTTP_STATUS", `${summary}: ${reason}${advice}`, { retryable: status >= 500 || status === 429 });
 		this.status = status;
 		this.body = excerpt;
+		this.path = path;
 	}
 }
 
@@ -31,6 +34,7 @@ export function statusError(
 		response.status,
 		text,
 		`the agent at ${address} responded with ${response.status} to ${method} ${path}`,
+		path,
 	);
 }
 

@@ -63,7 +63,7 @@ test.each<[string[], string, string]>([
 	[["-wait", "5s:1s"], "FLAG_VALUE_INVALID", 'option -wait: "5s:1s" is not MIN or MIN:MAX, such as 5s or 5s:20s'],
 	[
 		["-kill-signal", "SIGFOO"],
-		"SIGNAL_UNKNOWN",
+		"FLAG_VALUE_INVALID",
 		'option -kill-signal: "SIGFOO" is not a signal; use a name such as SIGTERM',
 	],
 	[

@@ -471,7 +471,7 @@ function collectServiceQueries(flags: ParsedFlags<typeof specs>): readonly Servi
 
 /** Returns the normalized signal name. A missing value, or one that means "no signal", is returned unchanged. */
 function validateSignal(text: string | undefined, flag: string): string | undefined {
-	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`);
+	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`, "FLAG_VALUE_INVALID");
 }
 
 /** Returns the object without fields whose value is undefined. */

@@ -20,10 +20,7 @@ export const exitCode = {
 export function exitCodeForError(thrown: unknown): number {
 	if (!(thrown instanceof DiscoError)) return exitCode.general;
 	if (thrown.code.startsWith("FLAG_")) return exitCode.options;
-	if (thrown.code.startsWith("CONFIG_")) return exitCode.configuration;
-	// A signal name can come from an option or from a file. Only the message shows which.
-	if (thrown.code === "SIGNAL_UNKNOWN")
-		return thrown.message.startsWith("option ") ? exitCode.options : exitCode.configuration;
+	if (thrown.code.startsWith("CONFIG_") || thrown.code === "SIGNAL_UNKNOWN") return exitCode.configuration;
 	return exitCode.runner;
 }
 

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { DiscoError } from "../lib/errors.ts";
+import { DiscoError, type ErrorCode } from "../lib/errors.ts";
 import { tryParseSignal } from "../lib/process/signal-name.ts";
 
 /** Signals that are forwarded to the child, unless disco-env handles them itself. */
@@ -18,13 +18,13 @@ export const forwardedSignals = [
 ] as const satisfies readonly NodeJS.Signals[];
 
 /**
- * Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, whose message names the option
- * or key `origin`.
+ * Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. The error has this code, and names the option or key
+ * `origin`.
  */
-export function parseSignal(text: string, origin: string): NodeJS.Signals {
+export function parseSignal(text: string, origin: string, code: ErrorCode = "SIGNAL_UNKNOWN"): NodeJS.Signals {
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
-	throw new DiscoError("SIGNAL_UNKNOWN", `${origin}: "${text}" is not a signal; use a name such as SIGTERM`);
+	throw new DiscoError(code, `${origin}: "${text}" is not a signal; use a name such as SIGTERM`);
 }
 
 /** Returns a signal's number. Shells report 128 plus this number for a process that the signal killed. */

@@ -32,12 +32,15 @@ export class DiscoError extends Error {
 	}
 }
 
+/** Begins the message of a failed `assert`. Such an error has no code, like all other programming errors. */
+export const brokenInvariantText = "invariant broken";
+
 /**
  * Throws if an invariant does not hold, so that the process stops instead of continuing with corrupt state. Hot code
  * paths pass a function that builds the message lazily.
  */
 export function assert(condition: unknown, message: string | (() => string)): asserts condition {
-	if (!condition) throw new Error(`invariant broken: ${typeof message === "string" ? message : message()}`);
+	if (!condition) throw new Error(`${brokenInvariantText}: ${typeof message === "string" ? message : message()}`);
 }
 
 /** Returns the message of a thrown value, for a log line or stderr. */

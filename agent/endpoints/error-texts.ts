@@ -1,3 +1,4 @@
+import { noLeaderText } from "../../lib/api/matched-texts.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 
 /** Returns the error for a datacenter with no known servers. */
@@ -16,7 +17,7 @@ export function consulErrorText(error: unknown): string {
 		case "DATACENTER_UNKNOWN":
 			return "No path to datacenter";
 		case "NO_LEADER":
-			return "No cluster leader";
+			return noLeaderText;
 		case "SERVERS_UNKNOWN":
 			return "No known Consul servers";
 		case "SERVER_OVERLOADED":

@@ -140,7 +140,10 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		const why =
 			"it closed the connection after the handshake: either that server is shutting down, or it rejected this agent's certificate (see that server's log)";
 		if (nodeClock.monotonicMs() < rejectionDeadlineMs) warn("failed to connect to a server over TLS", { server }, why);
-		return new DiscoError("CONNECTION_LOST", `${server}: ${why}`, { retryable: true });
+		return new DiscoError("CONNECTION_LOST", `${server}: ${why}`, {
+			cause: new DiscoError("TLS_FAILED", why),
+			retryable: true,
+		});
 	}
 
 	return {

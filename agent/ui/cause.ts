@@ -1,3 +1,8 @@
+import { cannotConnectText } from "../../lib/api/matched-texts.ts";
+
+/** Matches a connection error of a check or a balancer, such as `dial tcp 10.0.0.1:80: connect: connection refused`. */
+const connectionErrorPattern = new RegExp(`(?:^dial \\w+|${cannotConnectText}) (\\S+): (?:connect: )?(.+)`);
+
 /** The reason for a failure, split so that the most important part comes first and survives truncation. */
 export interface Cause {
 	/** The HTTP status code, or an empty string. */
@@ -18,8 +23,7 @@ export function parseCause(reason: string): Cause {
 	// Remove a leading request, such as `HTTP GET http://host/health: ` or `Get "http://host": `.
 	const text = reason.replace(/^(?:(?:HTTP )?[A-Z]{3,7} (?:\/|http)\S*|\w+ "[^"]*"): /, "").trim();
 
-	// A connection error looks like `cannot connect to 10.0.0.1:80: connection refused`.
-	const [, address, failure] = /(?:^dial \w+|cannot connect to) (\S+): (?:connect: )?(.+)/.exec(text) ?? [];
+	const [, address, failure] = connectionErrorPattern.exec(text) ?? [];
 	if (failure !== undefined) return { code: "", lead: failure, rest: `at ${address}` };
 
 	// An HTTP error looks like `503 Service Unavailable Output: BODY`. Any other text is taken as the status.

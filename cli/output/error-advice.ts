@@ -1,14 +1,13 @@
-import { explainTokenText, missingTokenText } from "../../lib/api/matched-texts.ts";
+import { isHttpStatus } from "../../client/index.ts";
+import { explainTokenText, missingTokenText, noLeaderText } from "../../lib/api/matched-texts.ts";
 import { errorMessage } from "../../lib/errors.ts";
 
-/** Advice for errors that any command can run into, matched by the error's text. The first match wins. */
+/**
+ * Advice for errors that any command can run into. The texts are Consul's, or shared with their writer. The first match
+ * wins.
+ */
 const adviceByPattern: readonly (readonly [pattern: RegExp, text: string])[] = [
-	[/No cluster leader/, "run disco status to see why, and what to do"],
-	// Matches a 400 response for a KV path that contains a percent-encoded control character.
-	[
-		/ 400 to \w+ \/v1\/kv\/\S*%(?:[01][\da-f]|7f)/i,
-		"agents reject keys with tabs, line breaks or other control characters",
-	],
+	[new RegExp(noLeaderText), "run disco status to see why, and what to do"],
 	[/No path to datacenter/, "run disco catalog datacenters to list the known datacenters"],
 	[/bootstrap no longer allowed/, "see disco acl bootstrap -h for what to do if all management tokens are lost"],
 	[/wasn't created via login/, "use disco acl token delete to delete such a token"],
@@ -25,6 +24,14 @@ const adviceByPattern: readonly (readonly [pattern: RegExp, text: string])[] = [
 export function messageWithAdvice(error: unknown): string {
 	// Go programs format even a single error as a list, so strip the list's heading.
 	const text = errorMessage(error).replace(/1 error occurred:\s+\* /, "");
-	const [, matchingAdvice] = adviceByPattern.find(([pattern]) => pattern.test(text)) ?? [];
+	const matchingAdvice = isKeyWithControlCharacter(error)
+		? "agents reject keys with tabs, line breaks or other control characters"
+		: adviceByPattern.find(([pattern]) => pattern.test(text))?.[1];
 	return matchingAdvice === undefined || text.includes(matchingAdvice) ? text : `${text}; ${matchingAdvice}`;
+}
+
+/** Returns whether an error is caused by a 400 response to a key with a percent-encoded control character. */
+function isKeyWithControlCharacter(error: unknown): boolean {
+	if (isHttpStatus(error, 400)) return /^\/v1\/kv\/.*%(?:[01][\da-f]|7f)/i.test(error.path);
+	return error instanceof Error && isKeyWithControlCharacter(error.cause);
 }

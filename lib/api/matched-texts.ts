@@ -9,6 +9,15 @@ export const olderServersText = "the servers run Consul or an older disco";
 /** Part of the agent's 404 response to a request that only a secure cluster supports. */
 export const notSecureClusterText = "this cluster was not created with disco cluster init";
 
+/** The agent's response while the cluster has no leader. It is also Consul's. */
+export const noLeaderText = "No cluster leader";
+
+/** Part of the command line's response to a command that it does not have. */
+export const unknownCommandText = "unknown command";
+
+/** Part of a balancer's report, before the address and the reason. The web UI shows the reason first. */
+export const cannotConnectText = "cannot connect to";
+
 /** Parts of the advice after an ACL denial. The command line adds its own advice depending on them. */
 export const explainTokenText = "to see what the token needs";
 export const missingTokenText = "the request had no token";

@@ -20,7 +20,8 @@ export interface ConnectTlsOptions {
 
 /**
  * Starts TLS on a `nodeNetwork` connection that has not been read from yet. The peer's certificate must be signed by
- * the CA in `context`. On failure, closes the connection and throws `CONNECTION_REFUSED` or `CONNECT_TIMEOUT`.
+ * the CA in `context`. On failure, closes the connection and throws `CONNECT_TIMEOUT`, or `CONNECTION_REFUSED` with the
+ * cause `TLS_FAILED`.
  */
 export async function connectTls(connection: Connection, options: ConnectTlsOptions): Promise<Connection> {
 	const { context, serverName, timeoutMs, halfOpen, onSilentEnd } = options;
@@ -61,17 +62,17 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 		socket.on("error", () => undefined);
 		socket.destroy();
 
-		const options = { cause: error, retryable: true };
 		if (timeout.aborted)
 			throw new DiscoError(
 				"CONNECT_TIMEOUT",
 				`${host}:${port} did not complete the TLS handshake within ${timeoutMs} ms`,
-				options,
+				{ cause: error, retryable: true },
 			);
-		throw new DiscoError(
-			"CONNECTION_REFUSED",
-			`TLS handshake with ${host}:${port} failed: ${explainHandshakeError(error)}`,
-			options,
-		);
+
+		const cause = new DiscoError("TLS_FAILED", explainHandshakeError(error), { cause: error });
+		throw new DiscoError("CONNECTION_REFUSED", `TLS handshake with ${host}:${port} failed: ${cause.message}`, {
+			cause,
+			retryable: true,
+		});
 	}
 }

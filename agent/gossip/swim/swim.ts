@@ -141,7 +141,7 @@ export class Swim {
 	 * with `JOIN_FAILED` if none succeeded.
 	 */
 	async join(addresses: readonly Address[]): Promise<number> {
-		const failures: string[] = [];
+		const failures: Error[] = [];
 		let joined = 0;
 		for (const address of addresses) {
 			try {
@@ -149,12 +149,15 @@ export class Swim {
 				await this.#streams.pushPull(address, isJoin);
 				joined++;
 			} catch (error) {
-				failures.push(`failed to join ${formatAddress(address)}: ${errorMessage(error)}`);
+				failures.push(new Error(`failed to join ${formatAddress(address)}: ${errorMessage(error)}`, { cause: error }));
 			}
 		}
 
 		if (joined > 0 || addresses.length === 0) return joined;
-		throw new DiscoError("JOIN_FAILED", failures.join("; "), { retryable: true });
+		throw new DiscoError("JOIN_FAILED", failures.map(errorMessage).join("; "), {
+			cause: new AggregateError(failures),
+			retryable: true,
+		});
 	}
 
 	/** Announces that we are leaving, and waits up to `timeoutMs` for the message to be sent often enough. */

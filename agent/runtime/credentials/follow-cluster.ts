@@ -56,7 +56,7 @@ export function followCluster(
 		/** Called with each reply, once its CAs are in use. */
 		readonly onFollowed: (response: FollowResult) => Promise<void> | void;
 		/** Called after several consecutive failures, with the reason for the last one. */
-		readonly onLost: (why: string) => void;
+		readonly onLost: (error: unknown) => void;
 		readonly clock: Clock;
 		readonly random: Random;
 		readonly logger: Logger;
@@ -112,11 +112,10 @@ export function followCluster(
 				if (currentCall.signal.aborted) continue;
 
 				failures++;
-				const why = errorMessage(error);
-				if (failures % failuresBeforeLost === 0) onLost(why);
+				if (failures % failuresBeforeLost === 0) onLost(error);
 				// Short interruptions are normal when the leader changes, and while the servers are upgraded.
 				const level = failures === failuresBeforeWarning ? "warn" : "debug";
-				logger[level]("failed to follow cluster changes; trying again", { error: why });
+				logger[level]("failed to follow cluster changes; trying again", { error: errorMessage(error) });
 			}
 
 			const pauseMs = backoffMs(retryDelay, failures + 1);

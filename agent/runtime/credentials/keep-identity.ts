@@ -1,3 +1,4 @@
+import { isCausedBy } from "../../../lib/error-causes.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import { changeIdentity, signerAccess, toCaKey } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
@@ -59,11 +60,11 @@ export function maintainIdentity(
 	const follower = followCluster(dataDir, {
 		...deps,
 		report: stages.report,
-		onLost: (why) => {
+		onLost: (error) => {
 			// Renew the certificate only if that can help. There are two such cases: the agent missed a stage change while
 			// the cluster was being secured, or it was killed during a renewal and its certificate is from a CA that has
 			// since been removed.
-			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.reconnect();
+			if (stages.report().stage !== undefined || isCausedBy(error, "TLS_FAILED")) renewal.reconnect();
 		},
 		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
 			renewal.requireSigner(signerId, spreadMs);

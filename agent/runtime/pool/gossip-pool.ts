@@ -320,8 +320,11 @@ async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: nu
 	if (hasJoinedAnother || hasJoinedAll) return;
 
 	const count = `${failed.length} error${failed.length === 1 ? "" : "s"} occurred:`;
-	const texts = failed.map(({ reason }) => errorMessage(reason));
-	throw new DiscoError("JOIN_FAILED", [count, ...texts].join("\n\t* "), { retryable: true });
+	const errors = failed.map(({ reason }): unknown => reason);
+	throw new DiscoError("JOIN_FAILED", [count, ...errors.map(errorMessage)].join("\n\t* "), {
+		cause: new AggregateError(errors),
+		retryable: true,
+	});
 }
 
 export function memberRecord(member: Member): AgentMemberRecord {

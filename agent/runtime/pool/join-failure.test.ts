@@ -9,7 +9,6 @@ it.each([
 	["malformed gossip: a stream that none of our keys opens", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["malformed gossip: Remote state is encrypted and encryption is not configured", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["Encryption is configured but remote state is not encrypted", "GOSSIP_KEY_DIFFERS", "remove encrypt"],
-	["connect ECONNREFUSED 10.0.0.1:8301", "JOIN_UNREACHABLE", "-retry-join"],
 	["something else", "JOIN_FAILED", "logs"],
 ])("names the cause of: %s", (text, code, advice) => {
 	expect(diagnoseJoinFailure(new Error(`failed to join 10.0.0.1:8301: ${text}`))).toMatchObject({
@@ -17,6 +16,17 @@ it.each([
 		advice: expect.stringContaining(advice),
 	});
 });
+
+it.each(["CONNECTION_REFUSED", "CONNECT_TIMEOUT", "JOIN_ADDRESS_UNKNOWN"] as const)(
+	"recognizes an unreachable agent by the code %s",
+	(code) => {
+		const cause = new AggregateError([new DiscoError(code, "")]);
+		expect(diagnoseJoinFailure(new DiscoError("JOIN_FAILED", "", { cause }))).toMatchObject({
+			code: "JOIN_UNREACHABLE",
+			advice: expect.stringContaining("-retry-join"),
+		});
+	},
+);
 
 it("recognizes a failed discovery by its code, whatever its message says", () => {
 	expect(diagnoseJoinFailure(new DiscoError("DISCOVERY_FAILED", "connection refused")).code).toBe("DISCOVERY_FAILED");

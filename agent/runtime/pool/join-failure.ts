@@ -1,3 +1,4 @@
+import { isCausedBy } from "../../../lib/error-causes.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { encryptionFailures } from "../../gossip/index.ts";
 
@@ -9,7 +10,10 @@ export interface JoinFailure {
 	readonly advice: string;
 }
 
-/** The known causes. Each has a pattern for the error message, a code, and a function that formats the advice. */
+/**
+ * The causes that the other agent can send as text, so that they have no error code. Each has a pattern, a code, and a
+ * function that formats the advice.
+ */
 const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => string])[] = [
 	[
 		/part of wrong datacenter '([^']*)'/,
@@ -35,13 +39,10 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		() =>
 			"the other agents do not encrypt gossip, so turn off encryption here: (1) stop this agent; (2) remove encrypt from its configuration; (3) delete serf/local.keyring from its data directory; (4) start the agent again",
 	],
-	[
-		/refused|timed out|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND/i,
-		"JOIN_UNREACHABLE",
-		() =>
-			"check that the addresses in -retry-join are correct, that those agents are running, and that the firewall allows TCP and UDP on port 8301",
-	],
 ];
+
+const unreachableAdvice =
+	"check that the addresses in -retry-join are correct, that those agents are running, and that the firewall allows TCP and UDP on port 8301";
 
 const discoveryAdvice =
 	"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/operate/cluster.md)";
@@ -55,5 +56,8 @@ export function diagnoseJoinFailure(error: unknown): JoinFailure {
 		const match = pattern.exec(text);
 		if (match !== null) return { code, text, advice: formatAdvice(match) };
 	}
+
+	if (isCausedBy(error, "CONNECTION_REFUSED", "CONNECT_TIMEOUT", "JOIN_ADDRESS_UNKNOWN"))
+		return { code: "JOIN_UNREACHABLE", text, advice: unreachableAdvice };
 	return { code: "JOIN_FAILED", text, advice: "check the logs of both agents" };
 }

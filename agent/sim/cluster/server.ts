@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { FakeDisk } from "../../../lib/env/testing/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
+import { brokenInvariantText, DiscoError } from "../../../lib/errors.ts";
 import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, type RaftLogOptions, type ReplicatedLog, type StateMachine } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
@@ -296,7 +296,7 @@ export class SimulatedServer implements NetworkNode {
 	#onFailure(error: DiscoError): void {
 		this.failedWith = error;
 		// Disk errors are expected to stop a server, but a failed internal assertion is a bug.
-		if (error.message.includes("invariant broken"))
+		if (error.message.includes(brokenInvariantText))
 			this.#world.invariants.reportViolation(`${this.id}: ${error.message}`);
 		this.#world.trace(`${this.id} stops: ${error.message}`);
 	}

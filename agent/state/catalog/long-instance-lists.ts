@@ -1,4 +1,5 @@
 import { type Steps, sharedSteps } from "../../../lib/async/steps.ts";
+import { brokenInvariantText } from "../../../lib/errors.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceRecord } from "../records.ts";
@@ -29,7 +30,7 @@ export function buildInstance(
 	const nodeKey = compositeKey(name);
 	const node = nodes.get(nodeKey);
 	if (node === undefined)
-		throw new Error(`invariant broken: service ${service.id} refers to the missing node ${service.node}`);
+		throw new Error(`${brokenInvariantText}: service ${service.id} refers to the missing node ${service.node}`);
 
 	const checksOnNode = nodeChecks.listByPrefix(nodeKey);
 	const checksOnService = serviceChecks.listByPrefix(compositeKey(name, foldCase(service.id)));

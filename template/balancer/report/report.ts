@@ -1,4 +1,5 @@
 import type { RouteCause, RouteInstanceReport, RouteReport, ToolProblem } from "../../../lib/api/index.ts";
+import { cannotConnectText } from "../../../lib/api/matched-texts.ts";
 import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
@@ -390,7 +391,7 @@ function instanceReport(
 		...base,
 		State: "ready",
 		Reachable: connectError === "",
-		Problem: connectError && `the balancer cannot connect to ${base.Address}: ${connectError}`,
+		Problem: connectError && `the balancer ${cannotConnectText} ${base.Address}: ${connectError}`,
 	};
 }
 

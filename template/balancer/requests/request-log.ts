@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
 import type { BalancerLog, BalancerQuestion, BalancerTurn } from "../../../lib/api/index.ts";
+import { noLeaderText } from "../../../lib/api/matched-texts.ts";
 import { Backoff } from "../../../lib/async/backoff.ts";
 import { type Activity, type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
@@ -159,8 +160,8 @@ export class RequestLog {
 				// balancers do not respond.
 				log.debug(`routes: failed to serve the request log: ${errorMessage(error)}`);
 
-				// An error about the leader is temporary, so it is retried without backoff.
-				const isRejected = error instanceof HttpStatusError && !/leader/i.test(error.message);
+				// A missing leader is temporary, so it is retried without backoff.
+				const isRejected = error instanceof HttpStatusError && !error.body.includes(noLeaderText);
 				body = emptyBody;
 				if (!isRejected) rejectionBackoff.reset();
 				await pause(isRejected ? rejectionBackoff.nextMs() : pollMs, clock, signal);

@@ -1,6 +1,6 @@
-import { type Client, isClientError, kvText } from "../../../../client/index.ts";
+import { type Client, HttpStatusError, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { deploySessionPrefix } from "../../../../lib/api/matched-texts.ts";
+import { deploySessionPrefix, noLeaderText } from "../../../../lib/api/matched-texts.ts";
 import { containerKey, isStartingCheck } from "../../../../lib/catalog/container-instances.ts";
 import {
 	type DeploymentProgress,
@@ -43,7 +43,7 @@ export class DirectAgent {
 	/** Returns this node's name and ID, and those of all nodes in its cluster. Fails if the cluster has no quorum. */
 	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[]; nodes: readonly string[] }> {
 		const { value: nodes } = await this.#client.catalog.nodes(consistentRead).catch((error: unknown) => {
-			if (!isClientError(error) || !/leader|quorum/i.test(error.message)) throw error;
+			if (!(error instanceof HttpStatusError && error.body.includes(noLeaderText))) throw error;
 			throw deployError(
 				"the cluster has no quorum and therefore no leader; run disco status to see which servers are missing",
 			);

@@ -8,6 +8,7 @@ import { Agent } from "node:http";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { clientOptionsFromEnvironment, createClient } from "../../../../client/index.ts";
+import { unknownCommandText } from "../../../../lib/api/matched-texts.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import { signalGroup } from "../../../../lib/process/group.ts";
@@ -57,7 +58,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 
 	// Closes the tunnel, and fails all pending and future calls with the first reason.
 	function end(reason: string): void {
-		failure ??= /unknown command/.test(reason)
+		failure ??= reason.includes(unknownCommandText)
 			? "this version does not support disco deploy; upgrade the disco container"
 			: reason;
 		clearInterval(heartbeat);
