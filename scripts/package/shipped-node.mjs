@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** A long-term-support version. The Dockerfile names the same major version. */
-const version = "24.23.0";
+const version = "24.24.0";
 
 /**
  * SHA-256 of `bin/node`. The npm package `node-linux-ARCH` is not from Node's makers, so its content is checked
  * (CONTRIBUTING.md).
  */
 const checksums = {
-	x64: "20cde0b1c49e2e26eb1807a4db216f18b015dd4c94e7a04fcab6b1bbaed35ec7",
-	arm64: "ebaf02f4cae1bc12b64920702fb2eb6691d96345438f4732505d6c0105c52580",
+	x64: "33a44002e9325102d5c6b62ded489d780fa5de598991538bc3c83187718ce48f",
+	arm64: "b8f5804352b9aa4f85b08680b5f0f9d98b3fa1f8962ba6666b81bc9d4e1bc04d",
 };
 
 /** Puts `bin/node` and `LICENSE` into the folder. Throws if the program is not the expected one. */
