@@ -10,7 +10,7 @@
 #
 # INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd,
 # iproute2.
-# DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default), 29 or old.
+# DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default) or old.
 set -euo pipefail
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
@@ -43,7 +43,7 @@ start() {
 	start_daemon "$folder" || { stop "$folder" && exit 1; }
 }
 
-# The old engine gets the installed client, Compose 2.40 and the legacy builder. The others get current clients and
+# The old engine gets the installed client, Compose 2.40 and the legacy builder. The newest gets current clients and
 # BuildKit.
 write_env() {
 	local folder=$1 namespace=$2 index=$3 version=$4
@@ -62,15 +62,13 @@ write_env() {
 
 # Sets `daemon` to the command of the engine that DISCO_DOCKER names.
 choose_daemon() {
-	local path=PATH=$tools/containerd:$PATH
-	local current=(--userland-proxy-path "$tools/bin/docker-proxy-newest" --feature containerd-snapshotter=true --storage-driver overlayfs)
-
 	case $DISCO_DOCKER in
-	newest) daemon=(env "$path" "$tools/bin/dockerd-newest" "${current[@]}") ;;
-	# Debian's runc 1.1 does not support time namespaces.
-	29) daemon=(env "$path" "$tools/bin/dockerd-29" "${current[@]}" --feature time-namespaces=false) ;;
+	newest)
+		daemon=("$tools/bin/dockerd-newest" --userland-proxy-path "$tools/bin/docker-proxy-newest"
+			--feature containerd-snapshotter=true --storage-driver overlayfs)
+		;;
 	old) daemon=(dockerd --storage-driver overlay2) ;;
-	*) echo "docker-engine: DISCO_DOCKER must be newest, 29 or old" >&2 && return 1 ;;
+	*) echo "docker-engine: DISCO_DOCKER must be newest or old" >&2 && return 1 ;;
 	esac
 }
 

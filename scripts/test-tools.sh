@@ -4,8 +4,8 @@
 #   apt packages      docker.io haproxy prometheus dnsutils busybox-static iproute2 iptables curl procps zookeeper ...
 #                     (needs root and apt)
 #   haproxy-VERSION   HAProxy 2.8, 3.0 and 3.2 next to the installed one: from PyPI and newer releases of Debian
-#   dockerd-newest    the Docker of Debian's next release, with its containerd and buildx
-#   compose-newest    Compose 5 and the current docker, from conda-forge
+#   dockerd-newest    Docker 29, built from its Go module, with containerd and buildx of Debian's next release
+#   compose-newest    Compose 5.8, built from its Go module, and the current docker from conda-forge
 #   peers             consul 1.14.4, serf, consul-template, pebble-newest: built with Go from the Go module proxy
 #   from conda-forge  Vault, Nomad, Traefik, Gitea, oauth2-proxy and Compose 2.40 (needs micromamba)
 #   debian            a clean Debian with systemd, in which the Debian package is tested
@@ -13,8 +13,8 @@
 #   disco-0.2.0.deb   the released package, from which that test upgrades
 #
 # `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest
-# etcd as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl. `npm run tools -- bench` adds those of
-# the benchmarks: wrk, dnsperf, h2load and Caddy.
+# etcd as etcd-newest, QEMU, SeaweedFS, rclone and grpcurl. `npm run tools -- bench` adds those of the benchmarks: wrk,
+# dnsperf, h2load and Caddy.
 #
 # The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is
 # still missing at the end.
@@ -24,6 +24,7 @@ tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
 bin=$tools/bin
 clients=$tools/compose-newest
 go_version=1.26.0
+docker_version=29.6.0-dev docker_module=v2.0.0-beta.18 compose_version=5.8.1
 mkdir -p "$bin"
 case ${1:-} in
 "") suite= ;;
@@ -130,11 +131,12 @@ ensure_go() {
 }
 
 # build NAME IMPORT MODULE@VERSION [FLAG...]: builds a program in a temporary module, because `go install` refuses
-# modules with replace directives.
+# modules with replace directives. If `toolchain` is set, Go fetches that version of itself as a module.
 build() {
 	local name=$1 import=$2 module=$3 folder=$tools/src/$1
 	[ -x "$bin/$name" ] && return 0
 	ensure_go || return 1
+	local -x GOTOOLCHAIN=${toolchain:-local}
 	say "building $name ($module); the first build takes a few minutes"
 	mkdir -p "$folder"
 	cat >"$folder/go.mod" <<-'MOD'
@@ -188,9 +190,10 @@ open_newer_debian() {
 	"${apt[@]}" update
 }
 
-install_newest_docker() {
-	local folder=$tools/src/docker apt program
-	[ -x "$bin/dockerd-newest" ] && [ -x "$tools/containerd/containerd" ] && [ -x "$clients/docker-buildx" ] && return 0
+# Fetches the programs that the engine and its client start.
+fetch_docker_parts() {
+	local folder=$tools/src/docker apt
+	[ -x "$bin/docker-proxy-newest" ] && [ -x "$tools/containerd/containerd" ] && [ -x "$clients/docker-buildx" ] && return 0
 	open_newer_debian "$folder" || return 1
 	(cd "$folder" && "${apt[@]}" download {docker.io,containerd,docker-buildx}/forky && for package in *.deb; do dpkg-deb -x "$package" .; done) || return 1
 
@@ -198,8 +201,28 @@ install_newest_docker() {
 	# conda-forge's buildx does not report its version, so Compose rejects it.
 	mv "$folder"/usr/libexec/docker/cli-plugins/docker-buildx "$clients" || return 1
 	mv "$folder"/usr/bin/{containerd-shim-runc-v2,containerd} "$tools/containerd" || return 1
-	for program in docker-proxy dockerd; do mv "$folder"/usr/*bin/$program "$bin/$program-newest" || return 1; done
+	mv "$folder"/usr/*bin/docker-proxy "$bin/docker-proxy-newest" || return 1
 	rm -rf "$folder"
+}
+
+# Builds today's engine and Compose, which neither Debian nor conda-forge has. Compose needs a newer Go than the peers.
+build_docker() {
+	local toolchain=go1.27.3 moby=github.com/moby/moby/v2 compose=github.com/docker/compose/v5
+	local -x CGO_ENABLED=0
+	build "dockerd-$docker_version" $moby/cmd/dockerd "$moby@$docker_module" -tags no_libnftables \
+		-ldflags "-s -X $moby/dockerversion.Version=$docker_version" || return 1
+	build "docker-compose-$compose_version" $compose/cmd "$compose@v$compose_version" \
+		-ldflags "-s -X $compose/internal.Version=v$compose_version" || return 1
+
+	mkdir -p "$clients"
+	ln -sfn "$bin/docker-compose-$compose_version" "$clients/docker-compose"
+	rm -f "$bin/dockerd-newest"
+	cat >"$bin/dockerd-newest" <<-SCRIPT
+		#!/bin/sh
+		# Debian's runc 1.1 does not support time namespaces.
+		PATH="$tools/containerd:\$PATH" exec "$bin/dockerd-$docker_version" --feature time-namespaces=false "\$@"
+	SCRIPT
+	chmod +x "$bin/dockerd-newest"
 }
 
 # Installs other versions of HAProxy as haproxy-VERSION: 2.8 from a Python package, 3.0 and 3.2 from newer releases of
@@ -339,7 +362,7 @@ install_haproxies >>"$tools/haproxy.log" 2>&1 || {
 # This mostly waits for downloads and the disk, so it runs while Go compiles.
 bash "$(dirname "$0")/docker-roots.sh" >"$tools/images.log" 2>&1 &
 preparing_images=$!
-install_newest_docker >"$tools/docker.log" 2>&1 &
+fetch_docker_parts >"$tools/docker.log" 2>&1 &
 fetching_docker=$!
 build consul github.com/hashicorp/consul github.com/hashicorp/consul@v1.14.4 || say "consul could not be built"
 build serf github.com/hashicorp/serf/cmd/serf github.com/hashicorp/serf@v0.10.2 || say "serf could not be built"
@@ -347,6 +370,7 @@ build pebble-newest github.com/letsencrypt/pebble/v2/cmd/pebble github.com/letse
 build consul-template github.com/hashicorp/consul-template github.com/hashicorp/consul-template@v0.42.1 ||
 	build consul-template github.com/hashicorp/consul-template github.com/hashicorp/consul-template@v0.41.1 ||
 	say "consul-template could not be built"
+build_docker || say "Docker 29 or Compose 5.8 could not be built"
 
 from_conda vault=2.0.1 || say "vault could not be installed"
 from_conda nomad=1.11.3 || say "nomad could not be installed"
@@ -355,13 +379,12 @@ from_conda oauth2-proxy=7.15.1 || say "oauth2-proxy could not be installed"
 from_conda traefik=3.7.1 || say "traefik could not be installed"
 from_conda docker-compose=2.40.1 || say "Compose 2.40 could not be installed"
 from_conda docker-cli=29.5.2 "$clients/docker" || say "Docker's client could not be installed"
-from_conda docker-compose=5.5.1 "$clients/docker-compose" || say "Compose 5 could not be installed"
 
 build_go_client 1.34.5 || say "the Go client's tests could not be built"
 build_discovery || say "prometheus-discovery could not be built"
 
 wait $preparing_images || say "the base images could not be prepared; see $tools/images.log"
-wait $fetching_docker || say "the newest Docker could not be fetched; see $tools/docker.log"
+wait $fetching_docker || say "containerd and buildx could not be fetched; see $tools/docker.log"
 ln -sfn "$tools/node/bin/node" "$bin/node-shipped"
 
 if [ "$suite" = release ]; then
@@ -370,8 +393,6 @@ if [ "$suite" = release ]; then
 	from_conda grpcurl=1.9.3 || say "grpcurl could not be installed"
 	from_conda ntfy=2.21.0 || say "ntfy could not be installed"
 	build etcd-newest go.etcd.io/etcd/server/v3 go.etcd.io/etcd/server/v3@v3.7.5 || say "the newest etcd could not be built"
-	CGO_ENABLED=0 build dockerd-29 github.com/moby/moby/v2/cmd/dockerd github.com/moby/moby/v2@v2.0.0-beta.18 -tags no_libnftables ||
-		say "Docker 29 could not be built"
 fi
 
 if [ "$suite" = bench ]; then from_conda caddy=2.11.2 || say "Caddy could not be installed"; fi
@@ -392,10 +413,11 @@ version node node --version
 version dockerd dockerd --version
 version docker docker --version
 version docker-compose docker-compose version
-version dockerd-newest dockerd-newest --version
+version "dockerd-$docker_version" dockerd-newest --version
+version "docker-compose-$compose_version" "$clients/docker-compose" version
 version "$tools/containerd/containerd" "$tools/containerd/containerd" --version
 version "$clients/docker" "$clients/docker" --version
-for name in docker-buildx docker-compose; do version "$clients/$name" "$clients/$name" version; done
+version "$clients/docker-buildx" "$clients/docker-buildx" version
 version haproxy haproxy -v
 for series in 2.8 3.0 3.2; do
 	version "haproxy-$series" "haproxy-$series" -v
@@ -451,7 +473,6 @@ if [ "$suite" = release ]; then
 	version patroni patroni --version
 	version docker-registry docker-registry --version
 	version etcd-newest etcd-newest --version
-	version dockerd-29 echo "moby v2.0.0-beta.18"
 	version weed weed version
 	version rclone rclone version
 	version grpcurl grpcurl -version

@@ -14,7 +14,7 @@ export interface DockerEngine {
 
 const script = "scripts/docker-engine.sh";
 
-/** Starts an engine without images. The version `29` needs the tools of the release suite. */
+/** Starts an engine without images. */
 export async function startEngine(version = dockerVersion): Promise<DockerEngine> {
 	const dir = mkdtempSync(join(tmpdir(), "disco-engine-"));
 	await succeed("env", [`DISCO_DOCKER=${version}`, "bash", script, "start", dir]);
