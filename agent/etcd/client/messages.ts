@@ -8,8 +8,8 @@ type Fields = Readonly<Record<string, string>>;
 
 /**
  * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; etcd 3.4 to 3.6). Fields that we neither send
- * nor read are left out. The members of a `oneof` are declared as ordinary fields, because they are encoded the same
- * way.
+ * nor read are left out. The members of a `oneof` are declared as ordinary fields. A zero is therefore not sent,
+ * and etcd reads the missing member as zero.
  */
 const definitions: Readonly<Record<string, Fields>> = {
 	Header: { revision: "int64 3" },
