@@ -31,7 +31,7 @@ async function start(...args: string[]) {
 	return { client, balancer, one, two, serves };
 }
 
-test.each(routeHaproxies())("-by-name serves names next to routes, %#", async (program) => {
+test.each(routeHaproxies())("-by-name serves names next to routes, %s", async (program) => {
 	const { client, balancer, one, two, serves } = await start("-by-name", `-program=${program}`);
 	await register(client, "web", one, {});
 	await register(client, "route_1", { ...one, Address: "localhost" }, {});

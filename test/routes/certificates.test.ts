@@ -1,9 +1,8 @@
 import { once } from "node:events";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect as connectTcp } from "node:net";
 import { join } from "node:path";
-import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { kvText } from "../../client/index.ts";
@@ -12,124 +11,11 @@ import { routeKeys } from "../../lib/routes/index.ts";
 import { rotateRouteKeys } from "../../template/balancer/certificates/rotation.ts";
 import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
-import { freePort } from "../agent/support.ts";
-import { newNetwork } from "../support/addresses.ts";
-import { freezeTree } from "../support/balancer.ts";
-import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
-import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { isLong, longIt } from "../support/long.ts";
-import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
+import { pebbleName } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
-import {
-	type Application,
-	type BalancerOptions,
-	newDir,
-	register,
-	startApplication,
-	startBalancer,
-	type TestBalancer,
-} from "./support.ts";
-
-/** An agent, Pebble, an application, and balancers that share a secret. */
-class Site {
-	readonly network = newNetwork();
-	readonly host = `${this.network}.1`;
-	readonly dir = newDir();
-	readonly balancers: TestBalancer[] = [];
-	agent!: DevAgent;
-	pebble!: Pebble;
-	application!: Application;
-	#httpPort = 0;
-
-	async start(lifetimeSeconds = 90 * 86_400): Promise<void> {
-		const { host } = this;
-		this.#httpPort = await freePort(host);
-		this.application = await startApplication(host, "app");
-		this.pebble = await startPebble({ host, dir: this.dir.path, httpPort: this.#httpPort, lifetimeSeconds });
-		this.agent = await startDevAgent(discoWords, host);
-	}
-
-	/** Starts a balancer. All but the first get a copy of its key file. */
-	async balancer(index: number, more: Pick<BalancerOptions, "args" | "env"> = {}): Promise<TestBalancer> {
-		const { args, env, dnsCommand, root: ca } = this.pebble;
-		const dataDir = join(this.dir.path, `data${index}`);
-
-		if (index > 0) {
-			const keyFile = join(this.dir.path, "data0/routes.key");
-			await eventually("the key file", () => existsSync(keyFile));
-			mkdirSync(dataDir, { recursive: true, mode: 0o700 });
-			copyFileSync(keyFile, join(dataDir, "routes.key"));
-		}
-
-		const place = {
-			host: `${this.network}.${10 + index}`,
-			httpPort: this.#httpPort,
-			agent: this.agent.address,
-			dataDir,
-		};
-		const balancer = await startBalancer({
-			...place,
-			ca,
-			env: { ...env, ...more.env },
-			args: [...args, `-acme-dns-command=${dnsCommand}`, ...(more.args ?? [])],
-		});
-
-		this.balancers[index] = balancer;
-		return balancer;
-	}
-
-	/** Registers a route whose host resolves to these addresses. The service is named after the host's first label. */
-	async route(name: string, addresses = this.balancers.map(({ host }) => host)): Promise<void> {
-		if (!name.startsWith("*")) await this.pebble.resolve(name, ...addresses);
-		await register(this.agent.client, /\w+/.exec(name)?.[0] ?? "", this.application, { route: name });
-	}
-
-	disco(...words: readonly string[]): Promise<string> {
-		return succeed(process.execPath, ["dist/disco.js", ...words], { env: { CONSUL_HTTP_ADDR: this.agent.address } });
-	}
-
-	async stop(): Promise<void> {
-		await Promise.all(this.balancers.map((each) => each.stop()));
-		await Promise.all([this.agent?.stop(), this.pebble?.stop(), this.application?.close()]);
-		this.dir.remove();
-	}
-
-	async serial({ host, httpsPort: port }: TestBalancer, servername: string): Promise<string> {
-		const socket = connect({ host, port, servername, ca: this.pebble.root });
-		await once(socket, "secureConnect");
-		const { serialNumber } = socket.getPeerCertificate();
-		socket.destroy();
-		return serialNumber;
-	}
-
-	/**
-	 * Sends requests to the hosts until each has a new certificate. No request may fail, and HAProxy must not be
-	 * reloaded.
-	 */
-	async expectRenewal(balancer: TestBalancer, names: readonly string[], cause: () => Promise<void>): Promise<void> {
-		for (const name of names) await balancer.until(`https://${name}/`, "app");
-		const serials = () => Promise.all(names.map((name) => this.serial(balancer, name)));
-		const [before, reloads] = [await serials(), await balancer.reloads()];
-		const sites = names.map((name) => balancer.site(`https://${name}/`));
-		const crowd = await startCrowd({ sites, kinds: withoutStreams, perSecond: 100, openMax: 8 });
-
-		try {
-			await cause();
-			await whileRunning(
-				[balancer],
-				"the renewals",
-				async () => (await serials()).every((each) => !before.includes(each)),
-				60_000,
-			);
-		} finally {
-			await crowd.stop();
-		}
-
-		expect(crowd.report().failures).toEqual({});
-		expect(await balancer.reloads()).toBe(reloads);
-	}
-}
+import { Site } from "./acme-site.ts";
+import { register, type TestBalancer } from "./support.ts";
 
 describe("several balancers with an ACME CA", () => {
 	const site = new Site();
@@ -156,7 +42,7 @@ describe("several balancers with an ACME CA", () => {
 	});
 
 	test("each certificate is ordered once, and no key or snapshot has a readable private key", async () => {
-		await Promise.all((isLong ? [1, 2] : [1]).map((index) => site.balancer(index)));
+		await Promise.all([1, 2].map((index) => site.balancer(index)));
 		for (const name of ["one.example.com", "two.example.com", "*.apps.example.com", "local.test"])
 			await site.route(name);
 		for (const name of ["shop.example.com", "one.example.com", "two.example.com", "x.apps.example.com"]) {
@@ -196,16 +82,14 @@ describe("several balancers with an ACME CA", () => {
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
 		expect(site.pebble.counts()).toEqual(before);
 
-		if (isLong) {
-			await eventually("the problem in disco routes", async () => {
-				const { exitCode, stdout } = await outcome(process.execPath, [
-					"dist/disco.js",
-					"routes",
-					`-http-addr=${site.agent.address}`,
-				]);
-				return exitCode === 2 && stdout.includes(problem);
-			});
-		}
+		await eventually("the problem in disco routes", async () => {
+			const { exitCode, stdout } = await outcome(process.execPath, [
+				"dist/disco.js",
+				"routes",
+				`-http-addr=${site.agent.address}`,
+			]);
+			return exitCode === 2 && stdout.includes(problem);
+		});
 
 		await site.pebble.resolve("blog.example.com", first().host);
 		await whileRunning(balancers, "the certificate", () => site.serial(first(), "blog.example.com"), 60_000);
@@ -337,38 +221,5 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 	expect(site.pebble.counts().orders).toBe(0);
 	rmSync(hold);
 	await balancer.until("https://shop.example.com/", "app");
-	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
-});
-
-// These tests wait for real certificate and session lifetimes.
-longIt("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
-	const site = new Site();
-	onTestFinished(() => site.stop());
-	await site.start(36);
-	const balancer = await site.balancer(0);
-	for (const name of ["shop.example.com", "*.apps.example.com"]) await site.route(name);
-	for (let round = 0; round < 2; round++)
-		await site.expectRenewal(balancer, ["shop.example.com", "x.apps.example.com"], async () => {});
-});
-
-longIt("killing the lock's holder during an order only delays it", async ({ onTestFinished }) => {
-	const site = new Site();
-	onTestFinished(() => site.stop());
-	await site.start();
-
-	const [command, holderFile] = [join(site.dir.path, "stalling"), join(site.dir.path, "holder")];
-	const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
-	writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
-	for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });
-	await site.route("*.apps.example.com");
-
-	const holder = await eventually("the order", () =>
-		site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
-	);
-	freezeTree(holder.child.pid)("SIGKILL");
-
-	for (const balancer of site.balancers.filter((each) => each !== holder)) {
-		await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
-	}
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });

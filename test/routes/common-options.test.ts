@@ -1,166 +1,112 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { hashSync } from "bcryptjs";
-import { chromium } from "playwright-core";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { haproxyPrograms, routeHaproxies } from "../support/balancer.ts";
-import { programPath } from "../support/tools.ts";
+import { routeBalancerFlags } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
 import { register } from "./support.ts";
 
-describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-kind=nginx"])(
-	"common options, %#",
-	(flag) => {
-		const site = useSite(flag);
+describe.each(routeBalancerFlags())("common options, %s", (flag) => {
+	const site = useSite(flag);
 
-		test("request headers are set as text, replaced and removed, also in other spellings", async () => {
-			const text = `a %[src] "b" $host \\ #'`;
-			await register(site.agent.client, "headers", site.shop, {
-				route: "headers.example.com",
-				route_request_header_x_tenant: text,
-				route_request_header_authorization: "",
-				route_request_header_host: "inner.lan",
-			});
-
-			const headers = { "x-tenant": "other", x_tenant: "other", authorization: "Basic x" };
-			const { echo } = await site.balancer.until("https://headers.example.com/", "shop", { headers });
-			expect(echo?.headers).toMatchObject({
-				"x-tenant": text,
-				host: "inner.lan",
-				"x-forwarded-proto": "https",
-				"x-forwarded-host": "headers.example.com",
-			});
-			expect([echo?.headers.authorization, echo?.headers["x_tenant"]]).toEqual([undefined, undefined]);
+	test("request headers are set as text, replaced and removed, also in other spellings", async () => {
+		const text = `a %[src] "b" $host \\ #'`;
+		await register(site.agent.client, "headers", site.shop, {
+			route: "headers.example.com",
+			route_request_header_x_tenant: text,
+			route_request_header_authorization: "",
+			route_request_header_host: "inner.lan",
 		});
 
-		test("security headers give way to the application and to labels, and a silent instance gets 504", async () => {
-			const server = createServer(({ url }, response) => {
-				if (url !== "/silent") response.writeHead(200, { "x-frame-options": "DENY", "x-powered-by": "PHP" }).end();
-			});
+		const headers = { "x-tenant": "other", x_tenant: "other", authorization: "Basic x" };
+		const { echo } = await site.balancer.until("https://headers.example.com/", "shop", { headers });
+		expect(echo?.headers).toMatchObject({
+			"x-tenant": text,
+			host: "inner.lan",
+			"x-forwarded-proto": "https",
+			"x-forwarded-host": "headers.example.com",
+		});
+		expect([echo?.headers.authorization, echo?.headers["x_tenant"]]).toEqual([undefined, undefined]);
+	});
 
-			await once(server.listen(0, site.host), "listening");
-			onTestFinished(() => void server.close().closeAllConnections());
-			await register(
-				site.agent.client,
-				"secure",
-				{ Address: site.host, Port: (server.address() as AddressInfo).port },
-				{
-					route: "secure.example.com,http://plain.example.com",
-					route_secure_headers: "true",
-					route_header_referrer_policy: "no-referrer",
-					route_header_x_powered_by: "",
-					route_timeout: "1s",
-				},
-			);
-
-			const { headers } = await site.balancer.until("https://secure.example.com/", 200);
-			expect(headers).toMatchObject({
-				"x-content-type-options": "nosniff",
-				"x-frame-options": "DENY",
-				"referrer-policy": "no-referrer",
-				"strict-transport-security": "max-age=31536000",
-			});
-			expect(headers).not.toHaveProperty("x-powered-by");
-			expect((await site.balancer.until("http://plain.example.com/", 200)).headers).not.toHaveProperty(
-				"strict-transport-security",
-			);
-
-			await site.balancer.until("https://secure.example.com/silent", 504);
+	test("security headers give way to the application and to labels, and a silent instance gets 504", async () => {
+		const server = createServer(({ url }, response) => {
+			if (url !== "/silent") response.writeHead(200, { "x-frame-options": "DENY", "x-powered-by": "PHP" }).end();
 		});
 
-		test("redirects lead to a path or URL, and not to themselves", async () => {
-			await register(site.agent.client, "moved", site.shop, {
-				route: "http://moved.example.com",
-				route_redirect: "/admin/",
-				route_2: "http://moved.example.com/dav",
-				route_2_redirect: "/a%20b/$uri?x='1'#top",
-				route_3: "http://old.example.com",
-				route_3_redirect: "https://example.org",
-				route_4: "pi.example.com",
-				route_4_redirect: "https://Pi.example.com/admin/",
-				route_5: "main.example.com,alias.example.com,http://main.example.com",
-				route_5_redirect: "https://main.example.com",
-			});
+		await once(server.listen(0, site.host), "listening");
+		onTestFinished(() => void server.close().closeAllConnections());
+		await register(
+			site.agent.client,
+			"secure",
+			{ Address: site.host, Port: (server.address() as AddressInfo).port },
+			{
+				route: "secure.example.com,http://plain.example.com",
+				route_secure_headers: "true",
+				route_header_referrer_policy: "no-referrer",
+				route_header_x_powered_by: "",
+				route_timeout: "1s",
+			},
+		);
 
-			const target = async (url: string) => (await site.balancer.until(url, 308)).headers.location;
-			expect(await target("http://moved.example.com/")).toBe("/admin/");
-			expect(await target("http://moved.example.com/dav/x")).toBe("/a%20b/$uri?x='1'#top");
-			expect(await target("http://old.example.com/a?b=c")).toBe("https://example.org/a?b=c");
+		const { headers } = await site.balancer.until("https://secure.example.com/", 200);
+		expect(headers).toMatchObject({
+			"x-content-type-options": "nosniff",
+			"x-frame-options": "DENY",
+			"referrer-policy": "no-referrer",
+			"strict-transport-security": "max-age=31536000",
+		});
+		expect(headers).not.toHaveProperty("x-powered-by");
+		expect((await site.balancer.until("http://plain.example.com/", 200)).headers).not.toHaveProperty(
+			"strict-transport-security",
+		);
 
-			await site.balancer.until("http://moved.example.com/admin/users", "shop");
-			expect(await target("https://pi.example.com/")).toBe("https://Pi.example.com/admin/");
-			await site.balancer.until("https://pi.example.com/admin/", "shop");
-			for (const other of ["https://alias.example.com/a", "http://main.example.com/a"])
-				expect(await target(other)).toBe("https://main.example.com/a");
+		await site.balancer.until("https://secure.example.com/silent", 504);
+	});
 
-			await site.balancer.until("https://main.example.com/a", "shop");
+	test("redirects lead to a path or URL, and not to themselves", async () => {
+		await register(site.agent.client, "moved", site.shop, {
+			route: "http://moved.example.com",
+			route_redirect: "/admin/",
+			route_2: "http://moved.example.com/dav",
+			route_2_redirect: "/a%20b/$uri?x='1'#top",
+			route_3: "http://old.example.com",
+			route_3_redirect: "https://example.org",
+			route_4: "pi.example.com",
+			route_4_redirect: "https://Pi.example.com/admin/",
+			route_5: "main.example.com,alias.example.com,http://main.example.com",
+			route_5_redirect: "https://main.example.com",
 		});
 
-		test("lan and tailscale name networks", async () => {
-			await register(site.agent.client, "home", site.shop, {
-				route: "http://lan.example.com",
-				route_allow: "LAN",
-				route_2: "http://net.example.com",
-				route_2_allow: "tailscale",
-			});
-			for (const [client, lan, net] of [
-				["192.168.1.2", 200, 403],
-				["100.100.1.2", 403, 200],
-				["203.0.113.9", 403, 403],
-			] as const) {
-				const question = { from: site.host, headers: { "x-forwarded-for": client } };
-				await site.balancer.until("http://lan.example.com/", lan, question);
-				await site.balancer.until("http://net.example.com/", net, question);
-			}
+		const target = async (url: string) => (await site.balancer.until(url, 308)).headers.location;
+		expect(await target("http://moved.example.com/")).toBe("/admin/");
+		expect(await target("http://moved.example.com/dav/x")).toBe("/a%20b/$uri?x='1'#top");
+		expect(await target("http://old.example.com/a?b=c")).toBe("https://example.org/a?b=c");
+
+		await site.balancer.until("http://moved.example.com/admin/users", "shop");
+		expect(await target("https://pi.example.com/")).toBe("https://Pi.example.com/admin/");
+		await site.balancer.until("https://pi.example.com/admin/", "shop");
+		for (const other of ["https://alias.example.com/a", "http://main.example.com/a"])
+			expect(await target(other)).toBe("https://main.example.com/a");
+
+		await site.balancer.until("https://main.example.com/a", "shop");
+	});
+
+	test("lan and tailscale name networks", async () => {
+		await register(site.agent.client, "home", site.shop, {
+			route: "http://lan.example.com",
+			route_allow: "LAN",
+			route_2: "http://net.example.com",
+			route_2_allow: "tailscale",
 		});
-	},
-);
-
-describe("CORS", () => {
-	const site = useSite(`-program=${haproxyPrograms().at(-1)}`);
-
-	test("Chromium lets only pages of the listed origins read responses, even behind a login", async () => {
-		const { agent, balancer, shop } = site;
-		const origin = (name: string) => `http://${name}.example.com:${balancer.httpPort}`;
-		await agent.client.kv.put("disco/routes/users/staff", `ada:${hashSync("secret", 4)}`);
-		await register(agent.client, "api", shop, {
-			route: "http://*.example.com",
-			route_2: "http://api.example.com",
-			route_2_cors: `${origin("shop")}/`,
-			route_2_auth: "staff",
-			route_3: "http://open.example.com",
-			route_3_cors: "*",
-		});
-		await balancer.until("http://api.example.com/", 401);
-		await balancer.oldWorkersEnded();
-
-		const args = [`--host-resolver-rules=MAP * ${site.host}`, "--no-proxy-server"];
-		const browser = await chromium.launch({ executablePath: programPath("chromium-headless-shell"), args });
-		onTestFinished(() => browser.close());
-
-		const page = await browser.newPage();
-		const call = async (from: string, to: string, credentials: "include" | "omit", password = "secret") => {
-			await page.goto(origin(from));
-			const init = {
-				method: "PUT",
-				credentials,
-				headers: { authorization: `Basic ${btoa(`ada:${password}`)}`, "x-own": "1" },
-			};
-			return page.evaluate(
-				([url, init]) =>
-					fetch(url, init).then(
-						({ status }) => status,
-						() => "blocked",
-					),
-				[origin(to), init] as const,
-			);
-		};
-
-		expect(await call("shop", "api", "include")).toBe(200);
-		expect(await call("shop", "api", "omit", "wrong")).toBe(401);
-		expect(await call("other", "api", "omit")).toBe("blocked");
-		expect(await call("other", "open", "omit")).toBe(200);
-		expect(await call("other", "open", "include")).toBe("blocked");
+		for (const [client, lan, net] of [
+			["192.168.1.2", 200, 403],
+			["100.100.1.2", 403, 200],
+			["203.0.113.9", 403, 403],
+		] as const) {
+			const question = { from: site.host, headers: { "x-forwarded-for": client } };
+			await site.balancer.until("http://lan.example.com/", lan, question);
+			await site.balancer.until("http://net.example.com/", net, question);
+		}
 	});
 });

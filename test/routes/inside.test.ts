@@ -2,7 +2,6 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { freezeTree } from "../support/balancer.ts";
-import { isLong } from "../support/long.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
 import { readUntilClosed, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
@@ -182,11 +181,9 @@ test("a database keeps its name through a restart, until it is moved or removed"
 	expect((await disco("routes", "remove", route)).exitCode).toBe(1);
 
 	await m1.remove("empty");
-	if (isLong) {
-		m1.existing = [...m1.services.keys()];
-		m1.report();
-		await reached().toEqual(["real", "real"]);
-	}
+	m1.existing = [...m1.services.keys()];
+	m1.report();
+	await reached().toEqual(["real", "real"]);
 
 	await m2.remove("real");
 	await status().toContain("disco routes remove");

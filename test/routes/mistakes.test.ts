@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
-import { haproxyPrograms } from "../support/balancer.ts";
-import { isLong } from "../support/long.ts";
+import { routeHaproxies, testsHaproxiesBetween } from "../support/balancer.ts";
 import { programPath } from "../support/tools.ts";
 import {
 	type Application,
@@ -30,11 +29,8 @@ const nginx = {
 	refusing: "return 403;\n",
 };
 const variants = [
-	// Only the messages differ between HAProxy versions, so the short version tests only the one in our images.
-	...haproxyPrograms()
-		.slice(isLong ? 0 : -1)
-		.map((program) => ({ ...haproxy, kind: "haproxy", program })),
-	{ ...nginx, kind: "nginx", program: programPath("nginx") },
+	...routeHaproxies().map((program) => ({ ...haproxy, kind: "haproxy", program })),
+	...(testsHaproxiesBetween ? [] : [{ ...nginx, kind: "nginx", program: programPath("nginx") }]),
 ];
 
 describe.each(variants)("a mistake costs only its own routes, with $program", ({ kind, program, ...lines }) => {

@@ -7,11 +7,9 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Server
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
-import { longIt } from "../support/long.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import {
 	type Application,
@@ -355,25 +353,6 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await loaded(fast, "a");
 		expect((await balancer.until(fast, 429)).headers["retry-after"]).toBe("1");
 		await balancer.until(fast, "a");
-	});
-
-	longIt("keeps the counts of a limit over a reload", async () => {
-		const url = "http://slow.example.com/";
-		// A process hands over its counts only after it has stopped waiting for its predecessor's. These two flags show
-		// when it has.
-		await eventually("the end of the wait for counts", async () => {
-			const peers = await nodeHaproxyClient.ask(
-				{ path: join(dir.path, "data/run/haproxy.sock") },
-				"show peers",
-				10_000,
-			);
-			return Number(/flags=(0x\w+)/.exec(peers)?.[1]) % 4 === 3;
-		});
-		await balancer.until(url, 429);
-
-		await add("later", a, { route: "http://later.example.com", route_compress: "true" });
-		await loaded("http://later.example.com/", "a");
-		expect((await balancer.ask(url)).status).toBe(429);
 	});
 
 	test("shares requests by weight, and keeps clients with a cookie", async () => {

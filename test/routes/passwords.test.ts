@@ -10,7 +10,7 @@ const ada = "ada:$2b$11$mwGk0wNOfjLl0EvNSYdWrOm/yHUxklVrcmciRRSjiXPkihx6JPm8i";
 const bob = "bob:$5$rounds=50001$salt$UOG4od.XuoTaaFfNLUdF4RVRmsNxOZ3.Ews7nvk8/TB";
 const eve = "eve:$5$salt$yPI5av0MUv.8ZwHLFcWqmpq5ntwM7LQ/K5p77NSc1t0";
 
-describe.each(routeHaproxies())("HAProxy %#", (program) => {
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	const site = useSite(`-program=${program}`);
 
 	const statuses = (url: string, ...logins: readonly string[]) =>

@@ -2,13 +2,13 @@ import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { routeHaproxies } from "../support/balancer.ts";
+import { haproxyPrograms } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
 import { type Behaviour, faults, respondsAfter, startReplica } from "./faulty-replica.ts";
 import { useSite } from "./site.ts";
 import { register } from "./support.ts";
 
-const site = useSite(`-program=${routeHaproxies().at(-1)}`);
+const site = useSite(`-program=${haproxyPrograms().at(-1)}`);
 
 /** The headers that would also differ between two visitors. */
 const ownHeaders = /^(?:x-forwarded-(?:for|port)|x-real-ip|user-agent|accept|connection)$/;

@@ -14,7 +14,7 @@ import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
 import { type Echo, newDir, register, startApplication } from "./support.ts";
 
-describe.each(routeHaproxies())("HAProxy %#", (program) => {
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	const partials = newDir();
 	afterAll(partials.remove);
 	const site = useSite(`-program=${program}`, `-partials=${partials.path}`);

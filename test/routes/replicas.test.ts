@@ -10,7 +10,7 @@ import { whileRunning } from "../support/programs.ts";
 import { useSite } from "./site.ts";
 import { register, startApplication } from "./support.ts";
 
-describe.each(routeHaproxies())("HAProxy %#", (program) => {
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	const site = useSite(`-program=${program}`);
 
 	async function start(name: string) {

@@ -4,7 +4,7 @@ import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
 import { register } from "./support.ts";
 
-describe.each(routeHaproxies())("sets of options, %#", (program) => {
+describe.each(routeHaproxies())("sets of options, %s", (program) => {
 	const site = useSite(`-program=${program}`);
 	const url = "http://shop.example.com/";
 	const as = (client: string) => ({ from: site.host, headers: { "x-forwarded-for": client } });

@@ -6,7 +6,7 @@ import { faults, respondsAfter, startReplica } from "./faulty-replica.ts";
 import { useSite } from "./site.ts";
 import { type Question, register, repeat } from "./support.ts";
 
-describe.each(routeHaproxies())("HAProxy %#", (program) => {
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	const site = useSite(`-program=${program}`);
 
 	/** Starts a route with two replicas. */

@@ -9,7 +9,6 @@ import { type ContainerDraft, inspectResponse } from "../../registrator/testing/
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
-import { isLong } from "../support/long.ts";
 import { pathInterpretations, spelledPath } from "./path-spellings.ts";
 import {
 	type Application,
@@ -132,7 +131,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 			const { echo } = await balancer.ask(site + path);
 			expect(echo === undefined ? [] : pathInterpretations(echo.url).filter(isProtected)).toEqual([]);
 		});
-		await fc.assert(property, { numRuns: isLong ? 5_000 : 300 });
+		await fc.assert(property, { numRuns: 5_000, seed: Number(process.env["PROPERTY_SEED"] ?? 1) });
 	});
 
 	test("services with the same router share its route, unless their options differ", async () => {

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { errorCode } from "../../lib/errors.ts";
 import { signalProcess } from "../../lib/process/group.ts";
 import { startApplication } from "./application.mjs";
-import { isLong } from "./long.ts";
 import { type Background, background, eventually } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
@@ -34,9 +33,23 @@ export function haproxyPrograms(): readonly string[] {
 	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
 }
 
-/** Returns the oldest HAProxy that routes support and the one in our images. The release suite gets all versions. */
+/** Whether this run repeats a file for the other HAProxy versions, and so leaves out nginx. */
+export const testsHaproxiesBetween = process.env["DISCO_TEST_HAPROXY"] === "between";
+
+/**
+ * Returns the oldest HAProxy that routes support and the one in our images. With DISCO_TEST_HAPROXY=between, it returns
+ * only the versions between them.
+ */
 export function routeHaproxies(): readonly string[] {
-	return haproxyPrograms().filter((_, at, all) => isLong || at === 0 || at === all.length - 1);
+	const programs = haproxyPrograms();
+	if (testsHaproxiesBetween) return programs.slice(1, -1);
+	return programs.filter((_, at) => at === 0 || at === programs.length - 1);
+}
+
+/** Returns the flags of `disco-template balancer` that select each of `routeHaproxies`, and nginx. */
+export function routeBalancerFlags(): readonly string[] {
+	const flags = routeHaproxies().map((program) => `-program=${program}`);
+	return testsHaproxiesBetween ? flags : [...flags, "-kind=nginx"];
 }
 
 /** Returns the HAProxy processes whose working directory is `dir` or, after `chroot`, one below it. */

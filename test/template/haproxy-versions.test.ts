@@ -2,14 +2,13 @@ import { existsSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { type Balancer, createBalancer, haproxyPrograms, startUpstreams, type Upstreams } from "../support/balancer.ts";
+import { type Balancer, createBalancer, routeHaproxies, startUpstreams, type Upstreams } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { eventually, succeed } from "../support/programs.ts";
+import { eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
 /**
- * Tests the `haproxy` block with the oldest and the newest HAProxy, or with every version if DISCO_LONG is set. If a
- * version rejects a command, the rest must still work.
+ * Tests the `haproxy` block with several versions of HAProxy. If a version rejects a command, the rest must still work.
  */
 const network = newNetwork();
 const host = `${network}.2`;
@@ -17,16 +16,6 @@ const upstreamHost = `${network}.4`;
 const bind = `${network}.3:8080`;
 const http = `${network}.3:9480`;
 const { path, file, daemon } = useDir();
-const versions = await Promise.all(
-	haproxyPrograms().map(async (program) => ({
-		program,
-		version: /\d+\.\d+/.exec(await succeed(program, ["-v"]))?.[0] ?? "",
-	})),
-);
-const programs = versions
-	.sort((a, b) => a.version.localeCompare(b.version, "en", { numeric: true }))
-	.filter((_, at) => process.env["DISCO_LONG"] !== undefined || at === 0 || at === versions.length - 1)
-	.map(({ program }) => program);
 
 let agent: DevAgent;
 let upstreams: Upstreams;
@@ -65,7 +54,7 @@ const maintenance = (Node: string, isOn: boolean) => {
 	return agent.client.catalog.register({ Node, Address: upstreamHost, Check });
 };
 
-describe.each(programs)("%s", (program) => {
+describe.each(routeHaproxies())("%s", (program) => {
 	const open: Balancer[] = [];
 	afterEach(async () => {
 		await Promise.all(open.splice(0).map((balancer) => balancer.kill()));
