@@ -6,7 +6,6 @@ import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
-import { isLong } from "../support/long.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
 
@@ -343,7 +342,7 @@ describe("functions that only disco-env has", () => {
 	}
 
 	test("rolling: programs restart one after the other, and the first failure stops the others", async () => {
-		const count = isLong ? 10 : 3;
+		const count = 10;
 		await agent.client.kv.put("app/A", "1");
 		const fleet = await startFleet(count);
 		await agent.client.kv.put("app/A", "2");
@@ -381,7 +380,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("rolling: with a limit of two, at most two are restarting at the same time", async () => {
-		const count = isLong ? 6 : 4;
+		const count = 6;
 		await agent.client.kv.put("app/A", "1");
 		await startFleet(count, "-restart-limit", "2");
 		for (const round of [2, 3]) {

@@ -16,32 +16,11 @@ testExamples([
 	},
 	{ script: "external/run.sh", shows: ["SRV\n1 1 80 www.google.com.\n", "unhealthy: no answer, without any report"] },
 	{
-		script: "nagios/run.sh",
-		isSlow: true,
-		shows: ["PROCS OK", "FILE_AGE WARNING", "HTTP CRITICAL", "PROCS CRITICAL"],
-	},
-	{
-		script: "watch-handler/run.sh",
-		isSlow: true,
-		shows: [/all are healthy\n\d+ api-1 is critical\n\d+ all are healthy\n/, /"Key":"deploy".*"Value":"MS4yLjM="/],
-	},
-	{
-		script: "leader-election/run.sh",
-		isSlow: true,
-		shows: [/plain-[12] leads\nplain-[12] leads\n/, /worker-\d leads\n\nIt dies .*\nworker-\d leads/],
-	},
-	{
 		script: "flask/run.sh",
 		shows: [
 			'{"database":"10.0.0.5","greeting":"Hello"}',
 			/SRV\n1 1 5050 /,
 			'{"database":"10.0.0.5","greeting":"Good evening"}',
 		],
-	},
-	{
-		script: "systemd/run.sh",
-		isSlow: true,
-		wrapper: ["bash", "test/examples/private-systemd.sh"],
-		shows: ["BindsTo stopped its sidekick", /apachet\.service\.consul SRV\n.* 8081 .*\n.* 8082 /],
 	},
 ]);

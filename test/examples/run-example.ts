@@ -4,9 +4,7 @@ import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory, findProgram } from "../support/busybox.ts";
-import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
-import { releaseOnlyMark } from "../support/release-only.ts";
 
 /** A runnable example: its script, and the output that readers must see. */
 export interface Example {
@@ -15,8 +13,6 @@ export interface Example {
 	readonly shows: readonly (string | RegExp)[];
 	/** A command that runs the script and needs root. */
 	readonly wrapper?: readonly string[];
-	/** Only the release suite runs it, because other tests cover what it shows. */
-	readonly isSlow?: true;
 }
 
 /**
@@ -24,11 +20,8 @@ export interface Example {
  * promises, and leave no process behind.
  */
 export function testExamples(list: readonly Example[]): void {
-	for (const { script, shows, wrapper = [], isSlow } of list) {
-		const isSkipped = isSlow === true && !isLong;
-		const name = `${script} with %s${isSkipped ? releaseOnlyMark : ""}`;
-
-		test.skipIf(isSkipped).each(["dash", "BusyBox"])(name, async (shell) => {
+	for (const { script, shows, wrapper = [] } of list) {
+		test.each(["dash", "BusyBox"])(`${script} with %s`, async (shell) => {
 			const host = newHost();
 			const path = resolve("examples", script);
 			const [program = "sh", ...args] = [...wrapper, ...shellWords(shell, path), path];
