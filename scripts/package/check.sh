@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
 # Installs the released Debian package in a clean Debian with systemd, upgrades it to the package of dist/, and removes
 # it (debian-test.sh). Needs root, and the clean Debian and the released package that `npm run tools` creates.
+# DISCO_PACKAGE_COMPRESSION=none makes it faster.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# The long form makes the packages as a release does.
-[ -n "${DISCO_LONG:-}" ] || export DISCO_PACKAGE_COMPRESSION=none
 DISCO_BUILT=1 node scripts/package/package.mjs "$(node -p process.arch)"
 cp "packages/disco_$(node -p 'require("./package.json").version')_$(dpkg --print-architecture).deb" "$work/new.deb"
 cp "$tools/disco-0.2.0.deb" "$work/old.deb"

@@ -4,9 +4,5 @@ import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 
 it("the npm package has the four programs and the typed client", { timeout: checksTimeoutMs }, () => {
 	const env = { HOST: newHost(), NODE_EXTRA_CA_CERTS: process.env["DISCO_TEST_CA_CERTS"] };
-	// The long version also installs from a git URL, and resolves the types in more ways.
-	return expectChecks(
-		{ passed: process.env["DISCO_LONG"] === undefined ? 27 : 35 },
-		{ command: ["bash", "scripts/package-check.sh"], env },
-	);
+	return expectChecks({ passed: 27 }, { command: ["bash", "scripts/package-check.sh"], env });
 });

@@ -1,0 +1,3 @@
+import { testDebianPackage } from "./debian.ts";
+
+testDebianPackage({ isCompressed: true });
