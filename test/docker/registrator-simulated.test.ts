@@ -3,14 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type DockerApi, startDockerApi } from "../support/docker-api.ts";
-import { isLong } from "../support/long.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { start, testedAgents } from "./registrator-world.ts";
 
 // Tests hundreds of containers at the same time. The test's engine cannot run that many, so Docker's API is simulated.
 // The agents are real.
 
-const count = isLong ? 500 : 150;
+const count = 500;
 const memoryMbMax = 80;
 
 describe.each(testedAgents)("disco-registrator with $name and a simulated Docker", (agent) => {

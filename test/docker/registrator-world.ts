@@ -28,10 +28,10 @@ export const agents: readonly Agent[] = [
 ];
 
 /**
- * The agents that most tests use. In the per-commit suite, the registrator's replay and registrator-consul.test.ts
- * cover the real Consul.
+ * The agent that most tests use: disco, or the real Consul with DISCO_TEST_AGENT=consul. In the per-commit suite, the
+ * registrator's replay and registrator-consul.test.ts cover the real Consul.
  */
-export const testedAgents = agents.filter(({ name }) => name === "disco" || process.env["DISCO_LONG"] !== undefined);
+export const testedAgents = agents.filter(({ name }) => name === (process.env["DISCO_TEST_AGENT"] ?? "disco"));
 
 /** A service for tests that use only a backend. */
 export const plainService: WantedService = {

@@ -1,37 +1,14 @@
 import { hostname } from "node:os";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { curl, removeContainers, run, runMany, start, testedAgents, waitForServiceCount } from "./registrator-world.ts";
+import { describe, expect, it } from "vitest";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+import { testBurst, useRegistrator } from "./registrator-steps.ts";
+import { curl, run, start, testedAgents, waitForServiceCount } from "./registrator-world.ts";
 
 // Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and
 // with a real engine: the registry always lists what Docker runs, even if one of the programs fails.
 
-const containersInBurst = process.env["DISCO_LONG"] === undefined ? 10 : 50;
-
 describe.each(testedAgents)("disco-registrator with $name", (agent) => {
-	let registry: Background;
-	let registrator: Background;
-	const startRegistrator = () => {
-		registrator = background(process.execPath, [
-			"dist/disco-registrator.js",
-			"-internal",
-			`consul://${agent.address}:8500`,
-		]);
-	};
-
-	beforeAll(async () => {
-		await removeContainers();
-		registry = await start(agent);
-		startRegistrator();
-	});
-	afterEach(async () => {
-		await removeContainers();
-		await waitForServiceCount(agent.address, 0);
-	});
-	afterAll(async () => {
-		await registrator?.stop();
-		await registry?.stop("SIGKILL");
-	});
+	const running = useRegistrator(agent);
 
 	it("registers a container that starts and removes one that ends", async () => {
 		await run(
@@ -64,22 +41,17 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await waitForServiceCount(agent.address, 0);
 	});
 
-	it(`loses nothing when ${containersInBurst} containers are killed at the same time`, async () => {
-		const names = await runMany(containersInBurst);
-		await waitForServiceCount(agent.address, containersInBurst);
-		await succeed("docker", ["kill", ...names]);
-		await waitForServiceCount(agent.address, 0);
-	});
+	testBurst(agent, 10);
 
 	it("registers everything again after the registry has lost its data", async () => {
 		await run("rt-one", "--expose", "80");
 		await waitForServiceCount(agent.address, 1);
-		await registry.stop("SIGKILL");
+		await running.registry.stop("SIGKILL");
 		await run("rt-two", "--expose", "80");
 		await eventually("the registrator says that the registry is away", () =>
-			registrator.output().includes("cannot reach the agent"),
+			running.registrator.output().includes("cannot reach the agent"),
 		);
-		registry = await start(agent);
+		running.registry = await start(agent);
 		await waitForServiceCount(agent.address, 2);
 	});
 
@@ -89,9 +61,9 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await run("rt-one", "--expose", "80");
 		await run("rt-two", "--expose", "80");
 		await waitForServiceCount(agent.address, 3);
-		await registrator.stop("SIGKILL");
+		await running.registrator.stop("SIGKILL");
 		await succeed("docker", ["kill", "rt-one"]);
-		startRegistrator();
+		running.startRegistrator();
 		const left = await waitForServiceCount(agent.address, 2);
 		expect(left.map(({ ID }) => ID).sort()).toEqual([`${hostname()}:rt-two:80`, "someone:else:80"].sort());
 		await curl("-X", "PUT", `http://${agent.address}:8500/v1/agent/service/deregister/someone:else:80`);
@@ -100,10 +72,10 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	it("ends with status 0 after a signal, and keeps the services", async () => {
 		await run("rt-one", "--expose", "80");
 		await waitForServiceCount(agent.address, 1);
-		registrator.child.kill("SIGTERM");
-		expect(await registrator.exited).toEqual({ code: 0, signal: null });
+		running.registrator.child.kill("SIGTERM");
+		expect(await running.registrator.exited).toEqual({ code: 0, signal: null });
 		await waitForServiceCount(agent.address, 1);
-		startRegistrator();
+		running.startRegistrator();
 	});
 });
 
