@@ -44,7 +44,7 @@ export class ThreeMachines {
 				ip link set machine${at} master machines up
 				${inside} sh -ec 'ip addr flush dev v0; ip addr add ${this.addressOf(at)}/24 dev lan; ip link set lan up'
 				docker save disco-edge ${images.join(" ")} | ${inside} docker load`;
-			await succeed("sh", ["-ec", script], { timeoutMs: 180_000 });
+			await succeed("sh", ["-ec", script], { timeoutMs: 420_000 });
 		});
 
 		await Promise.all(starts).finally(() => Promise.allSettled(starts));

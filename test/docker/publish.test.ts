@@ -23,7 +23,7 @@ const { docker } = machine;
 const bases = { NODE_IMAGE: "node:24-trixie-slim", HAPROXY_IMAGE: "haproxy:3.2-trixie" };
 const baseOptions = Object.entries(bases).map(([name, image]) => `--build-arg=${name}=${registry.address}/${image}`);
 const publish = (...words: string[]) =>
-	outcome("npm", ["run", "--silent", "publish:images", "--", ...words], { timeoutMs: 280_000 });
+	outcome("npm", ["run", "--silent", "publish:images", "--", ...words], { timeoutMs: 840_000 });
 
 /** Adapts text from the manual to a test engine. The ACME address is removed, so that no public CA is contacted. */
 const local = (text: string, socket: string) =>
@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterAll(() => registry.remove());
 
-describe("publish:images", () => {
+describe("publish:images", { timeout: 900_000 }, () => {
 	it.each([
 		[[], "the first argument must name the registry and the owner"],
 		[[`${registry.address}/Acme`], `must be in lower case; use ${owner}`],

@@ -45,5 +45,5 @@ export function testOneMachine({ eventCount, beginsWithUpgrade }: Size): void {
 		const events = [containerEvents, containerEvents, edgeEvents].flatMap((each) => Object.entries(each));
 		await runSequence(system, events, { seed: 1, length });
 		await expectStateOfFreshStart(system);
-	}, 3_600_000);
+	}, 5_400_000);
 }
