@@ -1,9 +1,9 @@
 # Images of the four programs. `docker build -t disco-all .` builds the last one; `--target NAME` selects another. Only
 # Docker is needed.
 # The base images are ordinary public tags and can be replaced with --build-arg. Both must use the same Debian release,
-# because Node is copied from one to the other.
-ARG NODE_IMAGE=node:24-trixie-slim
-ARG HAPROXY_IMAGE=haproxy:3.2-trixie
+# because Node is copied from one to the other. Their names include the registry, because Podman may refuse short names.
+ARG NODE_IMAGE=docker.io/library/node:24-trixie-slim
+ARG HAPROXY_IMAGE=docker.io/library/haproxy:3.2-trixie
 
 FROM ${NODE_IMAGE} AS node
 

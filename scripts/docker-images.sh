@@ -6,6 +6,8 @@
 #   haproxy:3.2-trixie      Debian 13 and HAProxy 3.2
 #   busybox:static          for the applications and clients of tests
 #
+# Docker treats these names and the Dockerfile's, which start with docker.io/library/, as the same.
+#
 # With `--run-only`, it leaves out what only a build of our images needs: npm, its cache and HAProxy.
 # Uses DOCKER_HOST, and does not change images that exist. Needs the files that `npm run tools` prepares with
 # scripts/docker-roots.sh.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the images: disco, disco-registrator, disco-haproxy, disco-demo-api, disco-demo, disco-edge, disco-all.
-# Arguments go to `docker build` (for example --build-arg NODE_IMAGE=node:26-trixie-slim).
+# Arguments go to `docker build` (for example --build-arg NODE_IMAGE=docker.io/library/node:26-trixie-slim).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

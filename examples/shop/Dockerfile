@@ -1,4 +1,4 @@
-FROM node:24-trixie-slim
+FROM docker.io/library/node:24-trixie-slim
 WORKDIR /app
 COPY database.mjs shop.mjs ./
 USER node
