@@ -5,6 +5,8 @@
 # volume.
 # Ports are published on loopback only.
 #
+# With rootless Docker, name its socket:   DOCKER_SOCK=$XDG_RUNTIME_DIR/docker.sock docker compose up demo
+#
 # The images are built here and never pulled, because anybody could publish images with these names. Add `--build` after a change.
 name: disco
 

@@ -16,6 +16,10 @@ const wantedInstances = 2;
 /** How long to wait for each part to appear. */
 const waitMsMax = 30_000;
 
+/** Advice for missing instances, because a registrator that cannot reach Docker registers none. */
+const socketAdvice = `Run "docker compose logs registrator". If it cannot reach Docker, set DOCKER_SOCK to the path of Docker's socket.
+For rootless Docker: DOCKER_SOCK=$XDG_RUNTIME_DIR/docker.sock docker compose up demo`;
+
 const bold = (text) => (process.stdout.isTTY ? `\x1b[1m${text}\x1b[0m` : text);
 const say = (text = "") => console.log(text);
 
@@ -94,6 +98,8 @@ async function tour() {
 	const { instances } = await until(`${wantedInstances} healthy instances of api`, async () => {
 		const result = await healthy();
 		return result.instances.length >= wantedInstances ? result : undefined;
+	}).catch((error) => {
+		throw new Error(`${error.message}\n${socketAdvice}`, { cause: error });
 	});
 	for (const instance of instances) say(`   ${formatInstance(instance)}`);
 	say("   disco-registrator registered them: SERVICE_5000_NAME=api, SERVICE_5000_CHECK_HTTP=/health\n");
