@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the images for amd64 and arm64, and pushes them to a registry (docs/operate/publish-images.md).
+# Publishes the images for amd64 and arm64 (docs/operate/publish-images.md). It pushes them under their version, starts
+# them, and then moves `latest`. With --step, it runs only one step, so that each CPU can start its own images.
 #
 # It builds each architecture on its own and joins them with `docker manifest`, because Docker's default builder cannot
 # always build several at once.
@@ -16,7 +17,7 @@ images=(
 	"disco-haproxy haproxy Balancer with each service at NAME.localhost"
 )
 names=("${images[@]%% *}")
-usage="usage: npm run publish:images -- REGISTRY/OWNER [OPTIONS OF docker build]"
+usage="usage: npm run publish:images -- [--step=push|start|move] REGISTRY/OWNER [OPTIONS OF docker build]"
 
 say() { printf 'publish: %s\n' "$*"; }
 fail() { say "$*" >&2 && exit 1; }
@@ -72,10 +73,44 @@ push_list() {
 		say "pushed $list"
 }
 
+step_push() {
+	local name
+	push_architectures
+	for name in "${names[@]}"; do
+		push_list "$name" "$version" || fail "failed to push $destination/$name:$version. $unchanged"
+	done
+}
+
+step_start() {
+	bash scripts/start-images.sh "$destination" "$version" || fail "failed to start the images of version $version. $unchanged"
+}
+
+# A registry cannot move several tags atomically. So they move last, after it has accepted the same lists under the
+# version's tag.
+step_move() {
+	local tag name
+	# A prerelease, such as 1.0.0-rc.1, must not reach users who follow a moving tag.
+	[[ $version != *-* ]] || return 0
+
+	for tag in "${version%.*}" latest; do
+		for name in "${names[@]}"; do
+			push_list "$name" "$tag" ||
+				fail "failed to move $destination/$name:$tag. Only the tags listed above point to version $version; run the command again"
+		done
+	done
+}
+
+steps=(push start move)
+case ${1:-} in
+--step=push | --step=start | --step=move) steps=("${1#--step=}") && shift ;;
+--step*) refuse "the option must be --step=push, --step=start or --step=move" ;;
+esac
+
 destination=${1:-}
 registry=${destination%%/*}
 options=("${@:2}")
 check_destination
+[[ " ${options[*]-}" != *" --step"* ]] || refuse "--step must come before the registry"
 docker version >/dev/null || fail "failed to reach Docker; is it installed and running, and may you use it?"
 
 version=$(node -p 'require("./package.json").version')
@@ -88,18 +123,4 @@ if [ -e .git ]; then
 fi
 unchanged='The tag "latest" has not moved.'
 
-push_architectures
-for name in "${names[@]}"; do
-	push_list "$name" "$version" || fail "failed to push $destination/$name:$version. $unchanged"
-done
-
-# A prerelease, such as 1.0.0-rc.1, must not reach users who follow a moving tag.
-[[ $version != *-* ]] || exit 0
-# A registry cannot move several tags atomically. So they move last, after it has accepted the same lists under the
-# version's tag.
-for tag in "${version%.*}" latest; do
-	for name in "${names[@]}"; do
-		push_list "$name" "$tag" ||
-			fail "failed to move $destination/$name:$tag. Version $version is complete, but only the tags listed above point to it; run the command again"
-	done
-done
+for step in "${steps[@]}"; do "step_$step"; done

@@ -1,5 +1,5 @@
-# Runs .ci/run. For a tag such as v1.2.3, it then publishes the images, the packages and their checksums
-# (docs/operate/publish-images.md).
+# Runs the suites of .ci/run as parallel jobs. For a tag such as v1.2.3, it also runs the release suite, and then
+# publishes the images, the packages and their checksums (docs/operate/publish-images.md).
 name: CI
 
 on:
@@ -21,8 +21,12 @@ defaults:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(github.ref_type == 'tag' && '["quick", "check", "programs", "containers", "release"]' || '["quick", "check", "programs", "containers"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.suite == 'release' && 180 || 90 }}
     # The tools come from Debian 12. The tests start Docker engines and systemd, and create network namespaces.
     container:
       image: node:20-bookworm
@@ -47,11 +51,14 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends python3-pip
           npm install -g npm@11
+      - name: Install Maven and a JDK
+        if: matrix.suite == 'release'
+        run: apt-get install -y --no-install-recommends maven default-jdk-headless
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.suite }}
 
   # This job runs the code of dependencies, so it has no permission to publish.
   packages:
@@ -80,8 +87,8 @@ jobs:
           path: packages/
           if-no-files-found: error
 
-  # The images wait for the packages, so that a release whose packages fail does not move `latest`.
-  images:
+  # The images wait for the packages, so that nothing is published if the packages fail.
+  push-images:
     needs: packages
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -99,13 +106,54 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
         run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-      - name: Publish the images
+      - name: Push the images under their version
         run: |
-          npm run publish:images -- "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" \
+          npm run publish:images -- --step=push "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
 
+  # Each CPU has its own runner, because emulated programs are too slow for the timeouts of the health checks.
+  start-images:
+    needs: push-images
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      packages: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Log in to the registry
+        env:
+          TOKEN: ${{ github.token }}
+        run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+      - name: Start each image, and wait until it works
+        run: npm run publish:images -- --step=start "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
+
+  move-tags:
+    needs: start-images
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Log in to the registry
+        env:
+          TOKEN: ${{ github.token }}
+        run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+      - name: Move latest and the tag of the minor version
+        run: npm run publish:images -- --step=move "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
+
   release:
-    needs: images
+    needs: move-tags
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

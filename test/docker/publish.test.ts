@@ -58,6 +58,8 @@ describe("publish:images", { timeout: 900_000 }, () => {
 		[[registry.address], "is not of the form REGISTRY/OWNER"],
 		[[`https://${owner}`], "is not of the form REGISTRY/OWNER"],
 		[["acme/team"], 'Docker would treat "acme" as an account at Docker Hub'],
+		[["--step=pull", owner], "the option must be --step=push, --step=start or --step=move"],
+		[[owner, "--step=start"], "--step must come before the registry"],
 	])("refuses the arguments %j before it uses Docker", async (words, message) => {
 		vi.stubEnv("DOCKER_HOST", `${process.env["DOCKER_HOST"]}.missing`);
 		expect(await publish(...words)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
@@ -81,6 +83,43 @@ describe("publish:images", { timeout: 900_000 }, () => {
 		expect(stderr).toContain(`failed to push ${owner}/disco-haproxy:${version}. The tag "latest" has not moved.`);
 		expect(exitCode).toBe(1);
 		expect(await registry.tagsOf("acme/disco-edge")).toEqual([version, `${version}-amd64`, `${version}-arm64`]);
+	});
+
+	it("moves no tag if an image does not become healthy in time", async () => {
+		vi.stubEnv("DISCO_START_SECONDS", "0");
+		const { exitCode, stderr } = await publish(owner, ...baseOptions);
+		expect(stderr).toContain("it did not become healthy within 0 s");
+		expect(stderr).toContain('The tag "latest" has not moved.');
+		expect(exitCode).toBe(1);
+		expect(await registry.tagsOf("acme/disco-edge")).toEqual([version, `${version}-amd64`, `${version}-arm64`]);
+	});
+
+	it.each([
+		["disco", "HEALTHCHECK NONE", "it has no health check"],
+		["disco", "HEALTHCHECK --interval=1s --retries=1 CMD false", "its health check fails"],
+		["disco-registrator", 'ENTRYPOINT ["true"]', "it exited with status 0 and did not register a service"],
+		["disco-haproxy", 'ENTRYPOINT ["true"]', "it exited with status 0 and did not forward a request"],
+	])("rejects %s with %s, and removes its containers", async (broken, change, reason) => {
+		const image = (name: string) => `${registry.address}/broken/${name}:${version}`;
+		for (const name of names) await docker("tag", `${owner}/${name}:${version}-amd64`, image(name));
+		const build = 'printf "FROM %s\\n%s\\n" "$0" "$1" | docker build --quiet --tag "$0" -';
+		await succeed("sh", ["-c", build, image(broken), change]);
+		for (const name of names) await docker("push", image(name));
+
+		const { exitCode, stderr } = await publish("--step=start", `${registry.address}/broken`);
+		expect(stderr).toContain(`${image(broken)} does not work on linux/amd64: ${reason}`);
+		expect(exitCode).toBe(1);
+		expect(await docker("ps", "--all", "--quiet", "--filter=name=disco-start")).toBe("");
+		expect(await docker("network", "ls", "--quiet", "--filter=name=disco-start")).toBe("");
+	});
+
+	it("runs each step on its own, as the workflow does", async () => {
+		for (const step of ["push", "start", "move"]) {
+			const { exitCode, stdout, stderr } = await publish(`--step=${step}`, `${registry.address}/steps`, ...baseOptions);
+			expect(exitCode, stderr).toBe(0);
+			expect(stdout.match(/works on linux\/amd64/g) ?? []).toHaveLength(step === "start" ? names.length : 0);
+			expect((await registry.tagsOf("steps/disco-edge")).includes("latest")).toBe(step === "move");
+		}
 	});
 
 	it("pushes all tags for both architectures in a second run", async () => {
