@@ -3,7 +3,6 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "n
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { longIt } from "../support/long.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, temporaryDir } from "./support.ts";
 
@@ -41,41 +40,6 @@ it("reloads changed configuration files, keeps the old configuration if the new 
 
 	expect(existsSync(pidFile)).toBe(false);
 });
-
-longIt(
-	"reloads a large configuration, names a mistake in it, and ends with the newest one if reloads overlap",
-	async () => {
-		const file = join(temporaryDir(), "services.hcl");
-		const write = (count: number, tag: string, more = "") => {
-			const service = (at: number) => `services { name = "s${at}", tags = ["${tag}"], check { ttl = "1h" } }\n`;
-			writeFileSync(file, Array.from({ length: count }, (_, at) => service(at)).join("") + more);
-		};
-
-		write(1, "first");
-		const agent = await startAgent(`${network}.49`, { httpPort: 8500, args: [`-config-file=${file}`] });
-		const reload = () => fetch(`http://${network}.49:8500/v1/agent/reload`, { method: "PUT" });
-		const tags = async () => Object.values(await agent.client.agent.services()).flatMap(({ Tags }) => Tags);
-
-		try {
-			write(600, "second");
-			expect((await reload()).status).toBe(200);
-			expect(await tags()).toEqual(Array(600).fill("second"));
-			write(600, "third", "colour = 1");
-			expect(await (await reload()).text()).toContain(`${file}:601:1: unknown key "colour"`);
-			expect(await tags()).toEqual(Array(600).fill("second"));
-			write(600, "third");
-			const slow = reload();
-			await eventually("the reload has begun", async () => (await tags()).includes("third"));
-			write(2, "fourth");
-			expect((await Promise.all([slow, reload()])).map(({ status }) => status)).toEqual([200, 200]);
-			expect(await tags()).toEqual(["fourth", "fourth"]);
-		} finally {
-			agent.client.close();
-			agent.child.kill("SIGTERM");
-			await agent.ended;
-		}
-	},
-);
 
 it("writes its log to syslog, with priorities", async () => {
 	const dir = temporaryDir();

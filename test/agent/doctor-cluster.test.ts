@@ -113,12 +113,8 @@ describe("disco doctor in a cluster that loses its servers", () => {
 describe("disco doctor finds", () => {
 	const agents: ClusterAgent[] = [];
 	const startOne = (name: string, host: string, args: readonly string[], inside: readonly string[] = []) => {
-		const agent = new ClusterAgent(
-			name,
-			host,
-			[`-data-dir=${temporaryDir()}`, "-retry-interval=500ms", ...args],
-			inside,
-		);
+		const dir = temporaryDir();
+		const agent = new ClusterAgent(name, host, [`-data-dir=${dir}`, "-retry-interval=500ms", ...args], { inside, dir });
 		agents.push(agent);
 		agent.start();
 		return agent;

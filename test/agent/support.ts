@@ -1,15 +1,14 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
 import { workerPorts } from "../support/addresses.ts";
-import { whileRunning } from "../support/programs.ts";
+import { type AgentProcess, launchAgent, program } from "../support/agent-process.ts";
+import { background } from "../support/programs.ts";
 
-/** The built program. */
-export const program = resolve("dist/disco.js");
+export { program };
 
 export function temporaryDir(): string {
 	return mkdtempSync(join(tmpdir(), "disco-agent-test-"));
@@ -34,34 +33,16 @@ export async function freePort(host: string): Promise<number> {
 	throw new Error(`no port of ${host} is free`);
 }
 
-export interface TestProgram {
-	readonly child: ChildProcess;
-	/** Returns the output of both streams so far. */
-	output(): string;
-	/** Resolves with the exit code or the name of the signal. */
-	readonly ended: Promise<number | string>;
-}
+export type TestProgram = Pick<AgentProcess, "child" | "output" | "ended">;
 
-/**
- * Starts the program. `inside` is a command prefix, such as `nsenter`, that execs it elsewhere. `build` selects a build
- * other than this checkout's.
- */
+/** Starts a command other than `disco agent`. `inside` is a command prefix, such as `env`, that execs it. */
 export function start(
 	args: readonly string[],
-	options: { readonly cwd?: string; readonly inside?: readonly string[]; readonly build?: string } = {},
+	options: { readonly cwd?: string; readonly inside?: readonly string[] } = {},
 ): TestProgram {
-	const words = [...(options.inside ?? []), process.execPath, options.build ?? program, ...args];
-	const [command = "", ...rest] = words;
-	const child = spawn(command, rest, {
-		stdio: ["ignore", "pipe", "pipe"],
-		...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-	});
-	let text = "";
-	for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (text += chunk.toString()));
-	const ended = new Promise<number | string>((done) => {
-		child.on("close", (code, signal) => done(signal ?? code ?? -1));
-	});
-	return { child, output: () => text, ended };
+	const [command = "", ...rest] = [...(options.inside ?? []), process.execPath, program, ...args];
+	const { child, output, exited } = background(command, rest, options);
+	return { child, output, ended: exited.then(({ code, signal }) => signal ?? code ?? -1) };
 }
 
 export interface TestAgent extends TestProgram {
@@ -88,22 +69,14 @@ export async function startAgent(
 	const httpPort = options.httpPort ?? (await freePort(host));
 	const dnsPort = await freePort(host);
 	const mode = options.dir === undefined ? ["-dev"] : ["-server", "-bootstrap", "-data-dir", options.dir];
-	const words = [
-		"agent",
-		...mode,
-		`-bind=${host}`,
-		`-client=${host}`,
-		`-http-port=${httpPort}`,
-		`-dns-port=${dnsPort}`,
-		"-node=n1",
-		"-log-level=warn",
-		...(options.args ?? []),
-	];
-	const started = start(words, options.inside === undefined ? {} : { inside: options.inside });
+	const ports = [`-http-port=${httpPort}`, `-dns-port=${dnsPort}`];
+	const args = [...mode, ...ports, "-node=n1", "-log-level=warn", ...(options.args ?? [])];
+
 	const httpAddress = `${host}:${httpPort}`;
 	const client = createClient({ address: httpAddress });
+	const started = launchAgent(args, { ...options, host, client });
+	await started.ready(`a leader at ${httpAddress}`, async () => (await client.status.leader()) !== "");
 
-	await whileRunning([started], `a leader at ${httpAddress}`, async () => (await client.status.leader()) !== "");
 	return {
 		...started,
 		client,

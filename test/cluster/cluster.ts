@@ -1,7 +1,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, start, type TestProgram, temporaryDir } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
+import { type AgentOptions, type AgentProcess, launchAgent } from "../support/agent-process.ts";
 import { startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
 
@@ -9,19 +10,18 @@ import { eventually } from "../support/programs.ts";
 export class ClusterAgent {
 	readonly name: string;
 	readonly host: string;
-	/** The `disco.js` that `start` runs (default: the build of this checkout). */
+	/** The `disco.js` that `start` runs, unless the options name another program. */
 	build = program;
 	readonly #args: readonly string[];
-	readonly #inside: readonly string[];
-	#program: TestProgram | undefined;
+	readonly #options: AgentOptions;
+	#program: AgentProcess | undefined;
 	readonly client: Client;
 
-	/** `inside` is a command prefix that runs the agent on another machine. */
-	constructor(name: string, host: string, args: readonly string[], inside: readonly string[] = []) {
+	constructor(name: string, host: string, args: readonly string[], options: AgentOptions = {}) {
 		this.name = name;
 		this.host = host;
 		this.#args = args;
-		this.#inside = inside;
+		this.#options = options;
 		this.client = createClient({ address: `${host}:8500` });
 	}
 
@@ -34,8 +34,9 @@ export class ClusterAgent {
 	}
 
 	start(): void {
-		const own = [`-node=${this.name}`, `-bind=${this.host}`, `-client=${this.host}`];
-		this.#program = start(["agent", ...own, ...this.#args], { build: this.build, inside: this.#inside });
+		const { host, client } = this;
+		const words = [process.execPath, this.build];
+		this.#program = launchAgent([`-node=${this.name}`, ...this.#args], { words, host, client, ...this.#options });
 	}
 
 	/** Sends a signal, and resolves with the exit code or the signal name when the agent has exited. */
@@ -111,7 +112,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 			`performance { raft_multiplier = ${multiplier} leave_drain_time = "1s" }`,
 			...args,
 		];
-		const made = new ClusterAgent(name, `${prefix}.${number}`, words, inside(number));
+		const made = new ClusterAgent(name, `${prefix}.${number}`, words, { inside: inside(number), dir });
 		made.build = build;
 		return made;
 	};

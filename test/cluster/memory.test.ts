@@ -1,5 +1,4 @@
-import { rm } from "node:fs/promises";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { isHttpStatus } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
@@ -8,27 +7,15 @@ import { ClusterAgent } from "./cluster.ts";
 
 const network = newNetwork();
 const dir = temporaryDir();
-const running: ClusterAgent[] = [];
 
 /** Starts the server with a heap limit and additional settings. */
 function startServer(heapMebibytes: number, ...settings: readonly string[]): ClusterAgent {
 	const args = ["-server", "-bootstrap", `-data-dir=${dir}`, ...settings.flatMap((each) => ["-hcl", each])];
-	const server = new ClusterAgent("s1", `${network}.1`, args, [
-		"env",
-		`NODE_OPTIONS=--max-old-space-size=${heapMebibytes}`,
-	]);
-	running.push(server);
+	const env = { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
+	const server = new ClusterAgent("s1", `${network}.1`, args, { env, dir });
 	server.start();
 	return server;
 }
-
-afterAll(async () => {
-	for (const agent of running) {
-		agent.client.close();
-		await agent.end("SIGKILL");
-	}
-	await rm(dir, { recursive: true });
-});
 
 /** Writes 400 KB of key names, which are stored on the heap. */
 async function writeNames({ client }: ClusterAgent, prefix: string): Promise<void> {
@@ -55,7 +42,6 @@ it("refuses writes above the quota, and names the setting if stored data does no
 		expect(await fill(small, `k${round}`)).toSatisfy((error) => isHttpStatus(error, 507));
 	}
 	const agent = new ClusterAgent("c1", `${network}.2`, [`-data-dir=${dir}/client`, `-retry-join=${small.host}`]);
-	running.push(agent);
 	agent.start();
 	await eventually("the finding at a client agent", async () => {
 		const { exitCode, stdout } = await outcome(process.execPath, [program, "status", `-http-addr=${agent.host}:8500`]);

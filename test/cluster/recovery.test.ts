@@ -1,135 +1,18 @@
 import { randomUUID } from "node:crypto";
 import { copyFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { createSigner } from "../../agent/security/identity/index.ts";
-import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryDir } from "../agent/support.ts";
-import { newNetwork } from "../support/addresses.ts";
-import { isLong, longIt } from "../support/long.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-
-const network = newNetwork();
-
-const hosts = {
-	s1: `${network}.1`,
-	s2: `${network}.2`,
-	s3: `${network}.3`,
-	c1: `${network}.4`,
-	s4: `${network}.5`,
-	s5: `${network}.6`,
-} as const;
-type Name = keyof typeof hosts;
-
-/** Two servers can elect a leader among themselves when they return. */
-const others = isLong ? (["s2", "s3"] as const) : (["s2"] as const);
-let dir: string;
-const running = new Map<Name, Background>();
-const clients: Client[] = [];
-
-const env = (server: Name = "s1") => ({
-	HOME: dir,
-	CONSUL_HTTP_ADDR: `${hosts[server]}:8500`,
-	XDG_CONFIG_HOME: "",
-	XDG_DATA_HOME: "",
-});
-const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env: env() });
-const line = (name: Name, ...words: readonly string[]) => [
-	...[program, "cluster", ...words, `-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`],
-	...[`-data-dir=${join(dir, name)}`, "-log-level=warn"],
-];
-function start(name: Name, ...words: readonly string[]) {
-	running.set(name, background(process.execPath, line(name, ...words), { env: env(name) }));
-}
-const stop = (...names: readonly Name[]) => Promise.all(names.map((name) => running.get(name)?.stop("SIGKILL")));
-
-/** Returns a client for an agent, with the management token. */
-async function managementClient(name: Name): Promise<Client> {
-	const { token } = JSON.parse(await readFile(join(dir, ".config", "disco", "profile.json"), "utf8"));
-	const client = createClient({ address: `${hosts[name]}:8500`, token });
-	clients.push(client);
-	return client;
-}
-
-const readValue = async (client: Client, key: string) =>
-	Buffer.from((await client.kv.get(key)).value?.Value ?? "", "base64").toString();
-
-async function add(name: Name, kind: "server" | "client") {
-	const [, , , token = ""] = (await disco("cluster", "token", "create", kind)).trim().split(" ");
-	start(name, "join", token);
-	const client = await managementClient("s1");
-	await eventually(`${name} in the pool`, async () =>
-		(await client.agent.members()).some(({ Name: member, Status: status }) => member === name && status === 1),
-	);
-}
+import { program } from "../agent/support.ts";
+import { eventually, outcome } from "../support/programs.ts";
+import { readValue, useClusterToRecover } from "./recovery.ts";
 
 describe("a cluster that has lost its servers", () => {
-	beforeAll(async () => {
-		dir = await temporaryDir();
-		start("s1", "init");
-		const client = await eventually("the management token", () => managementClient("s1"));
-		await eventually("the cluster", async () => client.kv.put("a", "1"));
-		for (const name of others) await add(name, "server");
-		await add("c1", "client");
-		await eventually("votes for all servers", async () => {
-			const { Servers: servers } = await client.operator.autopilotHealth();
-			return servers.filter(({ Voter }) => Voter).length === 1 + others.length;
-		});
-	}, 240_000);
-	afterAll(async () => {
-		for (const client of clients) client.close();
-		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
-	});
+	const { hosts, dir, env, disco, line, start, stop, managementClient, recoverWithLastServer } = useClusterToRecover([
+		"s2",
+	]);
 
-	it("continues with the last server", async () => {
-		const refused = await outcome(process.execPath, line("s1", "recover"), { env: env() });
-		expect(refused.stderr).toContain("is in use by the agent");
-		await stop("s1");
-		const early = await outcome(process.execPath, line("s1", "recover"), { env: env() });
-		expect(early.stderr).toMatch(
-			new RegExp(`the server at ${network}.[23]:8300 can be reached, and may have newer data`),
-		);
-		await stop(...others);
-		start("s1", "recover");
-		const client = await managementClient("s1");
-		await eventually("s1 alone", async () => client.kv.put("b", "2"));
-		expect((await readdir(join(dir, "s1"))).filter((name) => name.startsWith("raft-before-recovery"))).toHaveLength(1);
-		expect([await readValue(client, "a"), await readValue(client, "b")]).toEqual(["1", "2"]);
-	}, 240_000);
-
-	longIt(
-		"is not changed by the lost servers when they return",
-		async () => {
-			const client = await managementClient("s1");
-			for (const name of others) start(name, "join", "disco-join-1-used");
-			const other = await managementClient("s2");
-
-			await eventually("the former cluster has a leader", async () => {
-				const leader = await other.status.leader();
-				return leader !== "" && !leader.startsWith(hosts.s1);
-			});
-
-			await add("s4", "server");
-			await eventually("s4 has a copy", async () => {
-				const { Servers: servers } = await client.operator.autopilotHealth();
-				return servers.some(({ Name: name }) => name === "s4");
-			});
-			expect([await readValue(client, "a"), await readValue(client, "b")]).toEqual(["1", "2"]);
-
-			const { Servers: servers } = await client.operator.autopilotHealth();
-			expect(servers.map(({ Name: name }) => name).toSorted()).toEqual(["s1", "s4"]);
-			await stop(...others);
-
-			// The server is still running when it is removed from the cluster.
-			const removed = await outcome(process.execPath, [program, "cluster", "remove", "s4"], { env: env() });
-			expect([removed.exitCode, removed.stderr]).toEqual([0, expect.not.stringContaining("gossip")]);
-			expect((await client.operator.autopilotHealth()).Servers.map(({ Name: name }) => name)).toEqual(["s1"]);
-
-			await stop("s4");
-		},
-		240_000,
-	);
+	it("continues with the last server", recoverWithLastServer, 240_000);
 
 	it("begins again from a snapshot and an identity file, and its client returns by itself", async () => {
 		await disco("snapshot", "save", join(dir, "backup.snap"));
@@ -160,7 +43,7 @@ describe("a cluster that has lost its servers", () => {
 	}, 240_000);
 
 	it("saves backups by itself, restores none next to the running cluster, and does not mix the two when the old server returns", async () => {
-		const status = async (name: Name) =>
+		const status = async (name: keyof typeof hosts) =>
 			(await outcome(process.execPath, [program, "status"], { env: env(name) })).stdout;
 		const backups = join(dir, "s1", "backups");
 		const file = await eventually("a backup", async () =>

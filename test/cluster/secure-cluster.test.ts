@@ -5,77 +5,20 @@ import { join } from "node:path";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryDir } from "../agent/support.ts";
-import { newNetwork } from "../support/addresses.ts";
-import { isLong, longIt } from "../support/long.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+import { createClient } from "../../client/index.ts";
+import { program } from "../agent/support.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+import { type Name, type SecureCluster, shrinkToOneServer, startSecureCluster } from "./secure-cluster.ts";
 
-const network = newNetwork();
-const hosts = { s1: `${network}.1`, s2: `${network}.2`, s3: `${network}.3`, c1: `${network}.4` } as const;
-type Name = keyof typeof hosts;
-
-let dir: string;
-let client: Client;
-let profile: { readonly address: string; readonly token: string };
-const running = new Map<Name, Background>();
-
-const env = () => ({ HOME: dir, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" });
-const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env: env() });
-const line = (name: Name, ...words: readonly string[]) => [
-	...[program, "cluster", ...words, `-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`],
-	...[`-data-dir=${join(dir, name)}`, "-log-level=warn"],
-];
-function start(name: Name, ...words: readonly string[]) {
-	running.set(name, background(process.execPath, line(name, ...words), { env: env() }));
-}
-
-const aliveNames = async () =>
-	(await client.agent.members()).filter(({ Status: status }) => status === 1).map(({ Name: name }) => name);
-
-/** Creates a join token and starts a machine with it. */
-async function add(name: Name, kind: "server" | "client") {
-	const [, , , token = ""] = (await disco("cluster", "token", "create", kind)).trim().split(" ");
-	start(name, "join", token);
-	await eventually(`${name} in the pool`, async () => (await aliveNames()).includes(name));
-}
-
-/** Continuously writes and reads through both servers. `stop` returns the errors. */
-function startLoad() {
-	let isStopped = false;
-	const other = createClient({ ...profile, address: `${hosts.s2}:8500` });
-	const errors: string[] = [];
-
-	const run = async (through: Client) => {
-		for (let at = 0; !isStopped; at++) {
-			try {
-				await through.kv.put("load", String(at));
-				await through.kv.get("load");
-			} catch (error) {
-				errors.push(String(error));
-			}
-			await new Promise((resolve) => setTimeout(resolve, 10));
-		}
-	};
-
-	const ended = Promise.all([client, other].map(run));
-	return {
-		async stop() {
-			isStopped = true;
-			await ended;
-			other.close();
-			return errors;
-		},
-	};
-}
+let cluster: SecureCluster;
 
 const identityOf = async (name: Name) =>
-	JSON.parse(await readFile(join(dir, name, "cluster", "identity.json"), "utf8"));
+	JSON.parse(await readFile(join(cluster.dir, name, "cluster", "identity.json"), "utf8"));
 
 /** Connects to a server with an identity's certificate. Fails if the server rejects it. */
 async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Promise<TLSSocket> {
 	const { certificate: cert, privateKey: key, authorities: ca } = identity;
-	const plain = connect({ host: hosts.s1, port: 8300 });
+	const plain = connect({ host: cluster.hosts.s1, port: 8300 });
 	await once(plain, "connect");
 	plain.write(Uint8Array.of(3));
 	const socket = connectTls({ socket: plain, cert, key, ca, servername: "server.dc1.consul" });
@@ -87,21 +30,12 @@ async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Pr
 
 describe("a cluster from disco cluster init and join", () => {
 	beforeAll(async () => {
-		dir = await temporaryDir();
-		start("s1", "init", "-balancers");
-		const path = join(dir, ".config", "disco", "profile.json");
-		profile = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8")));
-		client = createClient(profile);
-		await add("s2", "server");
-		await add("c1", "client");
+		cluster = await startSecureCluster();
 	});
-	afterAll(async () => {
-		client?.close();
-		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
-	});
+	afterAll(() => cluster?.client.close());
 
 	it.each(["s1", "c1"] as const)("leaves tokens for the tools on %s, and serves the web UI there", async (name) => {
+		const { hosts, dir, running } = cluster;
 		const permissions = async (tool: string) => {
 			const tokenFile = join(dir, name, "cluster", `${tool}.token`);
 			expect((await stat(tokenFile)).mode & 0o777).toBe(0o600);
@@ -126,6 +60,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("encrypts everything, and refuses programs without a token", async () => {
+		const { hosts, dir, env, disco } = cluster;
 		expect(await disco("kv", "put", "a", "1")).toContain("a");
 		const stranger = await outcome(process.execPath, [program, "kv", "get", "a"], {
 			env: { ...env(), HOME: "/nowhere" },
@@ -140,6 +75,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("lets another server manage the cluster, but only with access to its data directory", async () => {
+		const { hosts, dir, client, env } = cluster;
 		const home = join(dir, "operator");
 		const there = { ...env(), HOME: home, CONSUL_HTTP_ADDR: `${hosts.s2}:8500` };
 		const run = (...words: readonly string[]) => outcome(process.execPath, [program, ...words], { env: there });
@@ -161,6 +97,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("shows no secret in the log or the process list", async () => {
+		const { running } = cluster;
 		const identity = await identityOf("s2");
 		const output = [...running.values()].map((each) => each.output()).join("");
 		// Other tests' commands expose their join tokens until Node has started, so check only our own processes.
@@ -172,6 +109,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("starts again with the same command, although its token is used", async () => {
+		const { hosts, running, start } = cluster;
 		const c1 = running.get("c1");
 		await c1?.stop("SIGKILL");
 		start("c1", "join", "disco-join-1-used");
@@ -180,33 +118,8 @@ describe("a cluster from disco cluster init and join", () => {
 		own.close();
 	});
 
-	longIt(
-		"replaces the gossip key and the authority without a failed request, and lets an agent return that was off meanwhile",
-		async () => {
-			await running.get("c1")?.stop("SIGKILL");
-			await eventually("c1 has failed", async () => !(await aliveNames()).includes("c1"));
-			const load = startLoad();
-			await disco("cluster", "rotate", "gossip");
-
-			const { ID: previous } = await client.membership.authority();
-			expect(await disco("cluster", "rotate", "ca")).toMatch(/^c1 +20/m);
-			start("c1", "join", "disco-join-1-used");
-			await eventually("c1 in the pool again", async () => (await aliveNames()).includes("c1"));
-			await eventually("the old authority is gone", async () => (await client.membership.authority()).Step === "none");
-			expect(await load.stop()).toEqual([]);
-			expect((await client.membership.authority()).ID).not.toBe(previous);
-
-			for (const name of ["s1", "s2", "c1"]) {
-				const path = join(dir, name, "cluster", "identity.json");
-				await eventually(
-					`${name} trusts only the new authority`,
-					async () => JSON.parse(await readFile(path, "utf8")).authorities.length === 1,
-				);
-			}
-		},
-	);
-
 	it("removes an agent that still runs, and does not let it have the new gossip key", async () => {
+		const { dir, client, running, disco, start, aliveNames, add } = cluster;
 		// A busy agent may reply too late.
 		const keyrings = () => eventually("the keys of all agents", () => client.operator.keyrings());
 		const before = await keyrings();
@@ -237,6 +150,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("gives a rotated routes key to the members, and not to the removed agent or a snapshot", async () => {
+		const { dir, disco } = cluster;
 		const path = (name: Name) => join(dir, name, "cluster", "routes.key");
 		const keyOf = async (name: Name) => (await readFile(path(name), "utf8")).trim();
 		const previous = await keyOf("s1");
@@ -255,6 +169,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("replaces the CA after a theft, and closes the connections that were opened with its certificates", async () => {
+		const { disco } = cluster;
 		const previous = await identityOf("s2");
 		const open = await connectWith(previous);
 		const closed = once(open, "close");
@@ -275,29 +190,7 @@ describe("a cluster from disco cluster init and join", () => {
 		expect(status.Agents).toContainEqual(expect.objectContaining({ Node: "s2", State: "alive" }));
 	});
 
-	it("shrinks to one server with one command each, for a failed server and for the leader", async () => {
-		const survivor = createClient({ ...profile, address: `${hosts.s2}:8500` });
-		const voters = async () =>
-			(await survivor.operator.raftConfiguration()).Servers.filter(({ Voter }) => Voter).map(({ Node }) => Node);
-		await eventually("three voters", async () => (await voters()).length === 3);
-		const onThird = { ...env(), HOME: join(dir, "third"), CONSUL_HTTP_ADDR: `${hosts.s3}:8500` };
-		await succeed(process.execPath, [program, "login", "-server", `-data-dir=${join(dir, "s3")}`], { env: onThird });
-		await running.get("s3")?.stop("SIGKILL");
-
-		for (const name of ["s3", "s1"]) {
-			// Replacing the gossip key waits until the others have noticed the failure.
-			const quick = name === "s3" && !isLong ? ["-keep-gossip-key"] : [];
-			const words = ["cluster", "remove", ...quick, `-http-addr=${hosts.s2}:8500`, `-token=${profile.token}`, name];
-			const { exitCode, stderr } = await outcome(process.execPath, [program, ...words], { env: env() });
-			expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining("gossip key")]);
-		}
-
-		expect(await voters()).toEqual(["s2"]);
-		await eventually("one node", async () => (await survivor.catalog.nodes()).value.length === 1);
-		await survivor.kv.put("alone", "1");
-		const tokens = (await survivor.acl.tokens()).value.map(({ Description }) => Description);
-		expect(tokens).toContain("Management token of server s2");
-		expect(tokens).not.toContain("Management token of server s3");
-		survivor.close();
-	});
+	// Replacing the gossip key waits until the others have noticed the failure.
+	it("shrinks to one server with one command each, for a failed server and for the leader", () =>
+		shrinkToOneServer(cluster, ["-keep-gossip-key"]));
 });

@@ -8,7 +8,7 @@ import { startSerf } from "./pool.ts";
 const network = newNetwork();
 
 /** The number of probes to observe. The agent needs a dedicated CPU for this (test/suites.json). */
-const probeCount = process.env["DISCO_LONG"] === undefined ? 6 : 12;
+const probeCount = 12;
 const responseBytesMin = 25_000_000;
 const responsesMsMax = 90_000;
 

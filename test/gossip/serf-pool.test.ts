@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { isLong } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
 
@@ -122,7 +121,7 @@ describe("a pool of real serf agents", () => {
 
 	it("leave of our member and force-leave of a failed one are seen by all", async () => {
 		// For many rounds of probes, only the killed member fails, and no member has to refute a suspicion.
-		await eventually("the probes", () => own.serf.swim.prober.probes >= (isLong ? 60 : 20), 60_000);
+		await eventually("the probes", () => own.serf.swim.prober.probes >= 60, 60_000);
 		const failed = own.events.flatMap((event) => (event.kind === "failed" ? [event.member.name] : []));
 		expect([failed, own.serf.swim.members.refutations]).toEqual([["s3"], 0]);
 

@@ -1,5 +1,5 @@
 import { type Client, createClient } from "../../client/index.ts";
-import { background, whileRunning } from "./programs.ts";
+import { launchAgent } from "./agent-process.ts";
 import { programPath } from "./tools.ts";
 
 /** An agent in development mode: ours or the real Consul. */
@@ -22,12 +22,10 @@ export async function startDevAgent(
 	host: string,
 	args: readonly string[] = [],
 ): Promise<DevAgent> {
-	const [program, ...before] = words;
-	const line = [...before, "agent", "-dev", "-bind", host, "-client", host, "-log-level=warn", ...args];
-	const agent = background(program, line);
 	const client = createClient({ address: `${host}:8500` });
-	await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "");
-	if (program !== process.execPath) await whileRunning([agent], "the leader's first writes", () => isSetUp(client));
+	const agent = launchAgent(["-dev", "-log-level=warn", ...args], { words, host, client });
+	await agent.ready("a leader", async () => (await client.status.leader()) !== "");
+	if (words[0] !== process.execPath) await agent.ready("the leader's first writes", () => isSetUp(client));
 
 	return {
 		address: `${host}:8500`,

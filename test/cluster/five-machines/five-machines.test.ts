@@ -16,7 +16,6 @@ import { replayOpenWithToken, replayWithToken } from "./recorded-suite.ts";
 
 /** The first build with `disco cluster init`. */
 const firstCommit = "269bb5b";
-const isLong = process.env["DISCO_LONG"] !== undefined;
 /** The recorded agent ran with these options. */
 const asRecorded = [...["-compat", "-enable-script-checks", "-hcl", 'telemetry { prometheus_retention_time = "60s" }']];
 
@@ -57,7 +56,7 @@ async function live(cluster: MachineCluster, programs: Programs): Promise<void> 
 	await disco("cluster", "remove", "m1");
 
 	await cluster.stop(m4);
-	cluster.start(m4, program, [...cluster.lineOf(m4), ...(isLong ? asRecorded : [])]);
+	cluster.start(m4, program, [...cluster.lineOf(m4), ...asRecorded]);
 	await programs.progress();
 	// The recorded responses assume that the cluster's membership does not change.
 	await cluster.isWhole(m4);
@@ -96,7 +95,7 @@ it("five machines become a secure cluster with two commands, and no request fail
 		await live(cluster, programs);
 		expect(programs.failed()).toEqual([]);
 		const [, , , m4] = cluster.machines as Machines;
-		if (isLong) expect(await replayOpenWithToken(cluster, m4)).toEqual([]);
+		expect(await replayOpenWithToken(cluster, m4)).toEqual([]);
 		process.stdout.write(`${programs.succeeded()} requests, none failed, ${programs.repeated().length} made again\n`);
 	} catch (error) {
 		process.stdout.write(cluster.output());
