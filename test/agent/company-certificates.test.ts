@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { program, temporaryDir } from "./support.ts";
@@ -60,8 +61,8 @@ describe("an intermediate CA in SSL_CERT_FILE", () => {
 		};
 
 		writeFileSync(join(dir, "clients.json"), JSON.stringify(config));
-		const args = ["agent", "-dev", `-bind=${host}`, `-client=${host}`, "-config-file=clients.json"];
-		const agent = start("disco", args, { ...env, DISCO_TELEMETRY: url });
+		const options = { host, cwd: dir, env: { ...env, DISCO_TELEMETRY: url }, until: "test" } as const;
+		const agent = launchAgent(["-dev", "-config-file=clients.json"], options);
 		const api = (path: string, init?: RequestInit) => fetch(`http://${host}:8500/v1/${path}`, init);
 
 		await whileRunning([agent], "three passing checks", async () => {
@@ -81,17 +82,8 @@ describe("an intermediate CA in SSL_CERT_FILE", () => {
 
 	it("is trusted by the connection to etcd", async () => {
 		const host = newHost();
-		const args = [
-			"agent",
-			"-server",
-			`-bind=${host}`,
-			`-client=${host}`,
-			"-data-dir=etcd",
-			`-engine=etcd://${address}`,
-			"-hcl",
-			`engine_tls { server_name = "localhost" }`,
-		];
-		const agent = start("disco", args, env);
+		const engine = [`-engine=etcd://${address}`, "-hcl", `engine_tls { server_name = "localhost" }`];
+		const agent = launchAgent(["-server", "-data-dir=etcd", ...engine], { host, cwd: dir, env, until: "test" });
 
 		await asks(agent, "/etcdserverpb.");
 		await agent.stop("SIGKILL");
@@ -135,7 +127,7 @@ describe("disco tls cert create", () => {
 		const hcl = `tls { internal_rpc { ${files} verify_incoming = true verify_server_hostname = true } }`;
 		const [serverHost, clientHost] = [newHost(), newHost()];
 		const agent = (host: string, ...more: string[]) =>
-			start("disco", ["agent", `-node=${host}`, `-bind=${host}`, `-client=${host}`, "-hcl", hcl, ...more]);
+			launchAgent([`-node=${host}`, "-hcl", hcl, ...more], { host, cwd: dir, until: "test" });
 		// At startup, the client agent must not wait for the catalog after registering each service.
 		const services = Array.from({ length: 100 }, (_, at) => ({ name: `app-${at}` }));
 		writeFileSync(join(cwd, "services.json"), JSON.stringify({ services }));
@@ -155,6 +147,5 @@ describe("disco tls cert create", () => {
 			);
 			return names.length === services.length + 1;
 		});
-		await Promise.all(agents.map((each) => each.stop("SIGKILL")));
 	});
 });

@@ -8,8 +8,9 @@ import { join } from "node:path";
 import { decode, encode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome, whileRunning } from "../support/programs.ts";
-import { program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
@@ -146,20 +147,15 @@ describe("disco doctor finds", () => {
 	});
 
 	it("NO_LEADER", async () => {
-		const alone = start([
-			...["agent", "-data-dir", temporaryDir(), `-bind=${network}.32`, `-client=${network}.32`, "-node=n2"],
-			...["-http-port=18500", "-dns-port=-1", "-log-level=warn"],
-		]);
-		try {
-			const seen = await eventually("the agent", async () => {
-				const each = await doctor(`${network}.32:18500`);
-				return each.codes.includes("AGENT_UNREACHABLE") ? undefined : each;
-			});
-			expect(seen.codes).toEqual(["NO_LEADER"]);
-		} finally {
-			alone.child.kill("SIGKILL");
-			await alone.ended;
-		}
+		const dir = temporaryDir();
+		const args = ["-data-dir", dir, "-node=n2", "-http-port=18500", "-dns-port=-1", "-log-level=warn"];
+		launchAgent(args, { host: `${network}.32`, dir, until: "test" });
+
+		const seen = await eventually("the agent", async () => {
+			const each = await doctor(`${network}.32:18500`);
+			return each.codes.includes("AGENT_UNREACHABLE") ? undefined : each;
+		});
+		expect(seen.codes).toEqual(["NO_LEADER"]);
 	});
 
 	it("DNS_NOT_FORWARDED", async () => {
@@ -291,17 +287,13 @@ describe("disco doctor finds", () => {
 	it("API_OPEN on a public address", async () => {
 		const network = 'ip link set lo up; ip addr add 192.0.2.7/32 dev lo; exec "$@"';
 		const inside = ["unshare", "--net", "sh", "-c", network, "sh"];
-		const open = start(["agent", "-dev", "-bind=192.0.2.7", "-client=0.0.0.0", "-node=n1"], { inside });
-		try {
-			// While no agent responds, disco doctor tries to open the agent's ports and reports those that are in use.
-			await whileRunning([open], "an agent in its own network", () => /\[INFO\].* ready/.test(open.output()));
-			const inNetwork = ["--net", "-t", String(open.child.pid), process.execPath, program];
-			const { stdout } = await outcome("nsenter", [...inNetwork, "doctor", "-format=json"]);
-			expect(JSON.parse(stdout)).toMatchObject([{ Code: "API_OPEN" }]);
-		} finally {
-			open.child.kill("SIGKILL");
-			await open.ended;
-		}
+		const open = launchAgent(["-dev", "-bind=192.0.2.7", "-client=0.0.0.0", "-node=n1"], { inside, until: "test" });
+
+		// While no agent responds, disco doctor tries to open the agent's ports and reports those that are in use.
+		await whileRunning([open], "an agent in its own network", () => /\[INFO\].* ready/.test(open.output()));
+		const inNetwork = ["--net", "-t", String(open.child.pid), process.execPath, program];
+		const { stdout } = await outcome("nsenter", [...inNetwork, "doctor", "-format=json"]);
+		expect(JSON.parse(stdout)).toMatchObject([{ Code: "API_OPEN" }]);
 	});
 
 	it("the certificate that HTTPS clients see", async () => {

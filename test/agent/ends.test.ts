@@ -4,24 +4,21 @@ import { createServer } from "node:net";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { freePort, program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
+import { freePort, program, startAgent, temporaryDir } from "./support.ts";
 
 /** Each agent has its own address, so that all can use the default ports. */
 const prefix = newNetwork();
 
-/** Starts a client agent and resolves when its HTTP API responds. */
-async function startClientAgent(host: string, args: readonly string[]): Promise<TestAgent> {
-	const started = start(["agent", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, ...args]);
+/** Starts a client agent for this test and resolves when its HTTP API responds. */
+async function startClientAgent(host: string, args: readonly string[]) {
+	const dir = temporaryDir();
 	const httpAddress = `${host}:8500`;
 	const client = createClient({ address: httpAddress });
-	await eventually(`the agent at ${host}`, async () => (await client.agent.members()).length > 0);
-	const kill = async (signal: NodeJS.Signals) => {
-		client.close();
-		started.child.kill(signal);
-		await started.ended;
-	};
-	return { ...started, client, httpAddress, host, dnsPort: 8600, kill };
+	const started = launchAgent([`-data-dir=${dir}`, ...args], { host, dir, client, until: "test" });
+	await started.ready(`the agent at ${host}`, async () => (await client.agent.members()).length > 0);
+	return { ...started, client, httpAddress };
 }
 
 describe("an agent whose port is in use ends with 1 and names the option", () => {
@@ -88,7 +85,6 @@ it("-join continues to try until the other agent runs; members -wan and leave wo
 		await eventually("the others see that it left", async () => (await statuses())["c1"] === 3);
 		expect(await client.ended).toBe(0);
 	} finally {
-		await client.kill("SIGKILL");
 		await server.kill("SIGKILL");
 	}
 });
@@ -96,17 +92,15 @@ it("-join continues to try until the other agent runs; members -wan and leave wo
 it("an agent whose name is in use ends with 1 and says what to do", async () => {
 	const server = await startAgent(`${prefix}.5`, { dir: temporaryDir() });
 	const join = `-retry-join=${prefix}.5`;
-	const first = await startClientAgent(`${prefix}.6`, ["-node=same", join]);
+	await startClientAgent(`${prefix}.6`, ["-node=same", join]);
 
 	try {
 		await eventually("both are in one pool", async () => (await server.client.agent.members()).length === 2);
-		const host = `${prefix}.7`;
-		const args = [`-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, "-node=same", join];
-		const second = start(["agent", ...args]);
+		const dir = temporaryDir();
+		const second = launchAgent([`-data-dir=${dir}`, "-node=same", join], { host: `${prefix}.7`, dir, until: "test" });
 		expect(await second.ended).toBe(1);
 		expect(second.output()).toContain("another agent has the name same");
 	} finally {
-		await first.kill("SIGKILL");
 		await server.kill("SIGKILL");
 	}
 });

@@ -4,8 +4,9 @@ import { afterAll, expect, it } from "vitest";
 import { RaftLog, type StateMachine } from "../../agent/raft/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually } from "../support/programs.ts";
-import { start, temporaryDir } from "./support.ts";
+import { temporaryDir } from "./support.ts";
 
 const host = newHost();
 const id = "b1a5c3d2-0000-4000-8000-000000000001";
@@ -58,7 +59,7 @@ it.each([
 	async (kind, after, what) => {
 		const dataDir = join(dir, kind);
 		await writeData(dataDir, after);
-		const agent = start(["agent", "-server", "-bootstrap", `-bind=${host}`, `-client=${host}`, `-data-dir=${dataDir}`]);
+		const agent = launchAgent(["-server", "-bootstrap", `-data-dir=${dataDir}`], { host, until: "test" });
 		expect(await agent.ended).toBe(1);
 		expect(agent.output()).toContain(`a newer version of disco wrote ${what}`);
 		expect(agent.output()).toContain("Install the newer version again, and start it with the same data directory");

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
 import { newHost } from "../support/addresses.ts";
+import { launchAgent, wordsOf } from "../support/agent-process.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
@@ -63,29 +64,16 @@ describe("commands of newer versions of Consul", () => {
 	it("snapshot decode of a file that Consul wrote", async () => {
 		const port = 8500;
 		const consulHost = newHost();
-		const { spawn } = await import("node:child_process");
-		const words = [
-			"agent",
-			"-dev",
-			"-node=c1",
-			`-bind=${consulHost}`,
-			`-client=${consulHost}`,
-			"-grpc-port=-1",
-			"-grpc-tls-port=-1",
-		];
-		const consul = spawn("consul", words, { stdio: "ignore" });
+		const args = ["-dev", "-node=c1", "-grpc-port=-1", "-grpc-tls-port=-1"];
+		const consul = launchAgent(args, { words: wordsOf("consul"), host: consulHost, until: "test" });
 
-		try {
-			const env = { CONSUL_HTTP_ADDR: `${consulHost}:${port}` };
-			await eventually("consul", async () => (await run(["kv", "put", "c/d", "text"], env)).exitCode === 0);
-			await outcome("consul", ["snapshot", "save", join(dir, "consul.snap")], { env });
-			const { exitCode, stdout } = await run(["snapshot", "decode", "consul.snap"]);
-			expect(exitCode).toBe(0);
-			expect(stdout).toMatch(/^\{"Type":"KVS","Data":\{.*"Key":"c\/d".*"Value":"dGV4dA=="/m);
-			expect((await run(["snapshot", "inspect", "-kvdetails", "consul.snap"])).stdout).toMatch(/KVS +1 .*c\/d +1 /s);
-		} finally {
-			consul.kill("SIGKILL");
-		}
+		const env = { CONSUL_HTTP_ADDR: `${consulHost}:${port}` };
+		await consul.ready("consul", async () => (await run(["kv", "put", "c/d", "text"], env)).exitCode === 0);
+		await outcome("consul", ["snapshot", "save", join(dir, "consul.snap")], { env });
+		const { exitCode, stdout } = await run(["snapshot", "decode", "consul.snap"]);
+		expect(exitCode).toBe(0);
+		expect(stdout).toMatch(/^\{"Type":"KVS","Data":\{.*"Key":"c\/d".*"Value":"dGV4dA=="/m);
+		expect((await run(["snapshot", "inspect", "-kvdetails", "consul.snap"])).stdout).toMatch(/KVS +1 .*c\/d +1 /s);
 	});
 
 	it("operator raft list-peers with the distance to the leader", async () => {

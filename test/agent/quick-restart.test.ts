@@ -4,8 +4,9 @@ import { createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome, whileRunning } from "../support/programs.ts";
-import { freePort, program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
+import { freePort, program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const [oldAddress, newAddress] = ["192.0.2.2", "192.0.2.3"];
 
@@ -40,13 +41,10 @@ it.each([oldAddress, newAddress])(
 		await confirm(first, oldAddress);
 		await first.client.call({ method: "POST", path: "/v1/query", json: { Name: "q", Service: { Service: "shop" } } });
 
-		const otherArgs = [`-data-dir=${temporaryDir()}`, `-bind=${otherHost}`, `-client=${otherHost}`, `-join=${host}`];
-		const other = start(["agent", "-node=n2", ...otherArgs]);
+		const dir = temporaryDir();
 		const otherClient = createClient({ address: `${otherHost}:8500` });
-		onTestFinished(() => {
-			otherClient.close();
-			other.child.kill("SIGKILL");
-		});
+		const otherArgs = ["-node=n2", `-data-dir=${dir}`, `-join=${host}`];
+		const other = launchAgent(otherArgs, { host: otherHost, dir, client: otherClient, until: "test" });
 		await whileRunning([other], "the client agent has a server", () => listPassing(otherClient, "shop"));
 
 		const second = await restart();

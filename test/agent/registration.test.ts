@@ -4,8 +4,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
@@ -80,21 +81,13 @@ describe("an agent in memory", () => {
 	it("rejects a data directory that another agent uses, and one without write permission", async () => {
 		const dir = temporaryDir();
 		const holder = await startAgent(`${network}.13`, { dir });
-		const second = start([
-			"agent",
-			"-server",
-			"-bootstrap",
-			"-data-dir",
-			dir,
-			`-bind=${network}.14`,
-			`-client=${network}.14`,
-		]);
+		const second = launchAgent(["-server", "-bootstrap", "-data-dir", dir], { host: `${network}.14` });
 
 		expect(await second.ended).toBe(1);
 		expect(second.output()).toContain(`in use by the agent with process ID ${holder.child.pid}`);
 		await holder.kill("SIGTERM");
 
-		const nowhere = start(["agent", "-server", "-bootstrap", "-data-dir", "/proc/nothing", `-bind=${network}.14`]);
+		const nowhere = launchAgent(["-server", "-bootstrap", "-data-dir", "/proc/nothing", `-bind=${network}.14`]);
 		expect(await nowhere.ended).toBe(1);
 		expect(nowhere.output()).toContain("/proc/nothing cannot be used");
 	});

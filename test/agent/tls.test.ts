@@ -1,10 +1,9 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { freePort, program, startAgent, temporaryDir } from "./support.ts";
 
@@ -103,32 +102,15 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 	await certificates(dir);
 
 	const seen = join(dir, "seen");
-	const child = spawn(
-		process.execPath,
-		[
-			...[
-				program,
-				"agent",
-				"-dev",
-				`-bind=${host}`,
-				`-client=${host}`,
-				"-dns-port=-1",
-				"-http-port=-1",
-				"-https-port=8500",
-			],
-			...["-hcl", 'ca_file = "consul-agent-ca.pem" verify_incoming = true'],
-			...["-hcl", 'cert_file = "dc1-server-consul-0.pem" key_file = "dc1-server-consul-0-key.pem"'],
-			...["-hcl", `watches = [{ type = "nodes", args = ["sh", "-c", "cat > ${seen}.new; mv ${seen}.new ${seen}"] }]`],
-		],
-		{ cwd: dir, stdio: "ignore" },
-	);
+	const args = [
+		...["-dev", "-dns-port=-1", "-http-port=-1", "-https-port=8500"],
+		...["-hcl", 'ca_file = "consul-agent-ca.pem" verify_incoming = true'],
+		...["-hcl", 'cert_file = "dc1-server-consul-0.pem" key_file = "dc1-server-consul-0-key.pem"'],
+		...["-hcl", `watches = [{ type = "nodes", args = ["sh", "-c", "cat > ${seen}.new; mv ${seen}.new ${seen}"] }]`],
+	];
+	const agent = launchAgent(args, { host, cwd: dir, dir, until: "test" });
 
-	try {
-		await eventually("the watch's handler", () => statSync(seen).size > 2);
-	} finally {
-		child.kill("SIGKILL");
-		await once(child, "close");
-	}
+	await agent.ready("the watch's handler", () => statSync(seen).size > 2);
 });
 
 it("listens on a Unix socket with the configured owner and mode", async () => {

@@ -1,6 +1,7 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { type Background, background, eventually, outcome } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { outcome } from "../support/programs.ts";
 
 // Tests requests as the DISCO_UI route forwards them, against an agent that gives local programs full access.
 
@@ -17,22 +18,13 @@ const disco = (args: string[], env = {}) =>
 	outcome(process.execPath, ["dist/disco.js", ...args], {
 		env: { CONSUL_HTTP_ADDR: `${host}:8500`, CONSUL_HTTP_TOKEN: token, ...env },
 	});
-let agent: Background;
 
 beforeAll(async () => {
 	const hcl = `acl { enabled = true tokens { initial_management = "${token}" default = "${token}" } }
 		http_config { allow_write_http_from = ["127.0.0.1/8", "192.0.2.0/24"] }`;
-	agent = background(process.execPath, [
-		"dist/disco.js",
-		"agent",
-		"-dev",
-		`-bind=${host}`,
-		`-client=${host}`,
-		`-hcl=${hcl}`,
-	]);
-	await eventually("a write", async () => (await status("/v1/kv/a", {}, "PUT")) === 200);
+	const agent = launchAgent(["-dev", `-hcl=${hcl}`], { host });
+	await agent.ready("a write", async () => (await status("/v1/kv/a", {}, "PUT")) === 200);
 });
-afterAll(() => agent.stop());
 
 it("visitors get the pages, but need their own token for the API", async () => {
 	expect(await status("/ui/", visitor("192.0.2.1"))).toBe(200);

@@ -1,23 +1,17 @@
-import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { consulProgram } from "../support/dev-agents.ts";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { launchAgent, wordsOf } from "../support/agent-process.ts";
+import { eventually, succeed } from "../support/programs.ts";
+import { secureMachines } from "./secure-machines.ts";
 
 const network = newNetwork();
 
 // Tests real Consul client agents in a cluster created by `disco cluster init`.
 
 const hosts = { s1: `${network}.1`, k1: `${network}.2`, k2: `${network}.3` } as const;
-const consul = consulProgram();
-
-const dir = temporaryDir();
-const env = { HOME: dir, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
-const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env });
-const running: Background[] = [];
+const { dir, disco, start, readProfile } = secureMachines<"s1">(hosts);
 const clients: Client[] = [];
 let server: Client;
 
@@ -42,8 +36,8 @@ async function startConsul(node: "k1" | "k2", token: string, ...options: readonl
 	);
 
 	await succeed("sh", ["-c", script]);
-	const own = [`-bind=${hosts[node]}`, `-client=${hosts[node]}`, `-data-dir=${join(dir, `${node}-data`)}`];
-	running.push(background(consul, ["agent", `-config-dir=${files}`, ...own]));
+	const args = [`-config-dir=${files}`, `-data-dir=${join(dir, `${node}-data`)}`];
+	launchAgent(args, { words: wordsOf("consul"), host: hosts[node], dir });
 
 	const client = clientOf(`${hosts[node]}:8500`, token);
 	await eventually(`${node} has a server`, async () => (await client.status.leader()) !== "");
@@ -55,18 +49,14 @@ describe("client agents of Consul", () => {
 	let asking: Client;
 
 	beforeAll(async () => {
-		const own = [`-bind=${hosts.s1}`, `-client=${hosts.s1}`, `-data-dir=${join(dir, "s1")}`, "-log-level=warn"];
-		running.push(background(process.execPath, [program, "cluster", "init", "-node=s1", ...own], { env }));
-		const path = join(dir, ".config", "disco", "profile.json");
-		const profile = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8")));
+		start("s1", "init");
+		const profile = await eventually("the profile", readProfile);
 		server = clientOf(profile.address, profile.token);
 		certified = await startConsul("k1", profile.token);
 		asking = await startConsul("k2", profile.token, "-auto-encrypt");
 	});
-	afterAll(async () => {
+	afterAll(() => {
 		for (const client of clients) client.close();
-		await Promise.all(running.map((each) => each.stop("SIGKILL")));
-		await rm(dir, { recursive: true, force: true });
 	});
 
 	it("read, write and follow services with the printed configuration", async () => {

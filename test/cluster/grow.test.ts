@@ -1,10 +1,9 @@
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { consulProgram } from "../support/dev-agents.ts";
-import { background, eventually } from "../support/programs.ts";
+import { wordsOf } from "../support/agent-process.ts";
+import { eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 import { Load } from "./load.ts";
 
@@ -14,25 +13,12 @@ const network = newNetwork();
 
 const hcl =
 	'performance { raft_multiplier = 1 leave_drain_time = "1s" } autopilot { server_stabilization_time = "1s" }';
-const ends: (() => Promise<unknown>)[] = [];
-afterEach(async () => {
-	for (const end of ends.splice(0).reverse()) await end();
-});
-
-function dir(): string {
-	const made = temporaryDir();
-	ends.push(() => rm(made, { recursive: true, force: true }));
-	return made;
-}
 
 /** Starts a server that knows the first server's address. All except the first one join it. */
 function server(name: string, host: string, args: readonly string[]): ClusterAgent {
-	const common = ["-server", `-data-dir=${join(dir(), "data")}`, "-retry-interval=500ms", "-log-level=info"];
-	const agent = new ClusterAgent(name, host, [...common, "-hcl", hcl, ...args]);
-	ends.push(async () => {
-		agent.client.close();
-		await agent.end("SIGKILL");
-	});
+	const dir = temporaryDir();
+	const common = ["-server", `-data-dir=${join(dir, "data")}`, "-retry-interval=500ms", "-log-level=info"];
+	const agent = new ClusterAgent(name, host, [...common, "-hcl", hcl, ...args], { dir, until: "test" });
 	agent.start();
 	return agent;
 }
@@ -127,27 +113,24 @@ describe("one server", () => {
 	}, 60_000);
 });
 
-const consul = consulProgram();
-
 describe("servers of the real Consul", () => {
-	function startConsul(name: string, host: string, args: readonly string[]): void {
-		const base = ["agent", "-server", "-node", name, "-bind", host, "-client", host, "-data-dir", dir()];
-		const agent = background(consul, [...base, "-hcl", "performance { raft_multiplier = 1 }", ...args]);
-		ends.push(() => agent.stop("SIGKILL"));
+	function startConsul(name: string, host: string, args: readonly string[]): ClusterAgent {
+		const dir = temporaryDir();
+		const line = ["-server", `-data-dir=${dir}`, "-hcl", "performance { raft_multiplier = 1 }", ...args];
+		const agent = new ClusterAgent(name, host, line, { words: wordsOf("consul"), dir, until: "test" });
+		agent.start();
+		return agent;
 	}
 
 	it("cannot join our servers, and do not affect their leader", async () => {
 		const ours = server("s1", `${network}.21`, ["-bootstrap"]);
 		await waitUntilLeader(ours);
 		startConsul("c1", `${network}.22`, [`-retry-join=${network}.21`, "-retry-interval=500ms"]);
-		startConsul("c2", `${network}.23`, ["-bootstrap", "-node-meta=alone:yes"]);
+		const theirs = startConsul("c2", `${network}.23`, ["-bootstrap", "-node-meta=alone:yes"]);
 
 		const joiner = server("s2", `${network}.24`, [`-retry-join=${network}.23`]);
 		for (const each of [ours, joiner])
 			await soon(each, "it says so", async () => /a Consul server is in the pool.*: server=c[12]/.test(each.output()));
-
-		const theirs = new ClusterAgent("c2", `${network}.23`, []);
-		ends.push(async () => theirs.client.close());
 
 		await eventually("Consul's leader takes ours for one of its servers", async () => {
 			const { Servers } = await theirs.client.operator.raftConfiguration();

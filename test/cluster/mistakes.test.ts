@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
@@ -11,15 +11,13 @@ const network = newNetwork();
 const dir = temporaryDir();
 const dataOf = (name: string) => join(dir, name);
 const addressOf = (number: number) => `${network}.${number}`;
-const running: ClusterAgent[] = [];
 const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabilization_time = "0s" }';
 
 /** Starts a server that joins the servers with these numbers. Its data directory is named after it. */
 function start(name: string, number: number, others: readonly number[], args: readonly string[] = []): ClusterAgent {
 	const joins = others.map((other) => `-retry-join=${addressOf(other)}`);
 	const common = ["-server", `-data-dir=${dataOf(name)}`, "-retry-interval=500ms", "-hcl", settings];
-	const agent = new ClusterAgent(name, addressOf(number), [...common, ...joins, ...args]);
-	running.push(agent);
+	const agent = new ClusterAgent(name, addressOf(number), [...common, ...joins, ...args], { dir });
 	agent.start();
 	return agent;
 }
@@ -60,10 +58,6 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 		await waitForVoters(first, { s1: 1, s2: 2, s3: 3 });
 		await first.client.kv.put("k", "v");
 	}, 120_000);
-	afterAll(async () => {
-		await Promise.all(running.map((agent) => stop(agent, "SIGKILL")));
-		rmSync(dir, { recursive: true, force: true });
-	});
 
 	it("when its first server is started with -bootstrap and an empty data directory", async () => {
 		const [first, ...others] = servers as readonly [ClusterAgent, ClusterAgent, ClusterAgent];

@@ -1,40 +1,27 @@
 import { Resolver } from "node:dns/promises";
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryDir } from "../agent/support.ts";
+import { program } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+import { eventually, outcome } from "../support/programs.ts";
+import { secureMachines } from "./secure-machines.ts";
 
 const network = newNetwork();
 
 const hosts = { s1: `${network}.1`, s2: `${network}.2`, c2: `${network}.3`, gone: `${network}.4` } as const;
 type Name = keyof typeof hosts;
 
-let dir: string;
 /** The management token of the first datacenter. */
 let token = "";
 let clients: Readonly<Record<Name, Client>>;
-const running = new Map<Name, Background>();
-
-const env = (name: Name = "s1") => ({
-	CONSUL_HTTP_TOKEN: token,
-	...{ HOME: dir, CONSUL_HTTP_ADDR: `${hosts[name]}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" },
-});
-const disco = (name: Name, ...words: readonly string[]) =>
-	succeed(process.execPath, [program, ...words], { env: env(name) });
-
-function start(name: Name, ...words: readonly string[]) {
-	const options = [`-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`, "-log-level=warn"];
-	const line = [program, "cluster", ...words, ...options, `-data-dir=${join(dir, name)}`];
-	running.set(name, background(process.execPath, line, { env: env(name) }));
-}
+const machines = secureMachines<Name>(hosts, () => ({ CONSUL_HTTP_TOKEN: token }));
+const { dir, env, start, stop, disco } = machines;
 
 /** Creates a join token on an agent and starts a machine with it. */
 async function add(name: Name, at: Name, ...kind: readonly string[]) {
-	const [, , , joinToken = ""] = (await disco(at, "cluster", "token", "create", ...kind)).trim().split(" ");
-	start(name, "join", joinToken);
+	start(name, "join", await machines.joinToken(at, ...kind));
 }
 
 const valueAt = async (name: Name, key: string) =>
@@ -42,19 +29,15 @@ const valueAt = async (name: Name, key: string) =>
 
 describe("a second datacenter from disco cluster token create datacenter", () => {
 	beforeAll(async () => {
-		dir = await temporaryDir();
 		start("s1", "init");
-		const path = join(dir, ".config", "disco", "profile.json");
-		({ token } = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8"))));
+		({ token } = await eventually("the profile", machines.readProfile));
 		const clientOf = (name: Name) => createClient({ address: `${hosts[name]}:8500`, token });
 		clients = { s1: clientOf("s1"), s2: clientOf("s2"), c2: clientOf("c2"), gone: clientOf("gone") };
 		await add("s2", "s1", "datacenter", "dc2");
 		await eventually("dc2 accepts the token of dc1", async () => (await clients.s2.membership.agents()).length === 1);
 	});
-	afterAll(async () => {
+	afterAll(() => {
 		for (const client of Object.values(clients ?? {})) client.close();
-		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	});
 
 	it("serves requests in both directions, with the same tokens", async () => {
@@ -80,18 +63,18 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 		await add("gone", "s1", "server");
 		const write = () => clients.gone.kv.put("gone", "1", { datacenter: "dc2", timeoutMs: 1_000 });
 		await eventually("the new server reaches dc2", write);
-		await disco("s1", "cluster", "remove", "-force", "-keep-gossip-key", "gone");
+		await disco("cluster", "remove", "-force", "-keep-gossip-key", "gone");
 		await eventually("dc2 knows the removed server", () =>
 			readFile(join(dir, "s2", "cluster", "removed-elsewhere.json")),
 		);
 		await clients.s2.kv.put("gone", "2");
 		await expect(write()).rejects.toThrow();
 		expect(await valueAt("s2", "gone")).toBe("2");
-		await running.get("gone")?.stop("SIGKILL");
+		await stop("gone");
 	});
 
 	it("works without the first datacenter, also for new agents", async () => {
-		await running.get("s1")?.stop("SIGKILL");
+		await stop("s1");
 		await add("c2", "s2", "client");
 		await eventually("c2 answers", () => clients.c2.kv.put("c", "3"));
 		expect(await valueAt("s2", "c")).toBe("3");

@@ -1,25 +1,17 @@
 import { copyFileSync, writeFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, createClient } from "../../client/index.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import type { Client } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { consulProgram } from "../support/dev-agents.ts";
-import { background, eventually, succeed } from "../support/programs.ts";
+import { wordsOf } from "../support/agent-process.ts";
+import { eventually, succeed } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
 // Tests agents that verify each other's certificates, which were created with disco's own commands.
 
 const prefix = newNetwork();
 const dir = temporaryDir();
-const consul = consulProgram();
-
-const ends: (() => Promise<unknown>)[] = [];
-afterAll(async () => {
-	await Promise.all(ends.map((end) => end()));
-	await rm(dir, { recursive: true, force: true });
-});
 
 const joinFirst = `-retry-join=${prefix}.1`;
 const disco = (...args: readonly string[]) => succeed(process.execPath, [program, ...args], { cwd: dir });
@@ -47,25 +39,17 @@ const common = (name: string, hcl: string) => [
 ];
 
 function ours(name: string, number: number, hcl: string, role: readonly string[] = []): ClusterAgent {
-	const agent = new ClusterAgent(name, `${prefix}.${number}`, ["-log-level=info", ...common(name, hcl), ...role]);
-	ends.push(async () => {
-		agent.client.close();
-		await agent.end("SIGKILL");
-	});
+	const args = ["-log-level=info", ...common(name, hcl), ...role];
+	const agent = new ClusterAgent(name, `${prefix}.${number}`, args, { dir });
 	agent.start();
 	return agent;
 }
 
 function startConsul(name: string, number: number, hcl: string, role: readonly string[] = []): Client {
-	const host = `${prefix}.${number}`;
-	const args = ["agent", `-node=${name}`, `-bind=${host}`, `-client=${host}`, ...common(name, hcl), ...role];
-	const agent = background(consul, args);
-	const client = createClient({ address: `${host}:8500` });
-	ends.push(async () => {
-		client.close();
-		await agent.stop("SIGKILL");
-	});
-	return client;
+	const args = [...common(name, hcl), ...role];
+	const agent = new ClusterAgent(name, `${prefix}.${number}`, args, { words: wordsOf("consul"), dir });
+	agent.start();
+	return agent.client;
 }
 
 /**

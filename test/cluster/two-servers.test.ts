@@ -4,7 +4,8 @@ import { afterAll, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { eventually, outcome, whileRunning } from "../support/programs.ts";
 
 const network = newNetwork();
 const dir = temporaryDir();
@@ -12,7 +13,6 @@ const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabili
 const env = { HOME: dir, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
 const first = createClient({ address: `${network}.1:8500` });
 const second = createClient({ address: `${network}.2:8500` });
-const running: Background[] = [];
 
 const optionsOf = (number: 1 | 2) => [
 	...["-server", `-node=s${number}`, `-bind=${network}.${number}`, `-client=${network}.${number}`],
@@ -20,12 +20,7 @@ const optionsOf = (number: 1 | 2) => [
 	...[`-retry-join=${network}.${3 - number}`, "-retry-interval=500ms"],
 ];
 
-function start(...words: readonly string[]): Background {
-	const started = background(process.execPath, [program, ...words], { env });
-	running.push(started);
-	return started;
-}
-
+const start = (number: 1 | 2, command = ["agent"]) => launchAgent(optionsOf(number), { command, env, dir });
 const disco = (...words: readonly string[]) => outcome(process.execPath, [program, ...words], { env });
 
 async function bothVote(): Promise<boolean> {
@@ -33,22 +28,20 @@ async function bothVote(): Promise<boolean> {
 	return isHealthy && servers.filter(({ Voter }) => Voter).length === 2;
 }
 
-afterAll(async () => {
+afterAll(() => {
 	first.close();
 	second.close();
-	await Promise.all(running.map((each) => each.stop("SIGKILL")));
-	rmSync(dir, { recursive: true, force: true });
 });
 
 it("recovers as disco doctor advises after one of two servers has lost its data", async () => {
-	const [kept, lost] = [start("agent", ...optionsOf(1)), start("agent", ...optionsOf(2))];
+	const [kept, lost] = [start(1), start(2)];
 	await whileRunning([kept, lost], "two voters", bothVote, 60_000);
 	await first.kv.put("k", "v");
 
 	await lost.stop("SIGKILL");
 	await eventually("no leader", async () => (await first.status.leader()) === "");
 	rmSync(join(dir, "s2"), { recursive: true });
-	const emptied = start("agent", ...optionsOf(2));
+	const emptied = start(2);
 	await whileRunning([kept, emptied], "the advice", async () =>
 		(await disco("doctor", `-http-addr=${network}.1:8500`)).stdout.replaceAll(/\s+/g, " ").includes("recover -force"),
 	);
@@ -57,7 +50,7 @@ it("recovers as disco doctor advises after one of two servers has lost its data"
 	await kept.stop("SIGTERM");
 	const refused = await disco("cluster", "recover", ...optionsOf(1));
 	expect(refused.stderr).toContain(`the server at ${network}.2:8300 can be reached`);
-	const recovered = start("cluster", "recover", "-force", ...optionsOf(1));
+	const recovered = start(1, ["cluster", "recover", "-force"]);
 	await whileRunning([recovered, emptied], "two voters again", bothVote, 60_000);
 	await eventually(
 		"the copy",

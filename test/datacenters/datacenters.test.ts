@@ -252,7 +252,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 		const agents = [...dc1.servers, dc1.clientAgent];
 		await server.about("dc1").kv.put("still", "here");
 		await server.client.kv.put("kept", "1");
-		await server.end();
+		await server.end("SIGKILL");
 
 		for (const agent of agents) {
 			await expect(agent.about("dc2").kv.get("kept")).rejects.toThrow("Remote DC has no server currently reachable");
@@ -281,7 +281,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 	});
 
 	it("a datacenter that was forced to leave is unknown", async () => {
-		await Promise.all([...dc2.servers, dc2.clientAgent].map((agent) => agent.end()));
+		await Promise.all([...dc2.servers, dc2.clientAgent].map((agent) => agent.end("SIGKILL")));
 		const [first] = dc1.servers;
 
 		await eventually("it has left", async () => {

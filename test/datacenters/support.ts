@@ -1,26 +1,14 @@
 import { Resolver } from "node:dns/promises";
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { ClusterAgent } from "../cluster/cluster.ts";
+import { eventually, succeed } from "../support/programs.ts";
 
-/** An agent process with its own address and the default ports. */
-export class DatacenterAgent {
-	readonly name: string;
-	readonly host: string;
-	readonly #words: readonly [string, ...string[]];
-	readonly client: Client;
-	#process: Background | undefined;
+/** An agent that can also query other datacenters. */
+export class DatacenterAgent extends ClusterAgent {
 	/** Clients of this agent for other datacenters, by the datacenter's name. */
 	readonly #elsewhere = new Map<string, Client>();
-
-	constructor(name: string, host: string, words: readonly [string, ...string[]]) {
-		this.name = name;
-		this.host = host;
-		this.#words = words;
-		this.client = createClient({ address: `${host}:8500` });
-	}
 
 	/** Returns a client that queries another datacenter through this agent. */
 	about(datacenter: string): Client {
@@ -39,24 +27,9 @@ export class DatacenterAgent {
 		return resolver;
 	}
 
-	output(): string {
-		return this.#process?.output() ?? "";
-	}
-
 	/** Runs our CLI against this agent and returns its standard output. */
 	command(...words: string[]): Promise<string> {
 		return succeed(process.execPath, [program, ...words], { env: { CONSUL_HTTP_ADDR: `${this.host}:8500` } });
-	}
-
-	start(): void {
-		const [command, ...args] = this.#words;
-		this.#process = background(command, args);
-	}
-
-	async end(): Promise<void> {
-		const ending = this.#process;
-		this.#process = undefined;
-		await ending?.stop("SIGKILL");
 	}
 
 	closeClients(): void {
@@ -99,24 +72,13 @@ export async function startDatacenter(
 	const raft =
 		consul === undefined ? 'autopilot { server_stabilization_time = "0s" }' : "performance { raft_multiplier = 1 }";
 
+	const options = { dir, ...(consul === undefined ? {} : { words: [consul] }) };
+
 	const agent = (node: string, number: number, role: readonly string[]) => {
-		const host = `${prefix}.${number}`;
-		const words: readonly [string, ...string[]] = consul === undefined ? [process.execPath, program] : [consul];
-		return new DatacenterAgent(node, host, [
-			...words,
-			"agent",
-			`-datacenter=${name}`,
-			`-node=${node}`,
-			`-bind=${host}`,
-			`-client=${host}`,
-			`-data-dir=${join(dir, node)}`,
-			`-encrypt=${gossipKey}`,
-			`-retry-join=${prefix}.1`,
-			"-retry-interval=300ms",
-			"-hcl",
-			`${raft} gossip_wan ${gossip}`,
-			...role,
-		]);
+		const own = [`-datacenter=${name}`, `-data-dir=${join(dir, node)}`, `-encrypt=${gossipKey}`];
+		const joining = [`-retry-join=${prefix}.1`, "-retry-interval=300ms"];
+		const args = [...own, ...joining, "-hcl", `${raft} gossip_wan ${gossip}`, ...role];
+		return new DatacenterAgent(node, `${prefix}.${number}`, args, options);
 	};
 
 	const servers = Array.from({ length: count }, (_, at) =>
@@ -131,8 +93,7 @@ export async function startDatacenter(
 
 	const close = async () => {
 		for (const each of all) each.closeClients();
-		await Promise.all(all.map((each) => each.end()));
-		await rm(dir, { recursive: true, force: true });
+		await Promise.all(all.map((each) => each.end("SIGKILL")));
 	};
 
 	for (const each of all) each.start();

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { background, eventually } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import type { DnsAddress } from "./exchange.ts";
 import type { FuzzWorld } from "./fuzz-catalog.ts";
 
@@ -11,22 +11,18 @@ export interface FuzzAgent {
 }
 
 /** Starts a development agent with this configuration and catalog. */
-export async function startFuzzAgent(command: readonly string[], host: string, world: FuzzWorld): Promise<FuzzAgent> {
+export async function startFuzzAgent(words: readonly string[], host: string, world: FuzzWorld): Promise<FuzzAgent> {
 	const dir = mkdtempSync(join(tmpdir(), "disco-dns-"));
 	const file = join(dir, "config.json");
 	const ports = { dns: 8600, http: 8500, grpc: -1, grpc_tls: -1 };
 	const fixed = { node_name: "agent-node", bind_addr: host, client_addr: host, ports };
 	writeFileSync(file, JSON.stringify({ ...world.config, ...fixed, log_level: "error" }));
 
-	const [program = "", ...args] = command;
-	const agent = background(program, [...args, "agent", "-dev", "-config-file", file], {
-		env: { DISCO_COMPAT: "1" },
-	});
+	const agent = launchAgent(["-dev", "-config-file", file], { words, env: { DISCO_COMPAT: "1" }, dir });
 	const call = (method: string, path: string, body?: unknown) =>
 		fetch(`http://${host}:8500${path}`, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
 
-	await eventually("the agent's own node is in its catalog", async () => {
-		if (agent.child.exitCode !== null) throw new Error(`${program} ended: ${agent.output()}`);
+	await agent.ready("the agent's own node is in its catalog", async () => {
 		const answer = await call("GET", "/v1/health/service/consul?passing");
 		return answer.ok && (await answer.text()).length > 10;
 	});
@@ -34,15 +30,9 @@ export async function startFuzzAgent(command: readonly string[], host: string, w
 	for (const { method, path, body } of world.calls) {
 		const answer = await call(method, path, body);
 		if (!answer.ok)
-			throw new Error(`${program} ${path} ${JSON.stringify(body)}: ${answer.status} ${await answer.text()}`);
+			throw new Error(`${words.join(" ")} ${path} ${JSON.stringify(body)}: ${answer.status} ${await answer.text()}`);
 		await answer.text();
 	}
 
-	return {
-		dns: { host, port: 8600 },
-		async stop() {
-			await agent.stop("SIGKILL");
-			rmSync(dir, { recursive: true, force: true });
-		},
-	};
+	return { dns: { host, port: 8600 }, stop: () => agent.stop("SIGKILL") };
 }

@@ -3,8 +3,9 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { start, startAgent, temporaryDir } from "../agent/support.ts";
+import { startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { eventually } from "../support/programs.ts";
 import { startSerf } from "./pool.ts";
 
@@ -15,17 +16,9 @@ const status = { alive: 1, left: 3, failed: 4 } as const;
 
 /** Starts a client agent. It has no server, but it is a member of the gossip pool. */
 function startClient(host: string, dir: string, args: readonly string[]) {
-	const program = start([
-		"agent",
-		`-bind=${host}`,
-		`-client=${host}`,
-		"-dns-port=-1",
-		`-data-dir=${dir}`,
-		"-retry-interval=1s",
-		"-log-level=debug",
-		...args,
-	]);
-	return { ...program, client: createClient({ address: `${host}:8500` }) };
+	const client = createClient({ address: `${host}:8500` });
+	const own = ["-dns-port=-1", `-data-dir=${dir}`, "-retry-interval=1s", "-log-level=debug"];
+	return { ...launchAgent([...own, ...args], { host, dir, client }), client };
 }
 
 describe("a pool of disco agents", () => {

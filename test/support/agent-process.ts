@@ -36,7 +36,7 @@ export interface AgentProcess extends Background {
 	/** Resolves with the exit code or the name of the signal. */
 	readonly ended: Promise<number | string>;
 	/** Like `whileRunning`, and kills the agent if it does not become ready. */
-	ready(what: string, isReady: () => Promise<unknown>, timeoutMs?: number): Promise<void>;
+	ready(what: string, isReady: () => unknown, timeoutMs?: number): Promise<void>;
 }
 
 /**
@@ -108,6 +108,6 @@ async function cleanUp(owned: OwnedAgent[]): Promise<void> {
 	await Promise.all(agents.map(({ started }) => started.stop("SIGKILL")));
 
 	for (const { options } of agents) {
-		if (options.dir !== undefined) await rm(options.dir, { recursive: true, force: true });
+		if (options.dir !== undefined) await rm(options.dir, { recursive: true, force: true, maxRetries: 3 });
 	}
 }

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvText } from "../../client/index.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { type Background, background, eventually } from "../support/programs.ts";
+import { type Background, eventually } from "../support/programs.ts";
 import {
 	expectAccessible,
 	expectAccessibleIfLong,
@@ -24,19 +23,17 @@ const host = `${network}.115`;
 const otherHost = `${network}.116`;
 const dyingHost = `${network}.117`;
 
-let dir: string;
 let agent: DevAgent;
-let other: Background;
 let dying: Background;
 let ui: UiBrowser;
 
 /** Starts a client agent, and registers services with it. */
 async function startClient(node: string, address: string, services: readonly object[]): Promise<Background> {
-	const [program, ...words] = discoWords;
-	const options = ["-node", node, "-bind", address, "-client", address, "-data-dir", join(dir, node)];
-	const client = background(program, [...words, "agent", ...options, "-retry-join", host, "-log-level=warn"]);
+	const dir = temporaryDir();
+	const args = ["-node", node, "-data-dir", dir, "-retry-join", host, "-log-level=warn"];
+	const client = launchAgent(args, { host: address, dir });
 	for (const service of services)
-		await eventually(`a service at ${node}`, async () => {
+		await client.ready(`a service at ${node}`, async () => {
 			const url = `http://${address}:8500/v1/agent/service/register`;
 			return (await fetch(url, { method: "PUT", body: JSON.stringify(service) })).ok;
 		});
@@ -60,12 +57,11 @@ const button = (page: Page, name: string | RegExp) => page.getByRole("button", {
 
 describe("actions for other nodes in Chromium", () => {
 	beforeAll(async () => {
-		dir = mkdtempSync(join(tmpdir(), "disco-ui-"));
 		agent = await startDevAgent(discoWords, host, ["-node", "server-1"]);
 		await agent.client.agent.registerService({ ID: "web-1", Name: "web", Port: 8080 });
 
 		const services = ["web-2", "web-3"].map((id) => ({ ID: id, Name: "web", Port: 8080 }));
-		other = await startClient("node-7", otherHost, services);
+		await startClient("node-7", otherHost, services);
 		dying = await startClient("node-9", dyingHost, [{ Name: "orders" }, { Name: "mail" }, { Name: "search" }]);
 
 		// An agent accepts services before it has joined, and dialogs count the instances only once.
@@ -80,9 +76,6 @@ describe("actions for other nodes in Chromium", () => {
 	});
 	afterAll(async () => {
 		await ui?.close();
-		await Promise.all([other?.stop("SIGKILL"), dying?.stop("SIGKILL")]);
-		await agent?.stop();
-		rmSync(dir, { recursive: true, force: true });
 	});
 
 	inEachView(

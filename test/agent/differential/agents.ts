@@ -1,10 +1,8 @@
-import { consulProgram } from "../../support/dev-agents.ts";
-import { type Background, background, eventually } from "../../support/programs.ts";
+import { launchAgent, wordsOf } from "../../support/agent-process.ts";
+import { eventually } from "../../support/programs.ts";
 import { freePort, program } from "../support.ts";
 import type { Sides } from "./sequence.ts";
 import { sideAt } from "./sides.ts";
-
-const consul = consulProgram();
 
 export interface Pair {
 	readonly sides: Sides;
@@ -19,23 +17,21 @@ export async function startPair(
 	network: string,
 	{ ours = program, managementToken = "" }: { readonly ours?: string; readonly managementToken?: string } = {},
 ): Promise<Pair> {
-	const common = ["agent", "-dev", "-node=n1", "-enable-script-checks", "-log-level=warn"];
+	const common = ["-dev", "-node=n1", "-enable-script-checks", "-log-level=warn"];
 	// Without this, Consul delays a TTL check's new output, and disco does not.
 	common.push("-hcl", 'check_update_interval = "0s"');
 
 	const hosts = [`${network}.1`, `${network}.2`] as const;
 	const ports = [await freePort(hosts[0]), await freePort(hosts[1])] as const;
 	const at = (side: 0 | 1) => [
-		`-bind=${hosts[side]}`,
-		`-client=${hosts[side]}`,
 		`-http-port=${ports[side]}`,
 		"-dns-port=-1",
 		...(managementToken === "" ? [] : ["-hcl", aclSettings(managementToken)]),
 	];
 	const env = { DISCO_COMPAT: "1" };
-	const started: Background[] = [
-		background(consul, [...common, ...at(0), "-grpc-port=-1"]),
-		background(process.execPath, [ours, ...common, ...at(1)], { env }),
+	const started = [
+		launchAgent([...common, ...at(0), "-grpc-port=-1"], { words: wordsOf("consul"), host: hosts[0] }),
+		launchAgent([...common, ...at(1)], { words: [process.execPath, ours], host: hosts[1], env }),
 	];
 	const sides = [
 		sideAt("consul", hosts[0], ports[0], managementToken),
