@@ -14,7 +14,7 @@ describe("a client agent with ACLs", () => {
 	);
 
 	it("never shows a secret", async () => {
-		const { clientHost, serverHost, serverAgent, clientAgent, manage } = await startPair("disco", "disco");
+		const { clientHost, serverHost, serverAgent, clientAgent } = await startPair("disco", "disco");
 		const shown: string[] = [];
 		const look = async (host: string, request: string, token: string, body?: object) => {
 			const { text } = await send(host, request, token, body);
@@ -45,8 +45,16 @@ describe("a client agent with ACLs", () => {
 			shown.push(await succeed("tar", ["-xzOf", `${archive}.tar.gz`]));
 		}
 		shown.push(await succeed("ps", ["-eo", "args"]));
+
+		// Without a server, the client agent reports and logs failed calls, which carry the secrets.
 		await serverAgent.stop("SIGKILL");
-		await send(clientHost, "GET /v1/agent/services", secrets.dns);
+		const failures = await Promise.all(
+			Object.values(secrets).map((token) => send(clientHost, `GET /v1/kv/a?token=${token}`, "")),
+		);
+		expect(failures.map(({ status }) => status)).toEqual(failures.map(() => 500));
+		shown.push(...failures.map(({ text }) => text));
+		await look(clientHost, "GET /v1/agent/services", secrets.dns);
+		await clientAgent.stop("SIGKILL");
 		shown.push(serverAgent.output(), clientAgent.output());
 
 		expect(shown.join("\n")).toContain("Permission denied: token with AccessorID");
@@ -57,7 +65,6 @@ describe("a client agent with ACLs", () => {
 		const readable = [serverAgent, clientAgent].flatMap(({ dir }) => filesWith(dir, Object.values(secrets)));
 		expect(readable.length).toBeGreaterThan(0);
 		for (const path of readable) expect([path, statSync(path).mode & 0o077]).toEqual([path, 0]);
-		expect(await manage("GET /v1/status/leader").catch(() => "gone")).toBe("gone");
 	});
 });
 

@@ -97,8 +97,13 @@ describe("recipes of docs/reference/dns.md", () => {
 		writeFileSync(file, own + recipe("dnsmasq", agent.dnsPort));
 		started = background(dnsmasq ?? "", ["--keep-in-foreground", "--log-facility=-", `--conf-file=${file}`]);
 		await expectForwarded(port);
-		const reverse = await overUdp({ host, port }, question("5.10.56.127.in-addr.arpa", 12), answerMs);
-		expect(reverse).toBeDefined();
+
+		// The recipe forwards the reverse names of 10.0.0.0/8.
+		await agent.client.catalog.register({ Node: "database", Address: "10.1.2.3" });
+		const reverse = await overUdp({ host, port }, question("3.2.1.10.in-addr.arpa", 12), answerMs);
+		expect(decode(reverse ?? Buffer.alloc(0)).answers).toMatchObject([
+			{ type: "PTR", data: "database.node.dc1.consul" },
+		]);
 	});
 
 	const unbound = programPath("unbound");
