@@ -51,7 +51,7 @@ add_npm() {
 # takes longer than the import.
 node_with_npm() {
 	local checksum archive
-	checksum=$({ cat package-lock.json scripts/docker-{images.sh,npm-cache.mjs} && npm config get registry npm-version; } | sha256sum)
+	checksum=$({ cat package-lock.json test/support/releases.json scripts/docker-{images.sh,npm-cache.mjs} && npm config get registry npm-version; } | sha256sum)
 	archive=$roots/node-${checksum:0:16}.tar
 
 	if [ ! -e "$archive" ]; then

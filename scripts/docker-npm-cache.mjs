@@ -1,8 +1,8 @@
 // Copies the packages of package-lock.json from this machine's npm cache into another cache:
 // `docker-npm-cache.mjs NPM_FOLDER CACHE`. docker-images.sh puts it into the base image, so that `npm ci` in the
-// Dockerfile needs no registry.
-import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+// Dockerfile needs no registry. It includes the packages of earlier releases, whose images the tests also build.
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,9 +14,23 @@ const npm = (args, cwd) => execFileSync("npm", args, { cwd, encoding: "utf8" }).
 const source = join(npm(["config", "get", "cache"]), "_cacache");
 const registry = npm(["config", "get", "registry"]).replace(/\/?$/, "/");
 
-const locked = Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8")).packages)
-	.filter(([path]) => path !== "")
-	.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
+const releases = JSON.parse(readFileSync("test/support/releases.json", "utf8"));
+// Earlier releases had no disco-edge. A shallow clone has no release at all.
+const commits = Object.entries(releases)
+	.filter(([version]) => !["0.1.0", "0.2.0"].includes(version))
+	.map(([, commit]) => commit)
+	.filter((commit) => spawnSync("git", ["cat-file", "-e", commit]).status === 0);
+/** Functions that read a file of this checkout or of a release. */
+const checkouts = [
+	(file) => readFileSync(file),
+	...commits.map((commit) => (file) => execFileSync("git", ["show", `${commit}:${file}`])),
+];
+
+const lockedIn = (read) =>
+	Object.entries(JSON.parse(read("package-lock.json")).packages)
+		.filter(([path]) => path !== "")
+		.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
+const locked = checkouts.flatMap(lockedIn);
 const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.replace("/", "%2f")}`;
 /**
  * npm requests a package's version list in one of these formats, but the cache holds only the one used last.
@@ -24,8 +38,9 @@ const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.rep
 const listFormats = ["application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*", "application/json"];
 
 let entries = await cacache.ls(source);
-if (!hasAll(entries)) {
-	download();
+for (const read of checkouts) {
+	if (hasAll(lockedIn(read), entries)) continue;
+	download(read);
 	entries = await cacache.ls(source);
 }
 
@@ -42,18 +57,18 @@ for (const { key, integrity, path, metadata } of Object.values(entries)) {
 }
 
 /** Returns whether the cache has every package that is not optional. Optional ones may be for other platforms. */
-function hasAll(found) {
+function hasAll(packages, found) {
 	const present = new Set(Object.values(found).map(({ integrity }) => integrity));
-	return locked.every(
+	return packages.every(
 		({ name, integrity, optional }) => optional || (listKey(name) in found && present.has(integrity)),
 	);
 }
 
 /** Fills this machine's cache by installing the packages into a temporary directory. */
-function download() {
+function download(read) {
 	const dir = mkdtempSync(join(tmpdir(), "disco-npm-"));
 	try {
-		for (const file of ["package.json", "package-lock.json", ".npmrc"]) copyFileSync(file, join(dir, file));
+		for (const file of ["package.json", "package-lock.json", ".npmrc"]) writeFileSync(join(dir, file), read(file));
 		npm(["ci", "--ignore-scripts"], dir);
 	} finally {
 		rmSync(dir, { recursive: true, force: true });

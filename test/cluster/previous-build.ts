@@ -1,15 +1,10 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { succeed } from "../support/programs.ts";
+import releases from "../support/releases.json" with { type: "json" };
 
 /** The commit of each release. */
-export const releases = {
-	"0.1.0": "cce24ccb",
-	"0.2.0": "cc4d7c82",
-	"0.3.0": "a5270d74",
-	"0.4.0": "751a2e66",
-	"0.5.0": "8471cb10",
-};
+export { releases };
 
 /** The builds depend on the installed packages, so `npm ci` removes them. */
 const cache = resolve("node_modules/.cache/former-builds");
