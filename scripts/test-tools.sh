@@ -26,6 +26,8 @@ clients=$tools/compose-newest
 go_version=1.26.0
 docker_version=29.6.0-dev docker_module=v2.0.0-beta.18 compose_version=5.8.1
 mkdir -p "$bin"
+# Go's compiler is faster if it collects its garbage less often.
+export GOGC=400
 case ${1:-} in
 "") suite= ;;
 release | long) suite=release ;;
@@ -42,10 +44,11 @@ packages=(
 	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
 	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server"
 )
-if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry"); fi
+if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry" "qemu-aarch64 qemu-user"); fi
 if [ "$suite" = bench ]; then packages+=("wrk wrk" "dnsperf dnsperf" "h2load nghttp2-client"); fi
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
 zookeeper_jar=/usr/share/java/zookeeper.jar
+arm64_library=/usr/aarch64-linux-gnu/lib/libstdc++.so.6
 
 install_packages() {
 	local entry program package wanted=()
@@ -56,6 +59,7 @@ install_packages() {
 	done
 	[ -e $zookeeper_jar ] || wanted+=(zookeeper)
 	[ "$suite" != release ] || [ -d /usr/lib/python3/dist-packages/consul ] || wanted+=(python3-consul)
+	[ "$suite" != release ] || [ -e $arm64_library ] || wanted+=(libstdc++6-arm64-cross)
 	# The images contain a busybox without shared libraries.
 	[ -x /bin/busybox ] || [ ${#wanted[@]} -gt 0 ] || wanted+=(busybox-static)
 	[ ${#wanted[@]} -gt 0 ] || return 0
@@ -473,6 +477,8 @@ if [ "$suite" = release ]; then
 	version patroni patroni --version
 	version docker-registry docker-registry --version
 	version etcd-newest etcd-newest --version
+	version qemu-aarch64 qemu-aarch64 --version
+	[ -e $arm64_library ] || missing+=("the libraries for arm64")
 	version weed weed version
 	version rclone rclone version
 	version grpcurl grpcurl -version
