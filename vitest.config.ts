@@ -12,11 +12,11 @@ const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,exa
 /** Same random cases in every run. */
 const propertySeed = "test/support/property-seed.ts";
 
-const isLong = process.env["DISCO_LONG"] !== undefined;
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 
 /** The timeouts only stop hanging tests. They do not measure speed. */
-const timeoutMs = isExploring ? 3_600_000 : isLong ? 600_000 : 120_000;
+const timeoutMs = isExploring ? 3_600_000 : 600_000;
+const unitTimeoutMs = isExploring ? timeoutMs : 120_000;
 
 export default defineConfig({
 	test: {
@@ -52,6 +52,8 @@ export default defineConfig({
 					isolate: false,
 					include: [`${sources}/**/*.{test,sim}.ts`, "test/fuzz/**/*.test.ts"],
 					setupFiles: [propertySeed],
+					testTimeout: unitTimeoutMs,
+					hookTimeout: unitTimeoutMs,
 				},
 			},
 			{
@@ -69,8 +71,6 @@ export default defineConfig({
 				test: {
 					name: "docker",
 					include: ["test/docker/**/*.test.ts"],
-					testTimeout: Math.max(timeoutMs, 300_000),
-					hookTimeout: Math.max(timeoutMs, 300_000),
 				},
 			},
 		],

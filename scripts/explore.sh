@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 source scripts/steps.sh
 
 steps=(properties fuzz programs invariants simulations gossip soak)
-export DISCO_LONG=1 DISCO_EXPLORE=1
+export DISCO_EXPLORE=1
 
 # Compares random input with the real programs, repeats kills and replacements, and checks every view of the web UI.
 step_programs() {

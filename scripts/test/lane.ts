@@ -21,47 +21,70 @@ const buildOptions = dockerVersion === "old" ? [] : ["--output=type=image,compre
 
 export const logOf = ({ lane, logs }: LanePlan) => join(logs, `${lane.name.replaceAll(/\W+/g, "-")}.log`);
 
+const resultsFileOf = (plan: LanePlan) => logOf(plan).replace(/log$/, "jsonl");
+
 export async function runLane(plan: LanePlan): Promise<LaneRun> {
 	const { lane, files, workersBefore } = plan;
-	const log = logOf(plan);
-	const resultsFile = log.replace(/log$/, "jsonl");
-	const vitest = [
-		...[process.execPath, "node_modules/vitest/vitest.mjs", "run"],
-		...files.map((file) => resolve(file)),
-	];
-	const environment = {
-		DISCO_TEST_RESULTS: resultsFile,
-		DISCO_TEST_WORKERS: String(lane.workers),
-		DISCO_TEST_WORKERS_FROM: String(workersBefore),
-	};
-
 	const exitCode = await (lane.engine === undefined
-		? run(vitest, log, environment)
-		: runInEngine(lane.engine, vitest, log, environment));
-	const lines = existsSync(resultsFile) ? readFileSync(resultsFile, "utf8").trim().split("\n") : [];
+		? run(vitest(files), logOf(plan), variablesOf(plan, lane.workers, workersBefore))
+		: runInEngines(plan));
 
+	const resultsFile = resultsFileOf(plan);
+	const lines = existsSync(resultsFile) ? readFileSync(resultsFile, "utf8").trim().split("\n") : [];
 	return { files, exitCode, results: lines.map((line) => JSON.parse(line) as FileResult) };
 }
 
+function vitest(files: readonly string[]): readonly string[] {
+	return [process.execPath, "node_modules/vitest/vitest.mjs", "run", ...files.map((file) => resolve(file))];
+}
+
+function variablesOf(plan: LanePlan, workers: number, workersBefore: number): Readonly<Record<string, string>> {
+	return {
+		...plan.lane.repeatsWith,
+		DISCO_TEST_RESULTS: resultsFileOf(plan),
+		DISCO_TEST_WORKERS: String(workers),
+		DISCO_TEST_WORKERS_FROM: String(workersBefore),
+	};
+}
+
+/** Starts an engine for each worker. A worker takes the next file whenever it is free. */
+async function runInEngines(plan: LanePlan): Promise<number> {
+	const { lane, files, workersBefore } = plan;
+	// A single worker needs no queue, and saves the start of Vitest for each file.
+	const queue = lane.workers === 1 ? [files] : files.map((file) => [file]);
+	const workers = Array.from({ length: Math.min(lane.workers, files.length) }, (_, at) =>
+		runInEngine(plan, queue, variablesOf(plan, 1, workersBefore + at)),
+	);
+
+	// Wait for all workers, even if one fails to start, so that each stops its engine.
+	await Promise.allSettled(workers);
+	return Math.max(...(await Promise.all(workers)));
+}
+
 async function runInEngine(
-	images: "base" | "images",
-	command: readonly string[],
-	log: string,
+	plan: LanePlan,
+	queue: (readonly string[])[],
 	environment: Readonly<Record<string, string>>,
 ): Promise<number> {
 	const engine = await startEngine();
 	const variables = { ...environment, DISCO_ENGINE: engine.dir };
 	const scripts =
-		images === "images"
+		plan.lane.engine === "images"
 			? [["scripts/docker-images.sh"], ["scripts/image.sh", ...buildOptions]]
 			: [["scripts/docker-images.sh", "--run-only"]];
 
+	const runInside = (command: readonly string[]) => run([...engine.inside, ...command], logOf(plan), variables);
+
 	try {
 		for (const script of scripts) {
-			const exitCode = await run([...engine.inside, "bash", ...script], log, variables);
+			const exitCode = await runInside(["bash", ...script]);
 			if (exitCode !== 0) return exitCode;
 		}
-		return await run([...engine.inside, ...command], log, variables);
+
+		let exitCode = 0;
+		for (let files = queue.shift(); files !== undefined; files = queue.shift())
+			exitCode = Math.max(exitCode, await runInside(vitest(files)));
+		return exitCode;
 	} finally {
 		await engine.stop();
 	}

@@ -3,12 +3,12 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
-import { releaseOnlyMark } from "../../test/support/release-only.ts";
 import { dockerVersion, findProgram, toolsDir, toolsPath } from "../../test/support/tools.ts";
 import { type LanePlan, logOf, runLane } from "./lane.ts";
 import { endAll, run } from "./processes.ts";
 import { type FileResult, judge, type Verdict } from "./results.ts";
 import { filesOf, type Lane, readSuites, testFiles } from "./suites.ts";
+import { storeTimes } from "./times.ts";
 
 const listing = readSuites();
 const [name = "", ...parts] = process.argv.slice(2);
@@ -71,7 +71,7 @@ function isAvailable(need: string): boolean {
 function checkNeeds(lanes: readonly Lane[]): boolean {
 	const engineNeeds = [
 		"root",
-		dockerVersion === "old" ? "dockerd" : `dockerd-${dockerVersion}`,
+		dockerVersion === "old" ? "dockerd" : "dockerd-newest",
 		"docker",
 		"busybox",
 		"haproxy",
@@ -108,12 +108,9 @@ function failuresIn(log: string): string {
 	return start === -1 ? text.slice(-5_000) : text.slice(start, start + 40_000);
 }
 
-/** Returns whether `longIt` declared the test, and this run leaves such tests out. */
-const isReleaseOnly = (test: string) => !process.env["DISCO_LONG"] && test.endsWith(releaseOnlyMark);
-
 async function runStage(lanes: readonly Lane[]): Promise<void> {
 	// Outside of CI, tests for Linux are skipped on other systems.
-	const maySkip = (test: string) => isReleaseOnly(test) || !process.env["CI"];
+	const maySkip = !process.env["CI"];
 	const plans = lanes.map(
 		(lane, at): LanePlan => ({
 			lane,
@@ -128,7 +125,9 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 		.map(async (plan) => {
 			const time = stopwatch();
 			const outcome = await runLane(plan);
-			results.push(...outcome.results);
+			// A repeated file has another time than in its own lane.
+			const suffix = plan.lane.repeatsWith === undefined ? "" : ` (${plan.lane.name})`;
+			results.push(...outcome.results.map((result) => ({ ...result, file: result.file + suffix })));
 			report(plan.lane.name, judge(outcome, maySkip), time(), () => failuresIn(logOf(plan)));
 		});
 
@@ -146,6 +145,7 @@ function summarize(time: string): void {
 	const skipped = verdicts.flatMap((each) => each.skipped);
 
 	if (results.length === 0 && failures.length === 0) failures.push("no test file was chosen");
+	if (process.env["DISCO_STORE_TIMES"]) storeTimes(results);
 	const slowest = results.toSorted((one, other) => other.seconds - one.seconds).slice(0, 10);
 	if (slowest.length > 0) console.log("\nSlowest files:");
 	for (const { file, seconds } of slowest) console.log(`${seconds.toFixed(0).padStart(5)} s  ${file}`);
@@ -163,7 +163,7 @@ function summarize(time: string): void {
 
 const total = stopwatch();
 if (checkNeeds(suite.stages.flat())) {
-	// .ci/run sets this variable after `npm test` has built dist/.
+	// .ci/run sets this variable once dist/ has been built.
 	const isBuilt =
 		process.env["DISCO_BUILT"] === "1" || (await runStep("build", [process.execPath, "scripts/build.mjs"]));
 	// Lint runs in parallel with the first stage. The later stages have time limits, so they run without it.

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 
 const groups = new Set<number>();
+let hasEnded = false;
 
 function killGroup(pid: number): void {
 	groups.delete(pid);
@@ -13,8 +14,9 @@ function killGroup(pid: number): void {
 	}
 }
 
-/** Kills all running commands. */
+/** Kills all running commands. Later commands fail without starting. */
 export function endAll(): void {
+	hasEnded = true;
 	for (const pid of groups) killGroup(pid);
 }
 
@@ -24,6 +26,8 @@ export function run(
 	log: string,
 	environment: Readonly<Record<string, string>> = {},
 ): Promise<number> {
+	if (hasEnded) return Promise.resolve(1);
+
 	const file = openSync(log, "a");
 	const child = spawn(program, args, {
 		stdio: ["ignore", file, file],

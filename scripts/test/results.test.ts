@@ -9,19 +9,19 @@ const run = (result: Partial<FileResult>, exitCode = 0) => ({
 });
 
 it("counts passed tests and permitted skips", () => {
-	const verdict = judge(run({ tests: [test("passed"), test("skipped")] }), (name) => name === "a.test.ts > t");
+	const verdict = judge(run({ tests: [test("passed"), test("skipped")] }), true);
 	expect(verdict).toEqual({ passed: 1, failures: [], skipped: ["a.test.ts > t"] });
 });
 
 it.each([
 	["a failed test", run({ tests: [test("failed")] }, 1), "a.test.ts > t"],
 	["a test that did not end", run({ tests: [test("pending")] }), "a.test.ts > t"],
-	["a skip that is not permitted", run({ tests: [test("skipped")] }), "may be skipped"],
+	["a skip that is not permitted", run({ tests: [test("skipped")] }), "was skipped"],
 	["a test with a second attempt", run({ tests: [test("passed", true)] }), "second attempt"],
 	["a file that did not run", run({ file: "b.test.ts" }), "did not run"],
 	["a file without tests", run({ tests: [] }), "has no tests"],
 	["a failed hook", run({ isBroken: true }), "outside of its tests"],
 	["an error after the tests", run({}, 1), "exit status 1"],
 ])("fails for %s", (_, lane, failure) => {
-	expect(judge(lane, () => false).failures).toEqual([expect.stringContaining(failure)]);
+	expect(judge(lane, false).failures).toEqual([expect.stringContaining(failure)]);
 });

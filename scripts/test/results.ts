@@ -28,7 +28,7 @@ export interface LaneRun {
 }
 
 /** Counts the tests of a lane. Everything other than a passed test and a permitted skip is a failure. */
-export function judge({ files, results, exitCode }: LaneRun, maySkip: (test: string) => boolean): Verdict {
+export function judge({ files, results, exitCode }: LaneRun, maySkip: boolean): Verdict {
 	let passed = 0;
 	const failures: string[] = [];
 	const skipped: string[] = [];
@@ -43,8 +43,8 @@ export function judge({ files, results, exitCode }: LaneRun, maySkip: (test: str
 			if (mayRetry) failures.push(`${test} allows a second attempt`);
 			else if (state === "passed") passed++;
 			else if (state !== "skipped") failures.push(test);
-			else if (result?.isBroken || maySkip(test)) skipped.push(test);
-			else failures.push(`${test} was skipped; in CI, only tests declared with longIt may be skipped`);
+			else if (result?.isBroken || maySkip) skipped.push(test);
+			else failures.push(`${test} was skipped, which CI does not allow`);
 		}
 	}
 

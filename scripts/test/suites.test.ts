@@ -13,6 +13,14 @@ it("gives a star the files that no other entry names", () => {
 	expect(listingProblems(listing(quick, programs), files)).toEqual([]);
 });
 
+it("lets a lane repeat files with other variables, but not adopt them", () => {
+	const repeating = { ...programs, repeatsWith: { VERSION: "old" } };
+	expect(listingProblems(listing(quick, programs, repeating), files)).toEqual([]);
+	expect(listingProblems(listing(quick, repeating), files)).toContain(
+		"test/a.test.ts is in no suite of test/suites.json",
+	);
+});
+
 it("finds files that are in no lane or in two, and entries without a file", () => {
 	expect(listingProblems(listing(quick, programs), [...files, "test/new.test.ts"])).toEqual([
 		"test/new.test.ts is in no suite of test/suites.json",

@@ -1,12 +1,14 @@
 // Reads test/suites.json, which assigns every test file to a suite.
 import { readdirSync, readFileSync } from "node:fs";
 
-/** Test files that one Vitest process runs, in this order. */
+/** Test files that share some workers, and start in this order. */
 export interface Lane {
 	readonly name: string;
 	readonly workers: number;
-	/** Runs the lane in a private Docker engine that has only the base images, or our images, too. */
+	/** Gives each worker a private Docker engine that has only the base images, or our images, too. */
 	readonly engine?: "base" | "images";
+	/** Variables that select another peer or version. The lane then repeats files that belong to other lanes. */
+	readonly repeatsWith?: Readonly<Record<string, string>>;
 	/**
 	 * The files, each with what it needs: `root`, programs, and paths that are absolute or begin with `TOOLS/`. A name
 	 * with `*` means the files that no other entry names.
@@ -62,11 +64,15 @@ export function filesOf(lane: Lane, suites: Suites, existing: readonly string[])
 	);
 }
 
-/** Returns a line for each test file that is not in exactly one lane, and for each entry without a file. */
+/**
+ * Returns a line for each test file that is not in exactly one lane, and for each entry without a file. Lanes that
+ * repeat files do not count as their lane.
+ */
 export function listingProblems(suites: Suites, existing: readonly string[]): readonly string[] {
-	const found = entriesOf(suites).map((entry) => ({ entry, files: filesOfEntry(entry, suites, existing) }));
-	const listed = found.flatMap(({ files }) => files);
-	const missing = found.filter(({ files }) => files.length === 0).map(({ entry }) => entry);
+	const listed = lanesOf(suites)
+		.filter(({ repeatsWith }) => repeatsWith === undefined)
+		.flatMap((lane) => [...filesOf(lane, suites, existing).keys()]);
+	const missing = entriesOf(suites).filter((entry) => filesOfEntry(entry, suites, existing).length === 0);
 
 	return [
 		...existing.filter((path) => !listed.includes(path)).map((path) => `${path} is in no suite of ${suitesFile}`),
