@@ -11,7 +11,8 @@ import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { type Background, background, eventually } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { type Background, eventually } from "../support/programs.ts";
 import { awsStandIn, region, secretPrefix } from "./aws-stand-in.ts";
 
 // aws.test.ts runs this program in a network namespace, so that a bug cannot make it reach AWS or a real metadata
@@ -107,9 +108,8 @@ await finds(["provider=aws tag_key=role tag_value=server"], "127.0.0.1 by instan
 
 const running: Background[] = [];
 function agent(program: readonly string[], name: string, args: readonly string[]): Background {
-	const [command = "", ...first] = program;
 	const own = [`-node=${name}`, `-data-dir=${join(dir, name)}`, "-hcl=disable_update_check = true", "-dns-port=-1"];
-	const started = background(command, [...first, "agent", ...own, ...args], { env: base });
+	const started = launchAgent([...own, ...args], { words: program, env: base });
 	running.push(started);
 	return started;
 }

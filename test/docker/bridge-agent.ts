@@ -1,11 +1,10 @@
 import { afterAll, beforeAll, expect } from "vitest";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { type Background, background, succeed } from "../support/programs.ts";
 
 /** Runs an agent and a registrator on Docker's bridge for a group of tests. The returned function has the address. */
 export function useBridgeAgent(): () => string {
 	const running: Background[] = [];
-	const start = (name: string, ...args: string[]) =>
-		running.push(background(process.execPath, [`dist/${name}.js`, ...args]));
 	let bridge = "";
 
 	beforeAll(async () => {
@@ -13,9 +12,12 @@ export function useBridgeAgent(): () => string {
 		bridge = /inet ([\d.]+)/.exec(interfaces)?.[1] ?? "";
 		expect(bridge).not.toBe("");
 
-		start("disco", "agent", "-dev", "-log-level=warn", `-client=${bridge}`, "-dns-port=53");
-		await eventually("the agent", async () => (await fetch(`http://${bridge}:8500/v1/catalog/services`)).ok);
-		start("disco-registrator", "-internal", `consul://${bridge}:8500`);
+		const agent = launchAgent(["-dev", "-log-level=warn", `-client=${bridge}`, "-dns-port=53"]);
+		await agent.ready("the agent", async () => (await fetch(`http://${bridge}:8500/v1/catalog/services`)).ok);
+		running.push(
+			agent,
+			background(process.execPath, ["dist/disco-registrator.js", "-internal", `consul://${bridge}:8500`]),
+		);
 	});
 	afterAll(async () => {
 		await Promise.all(running.map((one) => one.stop("SIGKILL")));

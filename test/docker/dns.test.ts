@@ -1,12 +1,12 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import { launchAgent } from "../support/agent-process.ts";
+import { succeed } from "../support/programs.ts";
 
 /**
  * Tests the section "Docker" in docs/reference/dns.md: containers use the agent on port 53 of the bridge's address.
  * Runs in the private engine's network namespace.
  */
 describe("DNS for containers", () => {
-	let agent: Background;
 	let bridge: string;
 
 	beforeAll(async () => {
@@ -14,21 +14,12 @@ describe("DNS for containers", () => {
 		bridge = /inet ([\d.]+)/.exec(interfaces)?.[1] ?? "";
 		expect(bridge).not.toBe("");
 
-		agent = background(process.execPath, [
-			"dist/disco.js",
-			"agent",
-			"-dev",
-			"-log-level=warn",
-			`-client=${bridge}`,
-			"-dns-port=53",
-		]);
-
-		await eventually(`the agent on ${bridge}: ${agent.output()}`, async () => {
+		const agent = launchAgent(["-dev", "-log-level=warn", `-client=${bridge}`, "-dns-port=53"]);
+		await agent.ready(`the agent on ${bridge}`, async () => {
 			const response = await fetch(`http://${bridge}:8500/v1/health/service/consul?passing`);
 			return response.ok && (await response.text()).length > 10;
 		});
 	});
-	afterAll(() => agent.stop("SIGKILL"));
 
 	const put = async (path: string, body: object) => {
 		const response = await fetch(`http://${bridge}:8500/v1${path}`, { method: "PUT", body: JSON.stringify(body) });

@@ -12,9 +12,7 @@ const id = `${hostname()}:rt-one:80`;
 it("a restarted agent uses a container only after the registrator has confirmed it", async ({ onTestFinished }) => {
 	const address = newHost();
 	const dir = mkdtempSync(join(tmpdir(), "disco-restart-"));
-	const options = ["-server", "-bootstrap", `-data-dir=${dir}`, `-bind=${address}`, `-client=${address}`];
-	const startAgent = () =>
-		start({ name: "disco", address, command: [process.execPath, "dist/disco.js", "agent", ...options] });
+	const startAgent = () => start({ name: "disco", address, args: ["-server", "-bootstrap", `-data-dir=${dir}`] });
 	const startRegistrator = () =>
 		background(process.execPath, ["dist/disco-registrator.js", "-internal", `consul://${address}:8500`]);
 	const client = createClient({ address: `${address}:8500` });

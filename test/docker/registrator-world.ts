@@ -1,30 +1,22 @@
 import type { WantedService } from "../../registrator/mapping/registration.ts";
 import { newHost } from "../support/addresses.ts";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { launchAgent, type Maker, wordsOf } from "../support/agent-process.ts";
+import { type Background, eventually, succeed } from "../support/programs.ts";
 
 export const label = "disco-registrator-test";
 
 /** A registry that tests can start. */
 export interface Agent {
-	readonly name: string;
+	readonly name: Maker;
 	readonly address: string;
-	readonly command: readonly string[];
+	/** The arguments instead of those for development mode. */
+	readonly args?: readonly string[];
 }
 
-const development = (address: string) => ["agent", "-dev", "-bind", address, "-client", address, "-log-level=warn"];
-const [consulHost, discoHost] = [newHost(), newHost()];
 /** The real Consul and disco, each with its own address. */
 export const agents: readonly Agent[] = [
-	{
-		name: "consul",
-		address: consulHost,
-		command: ["consul", ...development(consulHost)],
-	},
-	{
-		name: "disco",
-		address: discoHost,
-		command: [process.execPath, "dist/disco.js", ...development(discoHost)],
-	},
+	{ name: "consul", address: newHost() },
+	{ name: "disco", address: newHost() },
 ];
 
 /**
@@ -78,12 +70,10 @@ export const waitForServiceCount = (address: string, count: number) =>
 	);
 
 /** Starts an agent and waits for its leader. */
-export async function start(agent: Agent): Promise<Background> {
-	const started = background(agent.command[0] ?? "", agent.command.slice(1));
-	await eventually(
-		`a leader at ${agent.address}`,
-		async () => (await curl(`http://${agent.address}:8500/v1/status/leader`)).length > 4,
-	);
+export async function start({ name, address, args = ["-dev", "-log-level=warn"] }: Agent): Promise<Background> {
+	const started = launchAgent(args, { words: wordsOf(name), host: address });
+	const hasLeader = async () => (await curl(`http://${address}:8500/v1/status/leader`)).length > 4;
+	await started.ready(`a leader at ${address}`, hasLeader);
 	return started;
 }
 

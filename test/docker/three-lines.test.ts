@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../agent/support.ts";
 import { readBlocks } from "../documents/pages.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { Browser } from "../support/crowd/browser.ts";
 import { startCrowd, withoutStreams } from "../support/crowd/index.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
@@ -34,15 +35,12 @@ async function startRegistry(): Promise<{ readonly bridge: string; readonly addr
 	const port = await freePort(bridge);
 	const address = `${bridge}:${port}`;
 
-	const start = (name: string, ...args: string[]) => {
-		const program = background(process.execPath, [`dist/${name}.js`, ...args]);
-		onTestFinished(async () => void (await program.stop("SIGKILL")));
-	};
-	start("disco", "agent", "-dev", `-bind=${bridge}`, `-client=${bridge}`, `-http-port=${port}`, "-dns-port=-1");
-
+	const agent = launchAgent(["-dev", `-http-port=${port}`, "-dns-port=-1"], { host: bridge, until: "test" });
 	const key = `http://${address}/v1/kv/service/api/prod/GREETING`;
-	await eventually("the agent", async () => (await fetch(key, { method: "PUT", body: "Hello" })).ok);
-	start("disco-registrator", "-internal", `consul://${address}`);
+	await agent.ready("the agent", async () => (await fetch(key, { method: "PUT", body: "Hello" })).ok);
+
+	const registrator = background(process.execPath, ["dist/disco-registrator.js", "-internal", `consul://${address}`]);
+	onTestFinished(() => registrator.stop("SIGKILL"));
 	return { bridge, address };
 }
 

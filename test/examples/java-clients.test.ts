@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
-import { background, eventually, succeed } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { eventually, succeed } from "../support/programs.ts";
 
 /**
  * Downloads Java clients from Maven Central and compiles them, so it runs only in the release suite. Needs a JDK,
@@ -12,9 +13,7 @@ import { background, eventually, succeed } from "../support/programs.ts";
 test("published Java clients of Consul run unchanged", async () => {
 	const host = newHost();
 	const libraries = mkdtempSync(join(tmpdir(), "disco-java-"));
-	const agent = background(process.execPath, [
-		...["dist/disco.js", "agent", "-dev", `-bind=${host}`, `-client=${host}`, "-dns-port=53", "-log-level=warn"],
-	]);
+	const agent = launchAgent(["-dev", "-dns-port=53", "-log-level=warn"], { host });
 
 	try {
 		const fetching = ["-q", "-B", "-f", "test/examples/java/pom.xml", "dependency:copy-dependencies"];

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { background, eventually } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 
@@ -25,16 +26,7 @@ function parseTargets(output: string): Record<string, readonly string[]> {
 
 test("Prometheus' consul_sd_configs follows disco's catalog", async () => {
 	const host = newHost();
-	const agent = background(process.execPath, [
-		"dist/disco.js",
-		"agent",
-		"-dev",
-		"-bind",
-		host,
-		"-client",
-		host,
-		"-log-level=warn",
-	]);
+	const agent = launchAgent(["-dev", "-log-level=warn"], { host });
 	const client = createClient({ address: `${host}:8500` });
 	const register = (id: string, port: number, tags: readonly string[]) =>
 		client.agent.registerService({ ID: id, Name: id.replace(/-.*/, ""), Address: host, Port: port, Tags: [...tags] });

@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
+import { type Background, eventually, outcome, succeed } from "../support/programs.ts";
 
 /** Runs commands from published talks verbatim, where no example covers them. */
 const network = newNetwork();
@@ -27,15 +28,9 @@ describe("lines of the talks", () => {
 			checked,
 			'{"check":{"id":"api","name":"HTTP API on port 5000","http":"http://localhost:5000/health","interval":"10s","timeout":"1s"}}',
 		);
-		agent = background(process.execPath, [
-			...["dist/disco.js", "agent", "-dev", "-enable-local-script-checks", `-bind=${host}`, `-client=${host}`],
-			...files.flatMap((file) => ["-config-file", file]),
-		]);
+		const args = ["-dev", "-enable-local-script-checks", ...files.flatMap((file) => ["-config-file", file])];
+		agent = launchAgent(args, { host, dir });
 		await eventually("the agent", async () => (await fetch(`${api}/catalog/nodes`)).ok);
-	});
-	afterAll(async () => {
-		await agent.stop("SIGKILL");
-		rmSync(dir, { recursive: true, force: true });
 	});
 
 	it("checks from files: `script` is taken, with a line that says what to write", async () => {

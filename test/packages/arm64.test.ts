@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { startDockerApi } from "../support/docker-api.ts";
 import { type Background, background, succeed, whileRunning } from "../support/programs.ts";
 
@@ -33,9 +34,10 @@ describe("the arm64 package", { timeout: 2 * timeoutMs }, () => {
 	}
 
 	async function startAgent(): Promise<void> {
-		const args = ["agent", "-server", "-bootstrap", "-node=arm", "-data-dir=data", `-bind=${host}`, `-client=${host}`];
+		const args = ["-server", "-bootstrap", "-node=arm", "-data-dir=data", "-ui"];
+		const words = ["qemu-aarch64", ...node, join(library, "dist/disco.js")];
 		// Without a heap size, a server may execute Node again to choose one, which needs binfmt.
-		agent = start("disco", [...args, "-ui"], { NODE_OPTIONS: "--max-old-space-size=512" });
+		agent = launchAgent(args, { words, host, cwd: dir, env: { NODE_OPTIONS: "--max-old-space-size=512" } });
 		await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "", timeoutMs);
 	}
 

@@ -1,4 +1,5 @@
 import { it, onTestFinished } from "vitest";
+import { launchAgent, wordsOf } from "../support/agent-process.ts";
 import { type Checker, checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { background, succeed, whileRunning } from "../support/programs.ts";
@@ -19,16 +20,18 @@ async function prepare(cases: string, hasAllRegistries: boolean, version?: strin
 	onTestFinished(() => engine.stop(), 60_000);
 	const [enter, ...inside] = engine.inside;
 
-	const start = async (command: readonly string[], probe: readonly string[], response = "") => {
+	const start = async (command: readonly string[], probe: readonly string[]) => {
 		const registry = background(enter, [...inside, ...command]);
 		onTestFinished(() => registry.stop("SIGKILL"));
-		const responses = async () => (await succeed(enter, [...inside, ...probe])).includes(response);
+		const responses = () => succeed(enter, [...inside, ...probe]);
 		await whileRunning([registry], "an answer of the registry", responses);
 	};
 
 	const [consul, etcd] = ["http://127.0.0.1:8500", "http://127.0.0.1:2379"];
-	const agent = ["consul", "agent", "-dev", "-log-level=warn", "-enable-script-checks"];
-	await start(agent, ["curl", "-sf", `${consul}/v1/health/service/consul?passing`], "serfHealth");
+	const args = ["-dev", "-log-level=warn", "-enable-script-checks"];
+	const agent = launchAgent(args, { words: wordsOf("consul"), inside: engine.inside, until: "test" });
+	const health = [...inside, "curl", "-sf", `${consul}/v1/health/service/consul?passing`];
+	await agent.ready("Consul's own service", async () => (await succeed(enter, health)).includes("serfHealth"));
 
 	if (hasAllRegistries) {
 		await start(["etcd", "--enable-v2", "--data-dir", testDir(), "--logger=zap"], ["curl", "-sf", `${etcd}/health`]);

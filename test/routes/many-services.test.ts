@@ -4,8 +4,9 @@ import { type Client, createClient } from "../../client/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { previousBuild, releases } from "../cluster/previous-build.ts";
 import { newHost } from "../support/addresses.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { background, eventually } from "../support/programs.ts";
+import { eventually } from "../support/programs.ts";
 import { newDir, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
 
 /** More services than fit into two reads or two transactions. */
@@ -50,9 +51,8 @@ test.each([
 		const [server, host, dir] = [newHost(), newHost(), newDir()];
 		onTestFinished(dir.remove);
 		const { client } = await agentAt(await words(), server);
-		const flags = [`-bind=${host}`, `-client=${host}`, `-retry-join=${server}`, `-data-dir=${join(dir.path, "agent")}`];
-		const agent = background(process.execPath, ["dist/disco.js", "agent", "-node=client", ...flags]);
-		onTestFinished(async () => void (await agent.stop("SIGKILL")));
+		const flags = ["-node=client", `-retry-join=${server}`, `-data-dir=${join(dir.path, "agent")}`];
+		launchAgent(flags, { host, until: "test" });
 		await serve(client, names, "a");
 
 		const address = `${host}:8500`;

@@ -1,7 +1,7 @@
-import { afterAll, beforeAll } from "vitest";
+import { beforeAll } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { freePort } from "../agent/support.ts";
-import { background, whileRunning } from "../support/programs.ts";
+import { launchAgent } from "../support/agent-process.ts";
 import { testTools } from "./tools.ts";
 
 // Tests that the four built programs work together. The agent uses free ports on 127.0.0.1, which exists on every
@@ -9,7 +9,6 @@ import { testTools } from "./tools.ts";
 
 const host = "127.0.0.1";
 let port: number;
-let agent: ReturnType<typeof background>;
 
 beforeAll(async () => {
 	port = await freePort(host);
@@ -19,12 +18,10 @@ beforeAll(async () => {
 		`-serf-lan-port=${await freePort(host)}`,
 	];
 	const unused = ["-dns-port=-1", "-serf-wan-port=-1", "-grpc-port=-1"];
-	agent = background(process.execPath, ["dist/disco.js", "agent", "-dev", ...ports, ...unused]);
-
 	const client = createClient({ address: `${host}:${port}` });
-	await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "");
-	client.close();
+
+	const agent = launchAgent(["-dev", ...ports, ...unused], { client });
+	await agent.ready("a leader", async () => (await client.status.leader()) !== "");
 });
-afterAll(() => agent?.stop());
 
 testTools(() => ({ host, port }));

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { launchAgent } from "../support/agent-process.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
@@ -100,7 +101,7 @@ describe("examples/layer4", () => {
 		// The rules affect the router's own connections only if there is a route to the address.
 		await run("router", "ip", "route", "add", "192.0.2.0/24", "dev", "l4server");
 		const server = start("server", ...peer, "serve", ...instances);
-		running.push(server, start("router", process.execPath, "dist/disco.js", "agent", "-dev", "-log-level=warn"));
+		running.push(server, launchAgent(["-dev", "-log-level=warn"], { inside: inside("router").flat() }));
 		await eventually("the servers", () => server.output().includes("ready"));
 		await eventually("a leader", async () => (await run("router", "curl", "-sSf", `${api}/status/leader`)).length > 4);
 		await run("router", "curl", "-sSf", "-X", "PUT", "-d", vip, `${api}/kv/vip/api`);
