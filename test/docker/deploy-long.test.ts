@@ -107,6 +107,23 @@ it(
 );
 
 it(
+	"runs pre_stop once when it stops first, and only warns if the hook fails",
+	async () => {
+		const shop = newProject("hook");
+		const pre_stop = [{ command: ["sh", "-c", "echo ran >>/data/hook; exit 7"] }];
+		const fields = { pre_stop, volumes: [applicationMount, "data:/data"] };
+		const write = (version: string) => shop.write({ web: shop.web(version, fields) }, { volumes: { data: {} } });
+		write("one");
+		await shop.deploy();
+
+		write("two");
+		expect(await shop.deploy()).toMatch(/stop first.*pre_stop of hook-web-1 exited with code 7/s);
+		expect(await shop.docker("exec", "hook-web-1", "cat", "/data/hook")).toBe("ran\n");
+	},
+	timeoutMs,
+);
+
+it(
 	"stops first without losing data, and says when the site is down",
 	async () => {
 		const shop = newProject("data");

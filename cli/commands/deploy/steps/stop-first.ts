@@ -10,6 +10,7 @@ import {
 	returnToRotation,
 	runHooks,
 	setMaintenance,
+	stopContainers,
 } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
@@ -72,7 +73,8 @@ export class StopFirst extends Rollout {
 		// Compose does not know about the containers from before a rename, so we remove those ourselves.
 		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
 		const sameService = target.containers.filter((container) => !renamed.includes(container));
-		await Promise.all(sameService.map((container) => runHooks("pre_stop", target, container, run)));
+		// Only newer versions of Compose run `pre_stop` when they recreate a container. None runs it in a stopped one.
+		if (target.service.definition.pre_stop !== undefined) await stopContainers(target, sameService, run);
 		await removeContainers(target, renamed, run);
 
 		const startMs = run.clock.monotonicMs();
