@@ -9,6 +9,8 @@ import { catchExpected, type Target } from "../target.ts";
 
 const isRefusal = (error: Error) =>
 	error instanceof RangeError ||
+	// Like Go's decoder, protobufjs refuses a string that is not UTF-8.
+	("code" in error && error.code === "ERR_ENCODING_INVALID_ENCODED_DATA") ||
 	/^(?:invalid (?:varint|wire type)|invalid end group|missing required|illegal|maximum)/i.test(error.message);
 
 /** Fuzzes gRPC messages: requests from Consul clients, and replies from etcd. */
