@@ -3,6 +3,7 @@ import { isIP, type Socket } from "node:net";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { hostPort } from "../net/ip-address.ts";
 import { ipNetworks } from "../net/ip-networks.ts";
+import { markAsNewConnection } from "../net/new-connection.ts";
 
 /** The server to which a request is addressed. `host` is a name or an IP address without brackets. */
 export interface ProxyTarget {
@@ -140,6 +141,7 @@ export async function openTunnel(
 
 			clearTimeout(timer);
 			if (head.length > 0) socket.unshift(head);
+			markAsNewConnection(socket);
 			resolve(socket);
 		});
 

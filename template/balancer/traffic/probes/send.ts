@@ -4,6 +4,7 @@ import { request as httpRequest } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { errorCode } from "../../../../lib/errors.ts";
+import { markAsNewConnection } from "../../../../lib/net/new-connection.ts";
 import type { ProbeRequest } from "./request.ts";
 
 /** The limit for the response headers, which is the same as HAProxy's buffer size. */
@@ -85,6 +86,7 @@ function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<Prob
 	// HAProxy accepts more than Node's strict parser, such as lines that end without a carriage return.
 	const parser = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
 
+	markAsNewConnection(socket);
 	return new Promise((resolve, reject) => {
 		httpRequest({ createConnection: () => socket, path, headers: Object.fromEntries(capitalized), ...parser })
 			.on("response", (response) => resolve({ status: response.statusCode, isGrpc: "grpc-status" in response.headers }))
