@@ -2,9 +2,10 @@ import { setFlagsFromString } from "node:v8";
 import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { main } from "./program.ts";
 
-// By default, V8 doubles its heap before it collects the garbage from a burst of events. With these flags, the program
-// needs 70 MB instead of 125 MB for 500 containers (bench/registrator.ts).
-for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
+// By default, V8 doubles its heap before it collects the garbage from a burst of events, and its optimizing compilers
+// keep about 20 MB. Without them, a burst takes up to a third more CPU time.
+const memoryFlags = ["--optimize-for-size", "--semi-space-growth-factor=1", "--no-maglev", "--no-opt"];
+for (const flag of [...memoryFlags, ...safeExitFlags]) setFlagsFromString(flag);
 
 /** How long to wait at exit for Docker calls that are still pending. */
 const exitWaitMsMax = 500;
