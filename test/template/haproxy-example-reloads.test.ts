@@ -69,7 +69,8 @@ test.each(settingCases)("with %s, a replaced %s does not use its old servers", a
 	site.start();
 	await eventually("HAProxy", () => site.reloads() === 1);
 	const sites = [{ url: `${name === "ssl" ? "https" : "http"}://api.localhost/`, address: `${site.host}:8080` }];
-	const crowd = await startCrowd({ sites, kinds: ["idle", "fresh"] });
+	// Without a limit, the handshakes of a slow machine pile up and starve the applications, which run in this process.
+	const crowd = await startCrowd({ sites, kinds: ["idle", "fresh"], openMax: 8 });
 
 	await site.addInstance("w", { service: "web" });
 	await eventually("the reload", () => site.reloads() === 2);

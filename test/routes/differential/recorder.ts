@@ -41,7 +41,7 @@ export function createRecorders(pair: { cert: string; key: string }, current: ()
 		http: createServer({ keepAliveTimeout: 0 }),
 		h2c: createH2cServer(),
 		"https-1": createTlsServer({ ...pair, keepAliveTimeout: 0 }),
-		"https-both": createSecureServer({ ...pair, allowHTTP1: true }),
+		"https-both": Object.assign(createSecureServer({ ...pair, allowHTTP1: true }), { keepAliveTimeout: 0 }),
 		"https-2": createSecureServer(pair),
 	};
 	for (const server of Object.values<Server>(servers)) {
