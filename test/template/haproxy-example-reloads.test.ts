@@ -42,7 +42,7 @@ test.each(routeHaproxies())("%s gets instances without a reload, and loses no re
 	await replace("e");
 	await crowd.revisit();
 
-	expect((await crowd.stop()).failures).toEqual({});
+	expect((await crowd.stop()).failures, site.output()).toEqual({});
 	expect(site.reloads()).toBe(2);
 	expect(site.output()).not.toMatch(/WARN|ERR/);
 });
