@@ -85,7 +85,11 @@ describe("disco doctor in a cluster that loses its servers", () => {
 			return exitCode > 0 && codes.includes("NO_SPARE_SERVER");
 		});
 
+		// The leader can be gone seconds before gossip reports the server, and the commands count live servers by gossip.
 		await second.end("SIGKILL");
+		await eventually("gossip reports the second server", async () =>
+			(await left.client.agent.members()).some(({ Name, Status }) => Name === second.name && Status !== 1),
+		);
 		const [fault] = await waitForFindings(left.host, ["NO_LEADER"]);
 		const advice = fault?.Advice ?? "";
 
