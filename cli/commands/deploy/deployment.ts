@@ -1,31 +1,21 @@
-import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { withoutAbortSignal } from "./context.ts";
-import {
-	createServiceReport,
-	describeContainers,
-	describeOutages,
-	describeRollback,
-	summarizeTargets,
-} from "./describe.ts";
+import { createServiceReport, describeContainers, describeRollback, summarizeTargets } from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
 import { formatSeconds, type Report, type ServiceReport } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
+import { decideOutcome, describeOutages, type Ending, type Outage, type UnfinishedService } from "./plan/outcome.ts";
 import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
 import { restartOrphans } from "./steps/orphans.ts";
 import { printError, Recovery } from "./steps/recovery.ts";
 import type { Rollout } from "./steps/rollout.ts";
-import type { Outage } from "./steps/routes.ts";
 import type { Run } from "./steps/run-context.ts";
 import { type Plan, Sequence } from "./steps/sequence.ts";
-import { StopFirst } from "./steps/stop-first.ts";
 import { readContainers } from "./steps/target.ts";
 
 /** A route that has just been switched or restored gets this long to respond before it counts as down. */
 const settleMs = 3_000;
-
-const unfinishedAdvice = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
 
 /** Runs a plan, rolls it back after a failure, and reports the actual outcome (docs/internals/deploy.md). */
 export class Deployment {
@@ -36,6 +26,8 @@ export class Deployment {
 	readonly #recovery: Recovery;
 	/** The command-line options that select this project and its hosts, for use in suggested commands. */
 	readonly #selectionFlags: string;
+	#failedRollouts: readonly Rollout[] = [];
+	#startMs = 0;
 
 	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
 		this.#plan = plan;
@@ -52,23 +44,20 @@ export class Deployment {
 
 	async run(startMs: number): Promise<Report> {
 		const sequence = this.#sequence;
+		this.#startMs = startMs;
 		try {
 			await sequence.apply();
 			await sequence.retire();
 			await sequence.commit();
-			return await this.#finishSuccessfully(startMs);
+			return await this.#finishSuccessfully();
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			return this.#fail(error);
 		}
 	}
 
-	async #finishSuccessfully(startMs: number): Promise<Report> {
-		const { routes, output, clock } = this.#run;
-		const toleratedFailure = this.#sequence.startedRollouts.find(
-			({ ignoredFailure }) => ignoredFailure,
-		)?.ignoredFailure;
-
+	async #finishSuccessfully(): Promise<Report> {
+		const { routes, output } = this.#run;
 		const { outages, failingProbes, removedRoutes } = await routes.findOutages(settleMs, this.#run);
 		for (const route of removedRoutes) output.line(`Warning: no container serves ${route} any more`);
 		for (const { route, reason } of failingProbes)
@@ -76,29 +65,26 @@ export class Deployment {
 				`${route} works for visitors, but its probe fails, as it did before the deployment (${reason}); specify another path with ROUTE_PROBE`,
 			);
 
-		if (toleratedFailure !== undefined) {
-			const text = `Deployed, although ${toleratedFailure.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
-			return this.#finish("failed", text, toleratedFailure.message);
-		}
-		if (outages.length > 0) {
-			const advice = "Fix the cause, or specify a working path with ROUTE_PROBE.";
-			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
-		}
-		return this.#finish("deployed", `Deployed in ${formatSeconds(clock.monotonicMs() - startMs)}.`);
+		return this.#finish("completed", outages, this.#toleratedFailure ?? (describeOutages(outages) || undefined));
+	}
+
+	get #toleratedFailure(): string | undefined {
+		return this.#sequence.startedRollouts.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure?.message;
 	}
 
 	/** Rolls back after a failure, as far as that is safe, and reports the state in which the project is left. */
 	async #fail(error: DiscoError): Promise<Report> {
 		const { startedRollouts, isCommitted } = this.#sequence;
-		const { output, journal, routes } = this.#run;
+		const { output, routes } = this.#run;
 		printError(error, output);
 
 		const cause = this.#describeCause(error);
-		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
+		if (error instanceof Halt || isCommitted) return this.#finish("halted", undefined, cause);
 
 		const failedRollouts = startedRollouts.filter(
 			({ target }) => error instanceof BadVersion && target.service.name === error.service,
 		);
+		this.#failedRollouts = failedRollouts;
 		const mustPause = failedRollouts.some(({ target }) => target.service.failureAction === "pause");
 		routes.forgetNewVersion();
 		await this.#tryStep(() =>
@@ -106,26 +92,8 @@ export class Deployment {
 		);
 		await this.#tryStep(() => this.#restoreRoutes());
 
-		const services = startedRollouts.filter(({ target }) => !isTask(target)).map(({ target }) => target);
-		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
 		const outages = await this.#tryStep(() => this.#findOutages());
-		if (outages === undefined)
-			return this.#finish("failed", `${unfinishedAdvice} The state of the routes is unknown.`, cause);
-		if (outages.length > 0)
-			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
-
-		const notRolledBack = this.#findNotRolledBack(failedRollouts);
-		if (notRolledBack !== undefined) {
-			const pauseNote = mustPause ? "Paused because failure_action is set to pause. " : "";
-			const state = `${pauseNote}The failed version of ${notRolledBack.target.service.name} is still deployed.`;
-			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
-		}
-
-		if (mustPause)
-			return this.#finish("failed", `Paused because failure_action is set to pause. ${unfinishedAdvice}`, cause);
-		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
-		if (isUnfinished) return this.#finish("failed", unfinishedAdvice, cause);
-		return this.#finish("rolled-back", describeRollback(services), cause);
+		return this.#finish(mustPause ? "paused" : "reverted", outages, cause);
 	}
 
 	/**
@@ -138,16 +106,23 @@ export class Deployment {
 		return isSafeToStore ? error.message : "a host or a balancer failed";
 	}
 
-	/**
-	 * Finds a failed rollout that was not rolled back, although a previous version exists that the user could return to.
-	 */
-	#findNotRolledBack(failedRollouts: readonly Rollout[]): Rollout | undefined {
-		const hasStoppedPrevious = (rollout: Rollout) =>
-			rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
+	/** Lists the services that are still pending, and what brings their previous versions back. */
+	#listUnfinished(): readonly UnfinishedService[] {
+		const { targets, unreleased } = this.#plan;
+		return targets
+			.filter(({ key }) => key in this.#run.journal.pending)
+			.map((target) => {
+				const { key, service, action, previous, obsolete, hasNewImage } = target;
+				const isReplaced = previous.some((each) => isRunning(each) && isAmong(obsolete, each));
+				const isUnreleased = unreleased?.includes(key) === true;
 
-		return failedRollouts
-			.filter(({ target }) => target.key in this.#run.journal.pending)
-			.find((rollout) => hasStoppedPrevious(rollout) || this.#plan.unreleased?.includes(rollout.target.key));
+				const hasFailed = this.#failedRollouts.some((rollout) => rollout.target === target);
+				const isFailedVersion = hasFailed && ((action === "stop-first" && previous.some(isRunning)) || isUnreleased);
+
+				if ((isReplaced && hasNewImage) || isUnreleased)
+					return { name: service.name, isFailedVersion, wayBack: "image" };
+				return { name: service.name, isFailedVersion, wayBack: isReplaced ? "settings" : "none" };
+			});
 	}
 
 	/** Restarts any stopped orphans, and releases the requests that the balancers are still holding. */
@@ -166,7 +141,7 @@ export class Deployment {
 
 		// A restored version needs time to start, so wait for it as long as for a new one. If nothing was restored, there
 		// is no reason to wait that long.
-		const isRestored = [...this.#recovery.rollbackResults.values()].some((result) => result === "rolled back");
+		const isRestored = [...this.#recovery.results.values()].some((result) => result.isRestored);
 		const { outages, degraded } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
 
 		// Keep one entry per route. An outage takes precedence.
@@ -176,7 +151,7 @@ export class Deployment {
 		// The balancers know no route for a service that has never run, so look for such services separately.
 		const missing: Outage[] = [];
 		for (const { target } of this.#sequence.startedRollouts) {
-			const isRolledBack = this.#recovery.rollbackResults.get(target) === "rolled back";
+			const isRolledBack = this.#recovery.results.get(target)?.isRestored;
 			const shouldServe = !isRolledBack && target.hasRoute && target.service.replicas > 0;
 			if (shouldServe && !(await readContainers(target)).some(isRunning))
 				missing.push({ route: target.service.name + target.onHost, reason: "it has no running container" });
@@ -184,38 +159,9 @@ export class Deployment {
 		return missing;
 	}
 
-	/**
-	 * Suggests the command that brings back a working version: `disco rollback` if an image has changed, and otherwise
-	 * `disco deploy`.
-	 */
-	#advise(outages: readonly Outage[], isUnfinished: boolean): string {
-		const formatCommand = (name: string, ...words: readonly string[]) =>
-			["disco", name, this.#selectionFlags, ...words].filter(Boolean).join(" ");
-
-		const unfinished = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
-		const replaced = unfinished.filter(({ previous, obsolete }) =>
-			previous.some((each) => isRunning(each) && isAmong(obsolete, each)),
-		);
-		const withNewImage = unfinished.filter(
-			(target) => (target.hasNewImage && replaced.includes(target)) || this.#plan.unreleased?.includes(target.key),
-		);
-		const upgraded = [...new Set(withNewImage.map(({ service }) => service.name))];
-
-		if (upgraded.length > 0) return `To run the previous image again: ${formatCommand("rollback", ...upgraded)}`;
-		if (replaced.length > 0)
-			return `To return to the previous version, restore the previous Compose file, and run: ${formatCommand("deploy")}`;
-		if (isUnfinished) return `No working version exists. Fix the cause, and run: ${formatCommand("deploy")}`;
-
-		const wasDown = outages.every(({ route }) => this.#run.routes.baseline.routes.get(route)?.probe?.State === "fails");
-		const reason = wasDown
-			? "The outage began before this deployment."
-			: "The previous version is running, but its data may have changed.";
-		return `${reason} Fix the cause, and run: ${formatCommand("deploy")}`;
-	}
-
 	/** Warns about failed requests if a stop-first update made the balancers hold requests, which may have timed out. */
 	async #reportFailedRequests(): Promise<void> {
-		const hasHeldRequests = this.#sequence.startedRollouts.some((rollout) => rollout instanceof StopFirst);
+		const hasHeldRequests = this.#sequence.startedRollouts.some(({ target }) => target.action === "stop-first");
 		const failedCount = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
 		if (failedCount > 0)
 			this.#run.output.warn(
@@ -237,9 +183,23 @@ export class Deployment {
 	 * Records the outcome in the cluster, and builds the report. Prints each service's state if `text` alone is not
 	 * enough.
 	 */
-	async #finish(outcome: DeploymentResult["Outcome"], text: string, cause?: string): Promise<Report> {
-		const { output, journal } = this.#run;
+	async #finish(course: Ending["course"], outages: Ending["outages"], cause: string | undefined): Promise<Report> {
+		const { output, journal, routes, clock } = this.#run;
 		const { targets } = this.#plan;
+		const touched = this.#sequence.startedRollouts.map(({ target }) => target).filter((target) => !isTask(target));
+
+		const { outcome, text } = decideOutcome({
+			course,
+			duration: formatSeconds(clock.monotonicMs() - this.#startMs),
+			toleratedFailure: this.#toleratedFailure,
+			outages,
+			wasDownBefore:
+				outages?.every(({ route }) => routes.baseline.routes.get(route)?.probe?.State === "fails") ?? false,
+			restored: touched.length === 0 ? undefined : describeRollback(touched),
+			unfinished: this.#listUnfinished(),
+			selectionFlags: this.#selectionFlags,
+		});
+
 		const changed = targets.filter(({ action }) => action !== "none");
 
 		const verb = { deployed: "Deployed", "rolled-back": "Rolled back", failed: "Failed" }[outcome];
@@ -261,7 +221,9 @@ export class Deployment {
 			if (!needsOverview || target.action === "none") continue;
 
 			const hasBegun = this.#sequence.startedRollouts.some((each) => each.target === target);
-			const result = this.#recovery.rollbackResults.get(target) ?? (hasBegun ? "not rolled back" : "untouched");
+			const rollback = this.#recovery.results.get(target);
+			const withoutRollback = hasBegun ? "not rolled back" : "untouched";
+			const result = rollback?.isRestored ? "rolled back" : (rollback?.reason ?? withoutRollback);
 			output.line(`  ${target.service.name}${target.onHost}: ${describeContainers(report.Containers)}; ${result}`);
 		}
 		return { Outcome: outcome, Text: text, Services: services };

@@ -2,11 +2,9 @@ import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
 import { isReplacement, rollbackObstacle } from "./plan/plan.ts";
 import { releaseRepository } from "./plan/releases.ts";
-import type { Outage } from "./steps/routes.ts";
 import type { Target } from "./steps/target.ts";
 
 const namesMax = 8;
-const outagesMax = 3;
 const unknownImageNote = "the image may change when it is built or pulled";
 
 /**
@@ -88,14 +86,6 @@ export function describeRollback(targets: readonly Target[]): string {
 		return "Rolled back: the previous version is serving. Your files still describe the new version.";
 
 	return `Rolled back: ${serving} is serving. The Compose project still names ${newImages[0]}.`;
-}
-
-export function describeOutages(outages: readonly Outage[]): string {
-	const texts = outages.slice(0, outagesMax).map(({ route, reason }) => `${route} is down: ${reason}.`);
-
-	const omitted = outages.length - outagesMax;
-	if (omitted > 0) texts.push(`${omitted} more ${omitted === 1 ? "route is" : "routes are"} down.`);
-	return texts.join(" ");
 }
 
 export function describeContainers(containers: ServiceReport["Containers"]): string {

@@ -1,10 +1,11 @@
 import { Deployment } from "./deployment.ts";
-import { createServiceReport, describeOutages, describeTarget } from "./describe.ts";
+import { createServiceReport, describeTarget } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
+import { describeOutages } from "./plan/outcome.ts";
 import type { Session } from "./session.ts";
+import { awaitBalancers } from "./steps/balancers.ts";
 import { readBaseline } from "./steps/baseline.ts";
-import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import { rejectUnsafePlan, requireStandby } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -22,8 +23,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	await rejectUnsafePlan(targets, session);
 
 	// Fail early if a balancer does not report its traffic, because the new version could not be checked.
-	if (changedTargets.some(({ hasRoute }) => hasRoute))
-		await readCompleteReport(hosts[0].agent, [project.name], session);
+	if (changedTargets.some(({ hasRoute }) => hasRoute)) await awaitBalancers(hosts[0].agent, [project.name], session);
 
 	const hasWork = changedTargets.length + orphans.length > 0;
 	if (userOptions.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };

@@ -19,8 +19,8 @@ export function listReadings(report: TrafficReport): readonly Reading[] {
 }
 
 /** Returns the readings of the instances with these IDs on one node. */
-export function selectReadings(report: TrafficReport, node: string, ids: readonly string[]): readonly Reading[] {
-	return listReadings(report).filter(({ Node, ID }) => Node === node && ids.includes(ID));
+export function selectReadings(readings: readonly Reading[], node: string, ids: readonly string[]): readonly Reading[] {
+	return readings.filter(({ Node, ID }) => Node === node && ids.includes(ID));
 }
 
 export const readingKey = ({ balancer, route, Node, ID }: Reading) => `${balancer} ${route} ${Node} ${ID}`;
@@ -85,9 +85,8 @@ function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 const isBlockedByDeployment = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
 /**
- * Returns the nodes whose balancers do not use an instance yet, including those that did not report. A balancer uses
- * the instance once HAProxy has it on all of the instance's routes. Routes on which HAProxy has no instance at all are
- * ignored.
+ * Returns the nodes whose balancers do not use an instance yet. A balancer uses the instance once HAProxy has it on all
+ * of the instance's routes. Routes on which HAProxy has no instance at all are ignored.
  */
 export function findBalancersNotUsing(report: TrafficReport, node: string, id: string): readonly string[] {
 	// HAProxy also has the instances that it has ejected, or that deliberately get no requests, for example with weight
@@ -103,5 +102,5 @@ export function findBalancersNotUsing(report: TrafficReport, node: string, id: s
 		const awaitsReload = Routes.some(({ IsLoading, Instances }) => IsLoading && Instances?.some(isThisInstance));
 		return awaitsReload || entries.length === 0 || !entries.every(isLoaded);
 	});
-	return [...notUsing.map(({ Node }) => Node), ...report.Silent];
+	return notUsing.map(({ Node }) => Node);
 }

@@ -7,9 +7,9 @@ import { type Context, pollTicks } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
 import { countsBetween, listReadings, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
+import { balancerMsMax, silenceError } from "./balancers.ts";
 import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
-import { describeSilence, silenceError, silenceMsMax } from "./reports.ts";
 
 /** How long to wait for a probe's result. The probe itself times out after ten seconds. */
 export const probeMsMax = 13_000;
@@ -91,23 +91,24 @@ async function probeOnce(agent: DeployAgent, members: RouteMembers, unproven: re
 
 	for await (const elapsedMs of pollTicks(context)) {
 		const isMember = (reading: Reading) => members.find(reading) !== undefined;
-		const found = await prober.read(members.services, isMember, (reading) => !members.isCritical(reading));
-		report = found.report;
-		probed = found.readings.flatMap((reading) => {
+		const view = await prober.read(members.services, isMember, (reading) => !members.isCritical(reading));
+		if (!view.isComplete) {
+			if (elapsedMs > balancerMsMax) throw silenceError(view);
+			continue;
+		}
+
+		report = view.report;
+		probed = view.readings.flatMap((reading) => {
 			const { container } = members.find(reading) as RouteMember;
 			return isAmong(unproven, container) ? [] : { ...members.applyHealthChecks(reading), container };
 		});
-
-		const isPending = probed.some(({ Probe }) => Probe?.State === "pending");
-		const silence = describeSilence(report) ?? (isPending ? "a balancer has not finished its probes" : undefined);
-
-		if (silence !== undefined) {
-			if (elapsedMs > silenceMsMax) throw silenceError(silence);
+		if (probed.some(({ Probe }) => Probe?.State === "pending")) {
+			if (elapsedMs > balancerMsMax) throw silenceError({ reason: "a balancer has not finished its probes" });
 			continue;
 		}
 
 		// An instance that was registered only recently needs a moment to reach the balancers.
-		const areAllListed = findUnserved(members, found.readings).length === 0;
+		const areAllListed = findUnserved(members, view.readings).length === 0;
 		if (areAllListed || elapsedMs > registrationMs) break;
 	}
 	return { report, probed };

@@ -4,6 +4,7 @@ import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
 import { sharesMount } from "../plan/mounts.ts";
 import { selectReadings } from "../plan/readings.ts";
+import { readBalancers } from "./balancers.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { cachesAddresses } from "./processes.ts";
@@ -79,11 +80,13 @@ export class Dependents {
 		// Wait only for requests that have no response headers yet. Streams that are already open may not involve the
 		// service at all.
 		const ids = instances.map(({ id }) => id);
+		const services = instances.map(({ service }) => service);
 		for await (const elapsedMs of pollTicks(run)) {
-			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
-			const readings = selectReadings(report, host.node, ids);
-			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0))
-				return;
+			const view = await readBalancers(host.agent, services);
+			const isDrained =
+				view.isComplete &&
+				selectReadings(view.readings, host.node, ids).every(({ InRotation, Counts }) => !InRotation && !Counts.Waiting);
+			if (isDrained || elapsedMs > drainMs) return;
 		}
 	}
 
@@ -171,7 +174,7 @@ export class Dependents {
 		const { container, instance } = member;
 
 		const isReplacedService = serviceName(container) === this.#target.service.name;
-		const isStarting = instance.isStarting || (status === undefined && isAmong(run.routes.added, container));
+		const isStarting = instance.isStarting || (status === undefined && run.routes.isNew(container));
 		if (isReplacedService || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status))
 			return false;
 

@@ -1,10 +1,10 @@
-import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
+import { awaitBalancers, balancerMsMax, readBalancers } from "./balancers.ts";
 import type { NamedHost, Target } from "./target.ts";
 
 /**
@@ -12,12 +12,8 @@ import type { NamedHost, Target } from "./target.ts";
  * have dropped it.
  */
 const unroutedDrainMs = 2_000;
-/** How long to wait for the balancers to use a container again after its maintenance has ended. */
-const returnTimeoutMs = 15_000;
 /** A hook may run for this long, or for the service's `stop_grace_period` if that is longer. */
 const hookMsMin = 60_000;
-/** A balancer may miss an occasional query, so we wait this long past the deadline for its confirmation. */
-const confirmationMs = 5_000;
 
 /**
  * The options for draining before a stop-first update. The deadline is short, because new requests are held in the
@@ -49,70 +45,51 @@ export async function setMaintenance({ host }: NamedHost, containers: readonly C
 }
 
 /**
- * Takes containers out of rotation, and waits until they have no open requests, or until the deadline. Returns the
- * balancers that have not confirmed that they stopped sending new requests.
+ * Takes containers out of rotation, and waits until they have no open requests, or until the deadline. Returns
+ * undefined once all balancers have stopped sending new requests, and otherwise the reason why that is not certain.
  */
 export async function drain(
 	target: NamedHost,
 	containers: readonly Container[],
 	options: DrainOptions,
 	context: Context,
-): Promise<readonly string[]> {
+): Promise<string | undefined> {
 	const { host, onHost } = target;
 	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), onPoll } = options;
-	const confirmed = new Set<string>();
-	let unconfirmed: readonly string[] = [];
 
-	if (containers.length === 0) return [];
+	if (containers.length === 0) return undefined;
 	context.output.showWaiting(`draining ${listNames(containers)}`);
 
-	for await (const _ of pollTicks(context)) {
+	for await (const waitedMs of pollTicks(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 
 		// Set the maintenance on every poll, because a container loses it when it restarts.
 		const instances = await setMaintenance(target, containers, mode);
-		if (instances.length === 0) return [];
+		if (instances.length === 0) break;
 		if (!instances.some(({ hasRoute }) => hasRoute)) {
-			if (elapsedMs >= unroutedDrainMs || mode === "hold") return [];
+			if (elapsedMs >= unroutedDrainMs || mode === "hold") break;
 			continue;
 		}
 
-		const report = await host.agent.traffic(instances.map(({ service }) => service));
-		const instanceIds = instances.map(({ id }) => id);
-		const readings = selectReadings(report, host.node, instanceIds);
+		const [services, ids] = [instances.map(({ service }) => service), instances.map(({ id }) => id)];
+		const view = await readBalancers(host.agent, services);
+		const readings = view.isComplete ? selectReadings(view.readings, host.node, ids) : [];
+		const sending = readings.find(({ InRotation }) => InRotation);
 
-		// A balancer has confirmed the drain if it reports none of the instances as in rotation.
-		const sendingBalancers = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
-		for (const { Node } of report.Balancers) confirmed.add(Node);
-		for (const balancer of sendingBalancers) confirmed.delete(balancer);
-
-		const silentBalancers = findSilentBalancers(report, host.node);
-		unconfirmed = [...new Set([...silentBalancers, ...sendingBalancers])].filter(
-			(balancer) => !confirmed.has(balancer),
-		);
-
-		const openCount = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
-		const isDrained = unconfirmed.length === 0 && silentBalancers.length === 0 && openCount === 0;
-		if (isDrained) break;
-
-		const limitMs = deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0);
-		if (elapsedMs < limitMs) {
-			await onPoll?.();
-			continue;
+		if (view.isComplete && sending === undefined) {
+			const openCount = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
+			if (openCount === 0) break;
+			if (elapsedMs >= deadlineMs) {
+				context.output.line(describeOpenRequests(openCount, containers, onHost, deadlineMs));
+				break;
+			}
+		} else if (elapsedMs >= deadlineMs && waitedMs > balancerMsMax) {
+			const reason = view.isComplete ? `the balancer on ${sending?.balancer} still uses it` : view.reason;
+			return `cannot confirm that ${listNames(containers)}${onHost} is drained, because ${reason}`;
 		}
-
-		if (openCount > 0) context.output.line(describeOpenRequests(openCount, containers, onHost, deadlineMs));
-		break;
+		await onPoll?.();
 	}
-	return unconfirmed;
-}
-
-/**
- * Returns the balancers that sent no report. If no balancer is mentioned at all, the one on `node` counts as silent.
- */
-function findSilentBalancers(report: TrafficReport, node: string): readonly string[] {
-	const mentionsNoBalancer = report.Balancers.length + report.Silent.length === 0;
-	return mentionsNoBalancer ? [node] : report.Silent;
+	return undefined;
 }
 
 function describeOpenRequests(
@@ -155,11 +132,14 @@ export async function returnToRotation(
 	);
 	if (returning.length === 0) return;
 
-	for await (const elapsedMs of pollTicks(context)) {
-		const report = await agent.traffic(returning.map(({ service }) => service));
-		const areAllInUse = returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0);
-		if (areAllInUse || elapsedMs > returnTimeoutMs) return;
-	}
+	const services = returning.map(({ service }) => service);
+	await awaitBalancers(agent, services, context, {
+		change: `that it uses ${listNames(containers)} again`,
+		findLagging: ({ report }) => returning.flatMap(({ id }) => findBalancersNotUsing(report, node, id)),
+	}).catch((error: unknown) => {
+		if (!(error instanceof DiscoError)) throw error;
+		context.output.warn(error.message);
+	});
 }
 
 /** Runs a container's hooks. A failing hook is only a warning, because the container has to stop or start anyway. */

@@ -13,6 +13,7 @@ import {
 	listNames,
 } from "../plan/container.ts";
 import { selectReadings } from "../plan/readings.ts";
+import { balancerMsMax, readBalancers } from "./balancers.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
@@ -107,9 +108,7 @@ export class Monitor {
 
 	/** Stops monitoring all containers, and no longer requires their routes to exist. */
 	untrackAll(): void {
-		const { expected } = this.#run.routes;
-		for (const [route, [owner]] of expected)
-			if (owner !== undefined && isAmong(this.containers, owner)) expected.delete(route);
+		this.#run.routes.stopExpecting(this.containers);
 		this.#candidates = [];
 	}
 
@@ -271,26 +270,27 @@ export class Monitor {
 		const probed = await this.#prober.read(this.#findServicesToQuery(startingInstances), ({ Node, ID }) =>
 			startingInstances.some(({ id }) => id === ID && Node === target.host.node),
 		);
-		const report =
-			readyInstances.length === 0
-				? probed.report
-				: await target.host.agent.traffic(this.#findServicesToQuery(readyInstances));
+		const rotation = await readBalancers(target.host.agent, this.#findServicesToQuery(readyInstances));
 
 		return candidates.map((candidate) => {
-			const instances = this.#routedInstances(candidate.container);
-			const ids = instances.map(({ id }) => id);
 			const { container, phase } = candidate;
-			const state = { target, container, instances, baseline: routes.baseline, readyMs };
+			const view = phase === "starting" ? probed : rotation;
+			const instances = this.#routedInstances(container);
+			if (instances.length === 0) return [candidate, undefined];
+			if (!view.isComplete)
+				return [
+					candidate,
+					{ kind: "unknown", text: `cannot be checked, because ${view.reason}`, limitMs: balancerMsMax },
+				];
 
-			if (phase !== "starting") {
-				const readings = selectReadings(report, target.host.node, ids);
-				return [candidate, findRotationObstacle({ ...state, report, readings })];
-			}
+			const ids = instances.map(({ id }) => id);
+			const readings = selectReadings(view.readings, target.host.node, ids);
+			const state = { target, container, instances, baseline: routes.baseline, readyMs, report: view.report, readings };
+			if (phase !== "starting") return [candidate, findRotationObstacle(state)];
 
-			const readings = probed.readings.filter(({ ID }) => ids.includes(ID));
-			const obstacle = findProbingObstacle({ ...state, report: probed.report, readings });
+			const obstacle = findProbingObstacle(state);
 			// The container has passed its probes, so its routes must not disappear from now on.
-			if (obstacle === undefined) for (const { route } of readings) routes.expected.set(route, [container]);
+			if (obstacle === undefined) for (const { route } of readings) routes.expect(route, container);
 			return [candidate, obstacle];
 		});
 	}

@@ -1,8 +1,8 @@
-import type { InstanceProbe, TrafficReport } from "../../../../lib/api/index.ts";
+import type { InstanceProbe } from "../../../../lib/api/index.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
-import { listReadings, type Reading, readingKey } from "../plan/readings.ts";
-import { describeSilence } from "./reports.ts";
+import { type Reading, readingKey } from "../plan/readings.ts";
+import { type BalancerView, readBalancers } from "./balancers.ts";
 
 /** The minimum time between probe rounds. It limits how often each balancer probes an application. */
 const roundMsMin = 400;
@@ -40,19 +40,19 @@ export class Prober {
 		services: readonly string[],
 		isSelected: (reading: Reading) => boolean,
 		isAwaited: (reading: Reading) => boolean = () => true,
-	): Promise<{ report: TrafficReport; readings: readonly Reading[] }> {
-		if (services.length === 0) return { report: { Balancers: [], Silent: [] }, readings: [] };
+	): Promise<BalancerView> {
+		if (services.length === 0) return readBalancers(this.#agent, services);
 
 		const startMs = this.#clock.monotonicMs();
 		if (this.#round.isOver && startMs - this.#round.startMs >= roundMsMin)
 			this.#round = { token: `${Math.round(this.#clock.nowMs())}-${++rounds}`, startMs, isOver: false };
 
-		const report = await this.#agent.traffic(services, this.#round.token);
-		const readings = listReadings(report).filter(isSelected);
-		const isPending = readings.filter(isAwaited).some(({ Probe }) => Probe?.State === "pending");
-		this.#round.isOver = !isPending && describeSilence(report) === undefined;
+		const view = await readBalancers(this.#agent, services, this.#round.token);
+		if (!view.isComplete) return view;
 
-		return { report, readings: readings.map((reading) => this.#withLatestResult(reading)) };
+		const readings = view.readings.filter(isSelected);
+		this.#round.isOver = !readings.filter(isAwaited).some(({ Probe }) => Probe?.State === "pending");
+		return { ...view, readings: readings.map((reading) => this.#withLatestResult(reading)) };
 	}
 
 	#withLatestResult(reading: Reading): Reading {

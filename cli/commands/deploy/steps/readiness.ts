@@ -4,7 +4,6 @@ import type { Container, Instance } from "../plan/container.ts";
 import { findProbeObstacle } from "../plan/probes.ts";
 import { findBalancersNotUsing, type Reading } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
-import { describeSilence, silenceMsMax } from "./reports.ts";
 import { worseMsMax } from "./routes.ts";
 import type { Target } from "./target.ts";
 
@@ -69,12 +68,9 @@ export interface RoutingState {
 
 /** Returns why a container must not receive requests yet. */
 export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
-	const { target, instances, report, readings, readyMs } = state;
+	const { target, instances, readings, readyMs } = state;
 	if (instances.length === 0) return undefined;
 
-	const silence = describeSilence(report);
-	if (silence !== undefined)
-		return { kind: "unknown", text: `cannot be probed, because ${silence}`, limitMs: silenceMsMax };
 	if (instances.some(({ id }) => !readings.some(({ ID }) => ID === id)))
 		return { ...timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMsMax), isUnused: true };
 

@@ -6,15 +6,15 @@ import { isTask } from "../plan/plan.ts";
 import { returnToRotation, setMaintenance } from "./drain.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
-import { Start } from "./start.ts";
-import { StartFirst } from "./start-first.ts";
 import { StopFirst } from "./stop-first.ts";
 import type { Target } from "./target.ts";
 
+/** The result of a rollback for one target. */
+export type RollbackResult = { readonly isRestored: true } | { readonly isRestored: false; readonly reason: string };
+
 /** Undoes the rollouts of a deployment that has failed. */
 export class Recovery {
-	/** Describes the outcome of the rollback for each target. */
-	readonly rollbackResults = new Map<Target, string>();
+	readonly results = new Map<Target, RollbackResult>();
 	readonly #startedRollouts: readonly Rollout[];
 	readonly #run: Run;
 
@@ -49,15 +49,11 @@ export class Recovery {
 
 		// Roll back in dependency order, because a recreated container needs its dependencies in order to start. Rollouts
 		// that only have to remove containers are not urgent, so they come last, in reverse order.
-		const canWait = (rollout: Rollout) =>
-			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
+		const canWait = ({ rollbackTurn }: Rollout) => rollbackTurn === "last";
 		const later = this.#startedRollouts.filter(canWait).reverse();
 
-		// A failed stop-first update goes first, because its requests are being held. That is safe because the services
-		// before it have passed their checks. It is not safe if one of those checks was postponed, or if the service uses
-		// another container's network.
-		const mayGoFirst = (rollout: Rollout) =>
-			rollout instanceof StopFirst && !rollout.target.service.definition.network_mode?.includes(":");
+		// A failed rollout may go first because the services before it have passed their checks, unless one was postponed.
+		const mayGoFirst = ({ rollbackTurn }: Rollout) => rollbackTurn === "first";
 		const isAnyCheckPostponed = this.#startedRollouts.some(({ hasPostponedCheck }) => hasPostponedCheck);
 		const first = isAnyCheckPostponed ? [] : failedRollouts.filter(mayGoFirst).reverse();
 
@@ -66,15 +62,13 @@ export class Recovery {
 			const { target } = rollout;
 			try {
 				const obstacle = await rollout.rollBack(this.#run);
-				this.rollbackResults.set(
-					target,
-					obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`,
-				);
+				const reason = `not rolled back, because ${obstacle}`;
+				this.results.set(target, obstacle === undefined ? { isRestored: true } : { isRestored: false, reason });
 				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);
 			} catch (error) {
 				// Continue, so that the other services and hosts are still rolled back.
 				printError(error, output);
-				this.rollbackResults.set(target, "the rollback failed");
+				this.results.set(target, { isRestored: false, reason: "the rollback failed" });
 			}
 		}
 
@@ -82,17 +76,17 @@ export class Recovery {
 	}
 
 	async #switchBack(rollouts: readonly Rollout[]): Promise<void> {
-		for (const rollout of rollouts) if (rollout instanceof StartFirst) rollout.switchBack();
+		for (const rollout of rollouts) rollout.switchBack();
 		await this.#run.journal.save();
 	}
 
 	/** Recreates an untouched service if it uses the network of a container that the rollback has replaced. */
 	async #reattach(target: Target): Promise<void> {
-		if (this.rollbackResults.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
+		if (this.results.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
 
 		await new StopFirst(target, this.#run).reattach(this.#run).catch((error: unknown) => {
 			printError(error, this.#run.output);
-			this.rollbackResults.set(target, "it has lost its network");
+			this.results.set(target, { isRestored: false, reason: "it has lost its network" });
 			this.#run.journal.markPending(target.key, target.previous);
 		});
 	}

@@ -39,6 +39,17 @@ export abstract class Rollout {
 	/** Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not. */
 	abstract rollBack(run: Run): Promise<string | undefined>;
 
+	/**
+	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only has
+	 * to remove containers, and otherwise in dependency order.
+	 */
+	get rollbackTurn(): "first" | "in order" | "last" {
+		return "in order";
+	}
+
+	/** Switches visitors back to a previous version that is still running. Takes effect when the journal is next saved. */
+	switchBack(): void {}
+
 	containers(): Promise<readonly Container[]> {
 		return readContainers(this.target);
 	}
@@ -139,7 +150,7 @@ export abstract class Rollout {
 	/** Registers containers of the new version with the monitor and the route checks. */
 	protected track(containers: readonly Container[], startMs: number): void {
 		this.monitor.track(containers, startMs);
-		this.run.routes.added.push(...containers);
+		this.run.routes.markStarted(containers);
 	}
 
 	/** Starts the previous containers that `stopObsolete` has stopped, and waits until they are ready. */
@@ -164,7 +175,6 @@ export abstract class Rollout {
 	 * Records that the obsolete containers now count as replaced. Called just before the new version receives requests.
 	 */
 	protected markReplaced(): void {
-		const { routes } = this.run;
-		routes.notYetReplaced = routes.notYetReplaced.filter((container) => !isAmong(this.target.obsolete, container));
+		this.run.routes.markReplaced(this.target.obsolete);
 	}
 }

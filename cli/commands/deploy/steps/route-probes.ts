@@ -7,7 +7,6 @@ import type { Reading } from "../plan/readings.ts";
 import type { Baseline } from "./baseline.ts";
 import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
-import { describeSilence } from "./reports.ts";
 
 /**
  * A problem with a route: one of its instances responds worse than before the deployment, or it has no instances left.
@@ -53,22 +52,22 @@ export class RouteProbes {
 		// Ignore the instances that are in standby (role `waits`).
 		const isServing = (reading: Reading) =>
 			members.find(reading) !== undefined && (reading.Role !== "waits" || reading.InRotation);
-		const { report, readings } = await this.#prober.read(
-			members.services,
-			isServing,
-			(each) => !members.isCritical(each),
-		);
-
-		const silence = members.all.length === 0 ? undefined : describeSilence(report);
-		if (silence !== undefined) {
+		const view = await this.#prober.read(members.services, isServing, (each) => !members.isCritical(each));
+		if (!view.isComplete) {
 			const containers = members.all.map(({ container }) => container);
-			const unknown = { kind: "pending", text: silence, route: "the project", member: undefined, containers } as const;
+			const unknown = {
+				kind: "pending",
+				text: view.reason,
+				route: "the project",
+				member: undefined,
+				containers,
+			} as const;
 			return { findings: [unknown], probes: new Map() };
 		}
 
 		const findings: RouteFinding[] = [];
 		const probes = new Map<string, InstanceProbe | undefined>();
-		for (const rawReading of readings) {
+		for (const rawReading of view.readings) {
 			const member = members.find(rawReading) as RouteMember;
 			const reading = members.applyHealthChecks(rawReading);
 			const { route, Probe } = reading;

@@ -16,9 +16,9 @@ import {
 	routeCounters,
 } from "../plan/readings.ts";
 import { TrafficWindow } from "../plan/traffic-window.ts";
+import { type BalancerView, balancerMsMax } from "./balancers.ts";
 import type { Baseline } from "./baseline.ts";
 import type { RouteMembers } from "./members.ts";
-import { describeSilence, silenceMsMax } from "./reports.ts";
 
 /**
  * The traffic that one `TrafficWindow` evaluates: either all requests to a route, or only those to its new containers.
@@ -95,12 +95,13 @@ export class RouteTraffic {
 	}
 
 	/** Updates the counts, and describes the first route that is doing worse than before. */
-	update(report: TrafficReport, nowMs: number): string | undefined {
-		this.#isComplete = describeSilence(report) === undefined;
+	update(view: BalancerView, nowMs: number): string | undefined {
+		// The counters are cumulative, so the next complete view includes what is unknown now.
+		this.#isComplete = view.isComplete;
+		if (!view.isComplete) return undefined;
 
 		return this.#findFailure((watched) => {
-			// A balancer that is briefly silent keeps its last counts.
-			watched.latest = new Map([...watched.latest, ...watched.readCounters(report)]);
+			watched.latest = new Map([...watched.latest, ...watched.readCounters(view.report)]);
 			return watched.window.update(countsBetween(watched.start, watched.latest), nowMs);
 		});
 	}
@@ -109,7 +110,7 @@ export class RouteTraffic {
 	 * Returns whether the watch should be extended, because a balancer is not reporting or the results are inconclusive.
 	 */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
-		if (!this.#isComplete && nowMs - this.#startMs < monitorMs + silenceMsMax) return true;
+		if (!this.#isComplete && nowMs - this.#startMs < monitorMs + balancerMsMax) return true;
 		return this.#watched.some(({ window }) => window.isUndecided(monitorMs, nowMs));
 	}
 

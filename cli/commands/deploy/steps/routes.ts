@@ -4,10 +4,11 @@ import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong } from "../plan/container.ts";
+import type { Outage } from "../plan/outcome.ts";
 import { countsBetween, routeCounters } from "../plan/readings.ts";
+import { awaitBalancers, balancerMsMax, readBalancers } from "./balancers.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
 import { RouteMembers } from "./members.ts";
-import { readCompleteReport, silenceMsMax } from "./reports.ts";
 import { type RouteFinding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
@@ -17,28 +18,22 @@ import { RouteTraffic } from "./route-traffic.ts";
  */
 export const worseMsMax = 3_000;
 
-/** A route that is failing for its visitors. */
-export interface Outage {
-	readonly route: string;
-	readonly reason: string;
-}
-
 /** Compares all routes of the project with their state before the deployment. */
 export class ProjectRoutes {
 	readonly baseline: Baseline;
 	/** The containers that this deployment has started. */
-	readonly added: Container[] = [];
+	readonly #added: Container[] = [];
 	/** The containers that this deployment removes. */
-	readonly obsolete: readonly Container[];
+	readonly #obsolete: readonly Container[];
 	/**
 	 * The routes that new containers had when they became ready, each with one of those containers. They must not
 	 * disappear.
 	 */
-	readonly expected = new Map<string, readonly Container[]>();
+	readonly #expected = new Map<string, readonly Container[]>();
 	/** The obsolete containers whose services have not been updated yet. */
-	notYetReplaced: readonly Container[];
+	#notYetReplaced: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
-	traffic: RouteTraffic | undefined;
+	#traffic: RouteTraffic | undefined;
 	readonly #hosts: readonly [Host, ...Host[]];
 	/** Like `traffic`, but kept after counting has stopped, for the final report. */
 	#lastTraffic: RouteTraffic | undefined;
@@ -52,8 +47,35 @@ export class ProjectRoutes {
 	) {
 		this.#hosts = hosts;
 		this.baseline = baseline;
-		this.obsolete = [...replaced, ...orphans];
-		this.notYetReplaced = replaced;
+		this.#obsolete = [...replaced, ...orphans];
+		this.#notYetReplaced = replaced;
+	}
+
+	get traffic(): RouteTraffic | undefined {
+		return this.#traffic;
+	}
+
+	/** Records that the deployment has started these containers. */
+	markStarted(containers: readonly Container[]): void {
+		this.#added.push(...containers);
+	}
+
+	isNew(container: Container): boolean {
+		return isAmong(this.#added, container);
+	}
+
+	/** Records that the new version of these containers is about to receive their requests. */
+	markReplaced(containers: readonly Container[]): void {
+		this.#notYetReplaced = this.#notYetReplaced.filter((container) => !isAmong(containers, container));
+	}
+
+	expect(route: string, container: Container): void {
+		this.#expected.set(route, [container]);
+	}
+
+	stopExpecting(containers: readonly Container[]): void {
+		for (const [route, [owner]] of this.#expected)
+			if (owner !== undefined && isAmong(containers, owner)) this.#expected.delete(route);
 	}
 
 	/** Starts a new count of the visitors' requests. */
@@ -61,13 +83,14 @@ export class ProjectRoutes {
 		const members = await RouteMembers.read(this.#hosts);
 		if (members.services.length === 0 || !this.#areChecksEnabled) return this.stopCounting();
 
-		const report = await readCompleteReport(this.#hosts[0].agent, members.services, context);
-		this.traffic = new RouteTraffic(this.baseline, members, this, report, context.clock.monotonicMs());
+		const { report } = await awaitBalancers(this.#hosts[0].agent, members.services, context);
+		const selection = { added: this.#added, notYetReplaced: this.#notYetReplaced };
+		this.#traffic = new RouteTraffic(this.baseline, members, selection, report, context.clock.monotonicMs());
 		this.#lastTraffic = this.traffic;
 	}
 
 	stopCounting(): void {
-		this.traffic = undefined;
+		this.#traffic = undefined;
 	}
 
 	/** Returns how many requests to the baseline's routes have failed since it was read. */
@@ -75,7 +98,10 @@ export class ProjectRoutes {
 		const { members, routes, report: earlier } = this.baseline;
 		if (routes.size === 0) return 0;
 
-		const report = await this.#hosts[0].agent.traffic(members.services);
+		const view = await readBalancers(this.#hosts[0].agent, members.services);
+		if (!view.isComplete) throw deployError(`cannot count the failed requests, because ${view.reason}`);
+
+		const { report } = view;
 		const counts = [...routes.keys()].map((route) =>
 			countsBetween(routeCounters(earlier, route), routeCounters(report, route)),
 		);
@@ -96,8 +122,8 @@ export class ProjectRoutes {
 		const { traffic } = this;
 		if (traffic === undefined) return undefined;
 
-		const report = await this.#hosts[0].agent.traffic(traffic.services);
-		return traffic.update(report, clock.monotonicMs());
+		const view = await readBalancers(this.#hosts[0].agent, traffic.services);
+		return traffic.update(view, clock.monotonicMs());
 	}
 
 	/**
@@ -111,7 +137,7 @@ export class ProjectRoutes {
 	): Promise<RouteFinding | undefined> {
 		if (!this.#areChecksEnabled) return undefined;
 
-		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
+		let probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
 		const firstSeenMs = new Map<string, number>();
 
 		for await (const elapsedMs of pollTicks(context)) {
@@ -129,7 +155,7 @@ export class ProjectRoutes {
 				// After a repair, the earlier results are out of date, so start over.
 				const mayRepair = kind !== "pending" && lastedMs > worseMsMax / 3;
 				if (mayRepair && (await repair(finding))) {
-					probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
+					probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
 					firstSeenMs.clear();
 					break;
 				}
@@ -147,7 +173,7 @@ export class ProjectRoutes {
 	 * replacement may be compatible with the other new containers.
 	 */
 	willBeReplaced({ kind, containers }: RouteFinding): boolean {
-		return kind !== "pending" && containers.some((container) => isAmong(this.notYetReplaced, container));
+		return kind !== "pending" && containers.some((container) => isAmong(this.#notYetReplaced, container));
 	}
 
 	/**
@@ -168,14 +194,14 @@ export class ProjectRoutes {
 		/** The routes that respond worse than before, or have no instances. */
 		degraded: readonly Outage[];
 	}> {
-		const probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
+		const probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
 		let results: RouteResults = { findings: [], probes: new Map() };
 		const listOutages = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
 
 		for await (const elapsedMs of pollTicks(context)) {
 			results = await probes.read();
 			const pending = results.findings.find(({ kind }) => kind === "pending");
-			if (pending !== undefined && elapsedMs > startupMs + silenceMsMax)
+			if (pending !== undefined && elapsedMs > startupMs + balancerMsMax)
 				throw deployError(`cannot probe ${pending.route}: ${pending.text}`);
 			if (pending !== undefined) continue;
 
@@ -203,8 +229,8 @@ export class ProjectRoutes {
 
 	/** Forgets the requests and the routes of a version that is rolled back. */
 	forgetNewVersion(): void {
-		this.expected.clear();
-		this.traffic = undefined;
+		this.#expected.clear();
+		this.#traffic = undefined;
 		this.#lastTraffic = undefined;
 	}
 
@@ -232,7 +258,7 @@ export class ProjectRoutes {
 		return (
 			kind !== "pending" &&
 			member === undefined &&
-			containers.every((each) => isAmong(this.obsolete, each) && !isAmong(this.notYetReplaced, each))
+			containers.every((each) => isAmong(this.#obsolete, each) && !isAmong(this.#notYetReplaced, each))
 		);
 	}
 }

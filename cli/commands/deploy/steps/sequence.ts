@@ -21,8 +21,6 @@ import { watch } from "./watch.ts";
 /** Open requests and streams have this long to finish, or the service's `stop_grace_period` if that is longer. */
 const drainMsMin = 30_000;
 
-const strategies = { job: Job, start: Start, "start-first": StartFirst, "stop-first": StopFirst };
-
 /** The work of a deployment. */
 export interface Plan {
 	readonly hosts: readonly [Host, ...Host[]];
@@ -43,6 +41,8 @@ export class Sequence {
 	readonly startedRollouts: Rollout[] = [];
 	hasStoppedOrphans = false;
 	isCommitted = false;
+	/** The rollouts that replace nothing. They wait for their containers only when another step needs them. */
+	readonly #starts: Start[] = [];
 	readonly #plan: Plan;
 	readonly #run: Run;
 
@@ -62,7 +62,7 @@ export class Sequence {
 
 		// Services that replace nothing are watched together, so that a first deployment does not wait for each one
 		// separately.
-		const starts = this.startedRollouts.filter((rollout) => rollout instanceof Start);
+		const starts = this.#starts;
 		for (const start of starts) await start.awaitServing();
 		if (starts.length === 0) return;
 
@@ -72,10 +72,16 @@ export class Sequence {
 
 	async #applyService(targets: readonly Target[]): Promise<void> {
 		const run = this.#run;
-		const rollouts = targets.flatMap((target) =>
-			target.action === "none" ? [] : new strategies[target.action](target, run),
-		);
-		const startFirstRollouts = rollouts.filter((rollout) => rollout instanceof StartFirst);
+		const withAction = (action: Target["action"]) => targets.filter((target) => target.action === action);
+		const starts = withAction("start").map((target) => new Start(target, run));
+		const startFirstRollouts = withAction("start-first").map((target) => new StartFirst(target, run));
+		const rollouts = [
+			...withAction("job").map((target) => new Job(target, run)),
+			...withAction("stop-first").map((target) => new StopFirst(target, run)),
+			...starts,
+			...startFirstRollouts,
+		];
+		this.#starts.push(...starts);
 
 		for (const target of targets) {
 			for (const line of describeTarget(target, this.#plan.targets)) run.output.line(line);
@@ -112,8 +118,8 @@ export class Sequence {
 			if (!this.#plan.targets.some(isDependency)) continue;
 
 			// A replacement may not crash even once, so first wait until a newly started dependency is ready.
-			const started = this.startedRollouts.find((rollout) => isDependency(rollout.target));
-			if (started instanceof Start && isReplacement(action)) await started.awaitServing();
+			const started = this.#starts.find((rollout) => isDependency(rollout.target));
+			if (isReplacement(action)) await started?.awaitServing();
 			if (condition !== "service_healthy" || required === false) continue;
 
 			for await (const _ of pollTicks(this.#run)) {
@@ -160,10 +166,7 @@ export class Sequence {
 			const options = { mode: "drain", deadlineMs, startMs, onPoll: () => this.#checkAll() } as const;
 
 			const unconfirmed = await drain(target, obsolete, options, this.#run);
-			if (unconfirmed.length > 0)
-				throw new Halt(
-					`the balancer on ${unconfirmed.join(", ")} has not confirmed that it drained ${listNames(obsolete)}`,
-				);
+			if (unconfirmed !== undefined) throw new Halt(unconfirmed);
 		}
 		await this.#checkAll();
 	}

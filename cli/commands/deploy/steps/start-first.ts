@@ -1,11 +1,7 @@
-import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
-import { listReadings } from "../plan/readings.ts";
+import { awaitBalancers } from "./balancers.ts";
 import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
-import type { RouteMember } from "./members.ts";
-import { routingMsMax } from "./readiness.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { watch } from "./watch.ts";
@@ -33,18 +29,16 @@ export class StartFirst extends Rollout {
 		const members = run.routes.baseline.members.all.filter(({ container }) =>
 			routedRollouts.some(({ target }) => isAmong(target.containers, container)),
 		);
-		const services = [...new Set(members.map(({ instance }) => instance.service))];
-		if (services.length === 0) return;
+		const services = members.map(({ instance }) => instance.service);
 
-		for await (const elapsedMs of pollTicks(run)) {
-			const report = await first.target.host.agent.traffic(services);
-			const unconfirmed = findUnconfirmedBalancers(report, members);
-			if (unconfirmed.length === 0) return;
-			if (elapsedMs > routingMsMax)
-				throw deployError(
-					`the balancer on ${unconfirmed.join(", ")} has not confirmed that new containers stay in standby`,
-				);
-		}
+		// A balancer reports the role `none` until it has seen the journal's new entry.
+		await awaitBalancers(first.target.host.agent, services, run, {
+			change: "that new containers stay in standby",
+			findLagging: ({ readings }) =>
+				readings
+					.filter(({ Node, ID }) => members.some(({ host, instance }) => host.node === Node && instance.id === ID))
+					.flatMap(({ Role, balancer }) => (Role === "none" ? balancer : [])),
+		});
 	}
 
 	/**
@@ -116,8 +110,11 @@ export class StartFirst extends Rollout {
 		return (await this.partition()).current;
 	}
 
-	/** Switches visitors back to the previous version. Takes effect when the journal is next saved. */
-	switchBack(): void {
+	override get rollbackTurn() {
+		return this.target.dependents.length === 0 ? "last" : "in order";
+	}
+
+	override switchBack(): void {
 		if (this.target.previous.some(isRunning)) this.#setServing(this.target.previous);
 	}
 
@@ -157,14 +154,4 @@ export class StartFirst extends Rollout {
 		await this.releaseDependents(run);
 		return undefined;
 	}
-}
-
-/** Returns the balancers that are silent, or that have not yet seen which of these instances may serve. */
-function findUnconfirmedBalancers(report: TrafficReport, members: readonly RouteMember[]): readonly string[] {
-	// A balancer reports the role `none` until it has seen the journal's new entry.
-	const readingsWithoutRole = listReadings(report).filter(
-		({ Node, ID, Role }) =>
-			Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
-	);
-	return [...new Set([...readingsWithoutRole.map(({ balancer }) => balancer), ...report.Silent])];
 }

@@ -50,6 +50,10 @@ export class Start extends Rollout {
 		await this.awaitStep(monitor.waitUntil("serving"));
 	}
 
+	override get rollbackTurn() {
+		return "last" as const;
+	}
+
 	protected override continueDespite(failure: BadVersion): boolean {
 		if (!isUnchanged(this.target)) return super.continueDespite(failure);
 

@@ -66,8 +66,7 @@ export class StopFirst extends Rollout {
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
 		const unconfirmed = await drain(target, target.containers, holdDrainOptions, run);
-		if (unconfirmed.length > 0)
-			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the drain`);
+		if (unconfirmed !== undefined) throw deployError(unconfirmed);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.onHost}`);
 
 		// Compose does not know about the containers from before a rename, so we remove those ourselves.
@@ -129,6 +128,11 @@ export class StopFirst extends Rollout {
 
 		monitor.isSwitchedOn = true;
 		await run.journal.save();
+	}
+
+	/** A container cannot go first if it needs another container's network, because that one may be recreated too. */
+	override get rollbackTurn() {
+		return this.target.service.definition.network_mode?.includes(":") ? "in order" : "first";
 	}
 
 	async rollBack(run: Run): Promise<string | undefined> {
