@@ -139,6 +139,11 @@ export interface RouteTrafficDetail {
 	readonly Counts?: TrafficCounts;
 	/** Set in the `counts` view while the route is waiting for HAProxy to reload. */
 	readonly IsLoading?: boolean;
+	/**
+	 * In the `counts` view, whether the route's requests are waiting for `disco deploy`. Balancers up to 0.6.0 omit it,
+	 * and hold requests only for the route's hold time.
+	 */
+	readonly IsHeld?: boolean;
 	/** Present only in the other views, and only if the route has had traffic. */
 	readonly History?: TrafficHistory;
 }

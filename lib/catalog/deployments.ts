@@ -24,11 +24,6 @@ export interface DeploymentProgress {
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
-	/**
-	 * Each route's baseline traffic counts from before the deployment. They are kept for the next attempt if the
-	 * deployment fails, because the errors from that failure would distort a newly measured baseline.
-	 */
-	readonly Usual?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
 /**
@@ -40,6 +35,11 @@ export interface Gates {
 	readonly Switches: Readonly<Record<string, Switch>>;
 	/** `NAME@NODE` of containers whose requests are held back. The hold ends when `disco deploy` loses its lock. */
 	readonly Held: readonly string[];
+	/**
+	 * The addresses of the routes that the command is working on. While such a route has no instance, its requests wait
+	 * for longer than the default hold time. That also ends with the lock. Absent in records written by 0.6.0.
+	 */
+	readonly Routes?: readonly string[];
 	/** `CONTAINER@NODE` of containers whose health command has passed, while Docker still says `starting`. */
 	readonly Healthy: readonly string[];
 }
@@ -89,7 +89,7 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 
 /** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates, Usual } = parseObject(text);
+	const { Author, Since, Pending, Gates } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
@@ -98,26 +98,27 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 		Since,
 		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
-		...(Usual !== undefined && { Usual: parseBaselines(Usual) }),
 	};
 }
 
-function parseBaselines(value: unknown): NonNullable<DeploymentProgress["Usual"]> {
-	const keepNumbers = (counts: unknown) =>
-		Object.fromEntries(
-			Object.entries(toFields(counts)).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
-		);
-	return Object.fromEntries(Object.entries(toFields(value)).map(([route, counts]) => [route, keepNumbers(counts)]));
-}
-
 function parseGates(value: unknown): Gates {
-	const { Switches, Held, Healthy } = toFields(value);
+	const { Switches, Held, Routes, Healthy } = toFields(value);
 	const switches = Object.entries(toFields(Switches)).map(([key, each]) => {
 		const { Names, Serving } = toFields(each);
 		return [key, { Names: toStrings(Names), Serving: toStrings(Serving) }] as const;
 	});
 
-	return { Switches: Object.fromEntries(switches), Held: toStrings(Held), Healthy: toStrings(Healthy) };
+	return {
+		Switches: Object.fromEntries(switches),
+		Held: toStrings(Held),
+		Routes: toStrings(Routes),
+		Healthy: toStrings(Healthy),
+	};
+}
+
+/** Returns the gates that remain once `disco deploy` has exited, and will never release what it held. */
+export function withoutHolds(gates: Gates): Gates {
+	return { ...gates, Held: [], Routes: [] };
 }
 
 /** Returns the fields of a parsed JSON object, or an empty object if the value is null or a primitive. */

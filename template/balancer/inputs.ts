@@ -1,3 +1,4 @@
+import type { RouteAddress } from "../../lib/routes/index.ts";
 import type { RoutesConfig } from "../config/index.ts";
 import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
@@ -154,8 +155,9 @@ export class Inputs {
 		const { records, instancesOf } = input;
 
 		const getEjected = (key: string) => this.traffic.ejected(key);
+		const isDeploying = (address: RouteAddress) => this.sources.isDeploying(address);
 		const snapshot = buildSnapshot(
-			{ table, users: records.users, instancesOf, getEjected, ...resources },
+			{ table, users: records.users, instancesOf, getEjected, isDeploying, ...resources },
 			this.#snapshot,
 		);
 		this.#snapshot = snapshot;

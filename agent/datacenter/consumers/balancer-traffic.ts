@@ -61,6 +61,7 @@ export const routeTrafficBody = objectOf(
 		Instances: listOf(instanceBody),
 		Counts: countsBody,
 		IsLoading: boolean,
+		IsHeld: boolean,
 		History: historyBody,
 	},
 	lenient,
@@ -89,6 +90,7 @@ export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>)
 		...(Instances && { Instances }),
 		...(input.Counts && { Counts: { ...noCounts, ...input.Counts } }),
 		...(input.IsLoading && { IsLoading: true }),
+		...(input.IsHeld !== undefined && { IsHeld: input.IsHeld }),
 		...(input.History && { History: toTrafficHistory(input.History) }),
 	};
 }

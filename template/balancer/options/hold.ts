@@ -4,16 +4,17 @@ import type { RouteOption } from "./option.ts";
 import { invalidValue, parseSeconds } from "./values.ts";
 
 export const holdSecondsDefault = 15;
+export const holdSecondsMax = 300;
 
 export const hold: RouteOption<number> = {
 	label: "HOLD",
 	example: "30s",
-	meaning: "sets how long a request waits for an instance (default: 15 s; at most 5 min)",
+	meaning: "sets how long a request waits for an instance (default: 15 s, or until `disco deploy` is done; at most 5 min)",
 	read(text) {
 		const seconds = parseSeconds(text);
-		if (!(seconds >= 0 && seconds <= 300)) throw invalidValue("a duration from 0s to 5m, such as 30s");
-		// The default is represented by undefined.
-		return seconds === holdSecondsDefault ? undefined : seconds;
+		if (!(seconds >= 0 && seconds <= holdSecondsMax)) throw invalidValue("a duration from 0s to 5m, such as 30s");
+		// An explicit 15 s differs from the default, which a deployment extends.
+		return seconds;
 	},
 	worksWithTcp: true,
 	describe: (seconds) => `hold ${formatDuration(seconds * 1000)}`,

@@ -4,6 +4,7 @@ import link from "../link/link.ctmpl";
 import linkLua from "../link/link.lua";
 import auth from "../options/auth.lua";
 import forwardAuth from "../options/forward-auth.lua";
+import hold from "../options/hold.lua";
 import { allOptions } from "../options/list.ts";
 import passwords from "../passwords/passwords.lua";
 import accessLog from "./access-log.ctmpl";
@@ -83,6 +84,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltInProxy>> = {
 			"passwords.lua": passwords,
 			"forward-auth.lua": forwardAuth,
 			"await-entry.lua": awaitEntry,
+			"hold.lua": hold,
 			"link.lua": linkLua,
 			"unanswered.lua": unanswered,
 			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",

@@ -1,24 +1,37 @@
 import { expect, it } from "vitest";
-import { nodeClock } from "../../../lib/node/index.ts";
+import { FakeClock, settle } from "../../../lib/env/testing/fake-clock.ts";
 import { waitForHeldRequests } from "./held-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/**
- * Returns whether a reload waits for a single request on a route whose only instance is reached via `way` and accepts
- * no requests.
- */
-function waits(way: string) {
-	const route = { isAvailable: true, claims: [{ instance: { Link: { way } } }] };
-	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]) };
-	const open = [1, 0];
-	const ask = async () => `# pxname,svname,scur,hrsp_5xx\nroute_1,BACKEND,${open.shift()},0\n`;
-	return waitForHeldRequests(() => [snapshot as unknown as Snapshot], ask, nodeClock, new AbortController().signal);
+/** Returns how many seconds a reload waits for a route that always has a held request, and never gets an instance. */
+async function waitedSeconds({ way = "local", options = {}, isDeploying = false }): Promise<number> {
+	const route = { isAvailable: true, options, claims: [{ instance: { Link: { way } } }] };
+	const backends = new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]);
+	const snapshot = { backends, held: new Set(isDeploying ? [1] : []) } as unknown as Snapshot;
+
+	const clock = new FakeClock();
+	const startMs = clock.monotonicMs();
+	const ask = async () => "# pxname,svname,scur,hrsp_5xx\nroute_1,BACKEND,1,0\n";
+	const waiting = waitForHeldRequests(() => [snapshot], ask, clock, new AbortController().signal);
+
+	do await settle();
+	while (clock.runNext());
+	await waiting;
+	return (clock.monotonicMs() - startMs) / 1_000;
 }
 
 it("a reload waits for a request whose instance may return", async () => {
-	expect(await waits("local")).toBe(true);
+	expect(await waitedSeconds({})).toBe(15);
+});
+
+it.each([0, 5, 60])("a reload waits for a hold time of %i s", async (hold) => {
+	expect(await waitedSeconds({ options: { hold } })).toBe(hold);
+});
+
+it("a reload waits for a deployment, but not forever", async () => {
+	expect(await waitedSeconds({ isDeploying: true })).toBe(300);
 });
 
 it("a reload does not wait for a request that needs the link to a new machine", async () => {
-	expect(await waits("down")).toBe(false);
+	expect(await waitedSeconds({ way: "down" })).toBe(0);
 });

@@ -37,12 +37,14 @@ const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}
  * The map also holds flags that the template looks up under keys with made-up schemes, such as `guarded://HOST/`.
  */
 export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: PublicPorts): ReadonlyMap<string, string> {
-	const { table, backends, link, inside } = snapshot;
+	const { table, backends, held, link, inside } = snapshot;
 	const entries = new Map<string, string>();
 
 	for (const route of table.routes.values()) {
 		const { key, address, number } = route;
-		const value = entryValue(route, backends.get(number)?.backend.name, loaded, ports);
+		// A deployment keeps a route available, even if it has had no instance for longer than its hold time.
+		const isAvailable = route.isAvailable || held.has(number);
+		const value = entryValue(route, isAvailable, backends.get(number)?.backend.name, loaded, ports);
 		if (value !== undefined) entries.set(key, value);
 		if (address.scheme.startsWith("http") && guardsPaths(route)) entries.set(`guarded://${address.host}/`, "guarded");
 		addOtherSchemeEntry(entries, route, value, table);
@@ -50,6 +52,11 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 
 	for (const route of table.routes.values())
 		if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
+
+	for (const number of held) {
+		const backend = loaded.backends.get(number);
+		if (backend !== undefined) entries.set(`hold://${backend}/`, "held");
+	}
 
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 
@@ -125,6 +132,7 @@ function coverTrailingSlash({ address, options, isAvailable }: Route, entries: M
  */
 function entryValue(
 	route: Route,
+	isAvailable: boolean,
 	desiredBackend: string | undefined,
 	loaded: LoadedState,
 	ports: PublicPorts,
@@ -132,7 +140,7 @@ function entryValue(
 	const { key, address, number, redirectTo } = route;
 	const isHttp = address.scheme === "http" || address.scheme === "https";
 	const rejectingBackend = isHttp ? "unavailable" : "closed";
-	if (!route.isAvailable) return rejectingBackend;
+	if (!isAvailable) return rejectingBackend;
 	if (redirectTo !== undefined) return `redirect:${publicUrl(redirectTo, ports)}`;
 
 	// Use the loaded backend if it has the current rules. If it has older rules, keep it only if the address already

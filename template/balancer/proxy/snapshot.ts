@@ -1,3 +1,5 @@
+import type { RouteAddress } from "../../../lib/routes/index.ts";
+import { takesRequests } from "../../haproxy/index.ts";
 import type { CertificateState } from "../certificates/index.ts";
 import type { InternalNamesState } from "../inside/inside.ts";
 import type { LinkState } from "../link/link.ts";
@@ -14,6 +16,8 @@ export interface Snapshot {
 	readonly context: OptionContext;
 	/** The backends in use, by number. Backends of forward auth services have no route. */
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
+	/** The numbers of the backends whose requests wait until `disco deploy` gives them an instance again. */
+	readonly held: ReadonlySet<number>;
 	readonly certificates: CertificateState;
 	/** The state of the mTLS link to other balancers, if it is enabled. */
 	readonly link?: (LinkState & { readonly deliveries: Deliveries }) | undefined;
@@ -27,19 +31,21 @@ export interface SnapshotInput {
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	readonly certificates: CertificateState;
 	readonly link?: LinkState | undefined;
+	readonly isDeploying?: (address: RouteAddress) => boolean;
 	readonly getEjected?: (routeKey: string) => Ejected | undefined;
 	readonly inside?: InternalNamesState | undefined;
 }
 
 /** Builds a snapshot. The backends of unchanged routes are the same objects as in `previous`. */
 export function buildSnapshot(
-	{ table, users, instancesOf, certificates, link, inside, getEjected }: SnapshotInput,
+	{ table, users, instancesOf, certificates, link, inside, getEjected, isDeploying }: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, plainBackendName(number)]));
 	const context = { users, authBackends };
 
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
+	const held = new Set<number>();
 	for (const route of table.routes.values()) {
 		// A backend depends on its route, on the user lists if the route has basic auth, and on its ejected instances.
 		const before = previous?.backends.get(route.number);
@@ -47,7 +53,9 @@ export function buildSnapshot(
 		const hasSameUsers = route.options.auth === undefined || previous?.context.users === users;
 		const isUnchanged = before?.route === route && hasSameUsers && before.backend.ejected === ejected;
 
-		backends.set(route.number, isUnchanged ? before : { route, backend: buildBackend(route, context, ejected) });
+		const served = isUnchanged ? before : { route, backend: buildBackend(route, context, ejected) };
+		backends.set(route.number, served);
+		if (isDeploying?.(route.address) && waitsForDeployment(route, served.backend)) held.add(route.number);
 	}
 
 	for (const [service, number] of table.authServices) {
@@ -64,10 +72,21 @@ export function buildSnapshot(
 		table,
 		context,
 		backends,
+		held,
 		certificates,
 		inside,
 		link: link && { ...link, deliveries: buildDeliveries(table, authInstances) },
 	};
+}
+
+/**
+ * Returns whether a route that is being deployed has no instance for its requests. An explicit `ROUTE_HOLD` is an upper
+ * limit, so such a route keeps its own hold time. A route whose labels are invalid stays disabled.
+ */
+function waitsForDeployment(route: Route, backend: RouteBackend): boolean {
+	const isEnabled = route.isAvailable || route.vacantSinceMs !== undefined;
+	const holdsByDefault = route.options.hold === undefined && route.redirectTo === undefined;
+	return isEnabled && holdsByDefault && !backend.servers.some(takesRequests);
 }
 
 /** Returns the hosts and wildcards that need a certificate. */

@@ -3,6 +3,7 @@
  * in this file does I/O.
  */
 import type { Gates } from "../../../lib/catalog/deployments.ts";
+import { type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
 
 /** A container's role in a deployment. */
 export interface Gate {
@@ -22,9 +23,12 @@ export class GateIndex {
 	readonly #serving = new Set<string>();
 	readonly #held = new Set<string>();
 	readonly #healthy = new Set<string>();
+	/** The routes that are being deployed, as `ADDRESS`, and as `ADDRESS PROJECT` for names that belong to a project. */
+	readonly #routes = new Set<string>();
 
 	constructor(projects: Iterable<readonly [string, Gates]>) {
-		for (const [project, { Switches, Held, Healthy }] of projects) {
+		for (const [project, { Switches, Held, Routes = [], Healthy }] of projects) {
+			for (const address of Routes) this.#routes.add(address).add(`${address} ${project}`);
 			for (const name of Held) this.#held.add(normalize(name));
 			for (const name of Healthy) this.#healthy.add(name);
 
@@ -47,6 +51,13 @@ export class GateIndex {
 		if (this.#held.has(key) || this.#held.has(unnumbered)) return { Group: Group ?? key, Role: "held" };
 		if (Group === undefined) return undefined;
 		return { Group, Role: this.#serving.has(`${container}@${node}`) ? "serves" : "waits" };
+	}
+
+	isDeploying(address: RouteAddress): boolean {
+		if (this.#routes.size === 0) return false;
+
+		const text = routeAddressText(address);
+		return this.#routes.has(address.scope === undefined ? text : `${text} ${address.scope}`);
 	}
 
 	/**

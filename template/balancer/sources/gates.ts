@@ -8,6 +8,7 @@ import {
 	type Gates,
 	parseDeploymentKey,
 	parseProgress,
+	withoutHolds,
 } from "../../../lib/catalog/deployments.ts";
 import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
@@ -50,6 +51,10 @@ export class DeploymentGates {
 		this.#index = new GateIndex(projects);
 	}
 
+	get index(): GateIndex {
+		return this.#index;
+	}
+
 	/** Returns the instance with its role in a deployment, or unchanged if it has none. */
 	apply(instance: RouteInstance): RouteInstance {
 		if (this.#projects.length === 0) return instance;
@@ -71,7 +76,5 @@ function parseGatesFromLock(pair: KvPair): ProjectGates {
 	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
 	if (project === undefined || gates === undefined) return [];
 
-	// If no session holds the lock, `disco deploy` has exited and will never release the containers that it held, so
-	// ignore its holds.
-	return [[project, pair.Session ? gates : { ...gates, Held: [] }]];
+	return [[project, pair.Session ? gates : withoutHolds(gates)]];
 }

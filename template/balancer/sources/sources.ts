@@ -8,6 +8,8 @@ import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
 import { RoutedServices } from "./catalog.ts";
+import { withoutHolds } from "../../../lib/catalog/deployments.ts";
+import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { DeploymentGates, type ProjectGates } from "./gates.ts";
 import { HostAddresses } from "./host-addresses.ts";
 import { type LocalView, nextLocalView } from "./local-containers.ts";
@@ -157,7 +159,12 @@ export class RouteSources {
 	 * hold ends, and the saved copy is used without an agent.
 	 */
 	gates(): ProjectGates {
-		return this.#gates.projects.map(([project, gates]) => [project, { ...gates, Held: [] }]);
+		return this.#gates.projects.map(([project, gates]) => [project, withoutHolds(gates)]);
+	}
+
+	/** Returns whether `disco deploy` is working on the route with this address. */
+	isDeploying(address: RouteAddress): boolean {
+		return this.#gates.index.isDeploying(address);
 	}
 
 	get local(): LocalView | undefined {

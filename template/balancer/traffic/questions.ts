@@ -81,6 +81,7 @@ export async function handleTrafficQuestion(
 			Instances,
 			Counts: watch.meter.total.total.counts,
 			...(IsLoading && { IsLoading }),
+			IsHeld: snapshot.held.has(route.number),
 		};
 	});
 }
