@@ -1,11 +1,13 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
-import type { DeploymentProgress } from "../../lib/catalog/deployments.ts";
+import { type DeploymentProgress, withoutHolds } from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
+import { parseRouteAddress } from "../../lib/routes/index.ts";
 import { addCounts, noCounts } from "../../lib/traffic/index.ts";
 import { GateIndex, standbyPredicate } from "../../template/balancer/routes/deployment-gates.ts";
 import { type ContainerModel, type DockerModel, serviceOf } from "./docker.ts";
 
 export const route = "http://shop.test";
+const address = parseRouteAddress(route);
 const holdMs = 15_000;
 const probeMs = 10_000;
 /** Visitors give up after this time. */
@@ -35,6 +37,10 @@ export class ClusterModel {
 	#turn = 0;
 	/** The balancers report nothing during these periods. */
 	silence = (_nowMs: number) => false;
+	/** During these periods, a new leader knows no balancer yet, so it does not even report them as silent. */
+	leaderChange = (_nowMs: number) => false;
+	/** Whether the balancers have version 0.6.0. */
+	isOutdated = false;
 
 	constructor(dockers: readonly DockerModel[], clock: Clock) {
 		this.dockers = dockers;
@@ -49,7 +55,7 @@ export class ClusterModel {
 
 	#publish(isLocked: boolean): void {
 		const gates = this.progress?.Gates;
-		const index = new GateIndex(gates ? [["shop", isLocked ? gates : { ...gates, Held: [] }]] : []);
+		const index = new GateIndex(gates ? [["shop", isLocked ? gates : withoutHolds(gates)]] : []);
 		this.#clock.after(lagMs, () => {
 			this.#gates = index;
 		});
@@ -64,7 +70,7 @@ export class ClusterModel {
 					docker,
 					container,
 					id: `${container.name}:80`,
-					key: `${docker.node} ${container.name}`,
+					key: `${docker.node} ${container.id}`,
 				})),
 		);
 	}
@@ -83,6 +89,10 @@ export class ClusterModel {
 		return usable.filter((each) => !standsBy(this.#gate(each)));
 	}
 
+	#isHeld(): boolean {
+		return this.#gates.isDeploying(address) && this.#inRotation().length === 0;
+	}
+
 	/** Returns the responses that visitors would get now. */
 	responses(path: string) {
 		return this.#inRotation().map(({ docker, container }) => docker.respond(container, path));
@@ -96,6 +106,7 @@ export class ClusterModel {
 	async visit(path: string): Promise<void> {
 		this.#count([route], { Requests: 1 });
 
+		while (this.#isHeld()) await pause(200, this.#clock);
 		for (let waitedMs = 0; waitedMs <= holdMs; waitedMs += 1_000) {
 			const listening = this.#inRotation().filter(({ docker, container }) => docker.listens(container));
 			const chosen = listening[this.#turn++ % listening.length];
@@ -138,6 +149,7 @@ export class ClusterModel {
 	/** All visitors enter at the first balancer. Each balancer probes only its own containers. */
 	#report(token: string | undefined): TrafficReport {
 		if (this.silence(this.#clock.monotonicMs())) return { Balancers: [], Silent: ["m1"] };
+		if (this.leaderChange(this.#clock.monotonicMs())) return { Balancers: [], Silent: [] };
 		const [routed, inRotation] = [this.#routed(), this.#inRotation().map(({ key }) => key)];
 
 		const Balancers = this.dockers.map(({ node }, at) => {
@@ -152,7 +164,8 @@ export class ClusterModel {
 					...(docker.node === node && token && { Probe: this.#probe(instance, token) }),
 				};
 			});
-			return { Node: node, Routes: [{ Address: route, Service: "shop", Instances, Counts: counts(route) }] };
+			const hold = this.isOutdated ? {} : { IsHeld: this.#isHeld() };
+			return { Node: node, Routes: [{ Address: route, Service: "shop", Instances, Counts: counts(route), ...hold }] };
 		});
 		return { Balancers, Silent: [] };
 	}

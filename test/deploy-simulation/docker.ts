@@ -1,8 +1,11 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
-/** How the program in an image behaves. With `page`, only one page fails, and no probe requests it. */
-export type Behaviour = "good" | "slow" | "crashes" | "hangs" | "400" | "500" | "page";
+/**
+ * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it. With
+ * `converts`, it writes to its log for 100 seconds before it listens.
+ */
+export type Behaviour = "good" | "slow" | "converts" | "crashes" | "hangs" | "400" | "500" | "page" | "page-hangs";
 
 export interface ImageModel {
 	readonly Id: string;
@@ -27,6 +30,7 @@ export interface ContainerModel {
 
 const healthIntervalMs = 30_000;
 const callMs = 5;
+const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, converts: 100_000 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
 
@@ -35,6 +39,7 @@ export class DockerModel {
 	readonly node: string;
 	readonly all: ContainerModel[] = [];
 	readonly names = new Map<string, ImageModel>();
+	missingPaths: readonly string[] = [];
 	/** Called before a container starts. */
 	onStart = (_container: ContainerModel) => {};
 	readonly #clock: Clock;
@@ -53,7 +58,7 @@ export class DockerModel {
 
 	listens(container: ContainerModel): boolean {
 		const { role, behaviour } = container.image;
-		const startMs = behaviour === "slow" ? 9_000 : role === "nginx" ? 200 : 1_500;
+		const startMs = startTimesMs[behaviour] ?? (role === "nginx" ? 200 : 1_500);
 		const hasPort = role !== "worker" && role !== "job" && behaviour !== "crashes";
 		return container.status === "running" && hasPort && this.#clock.monotonicMs() - container.startedMs >= startMs;
 	}
@@ -74,6 +79,7 @@ export class DockerModel {
 			return response === "refused" ? 502 : response;
 		}
 		if (behaviour === "page") return path === "/" ? 200 : 500;
+		if (behaviour === "page-hangs") return path === "/" ? 200 : "hangs";
 		return behaviour === "hangs" ? behaviour : Number(behaviour) || 200;
 	}
 
@@ -164,7 +170,8 @@ export class DockerModel {
 				return image !== undefined && this.names.set(name, image) !== undefined;
 			},
 			nowMs: async () => this.#clock.nowMs(),
-			lastLogLines: async () => [],
+			lastLogLines: async (id: string) => (byId(id)?.image.behaviour === "converts" ? ["converting"] : []),
+			lacksPath: async (path: string) => this.missingPaths.includes(path),
 			download: async () => undefined,
 			processes: async (id: string) => [existing(id).image.role === "nginx" ? "nginx: master process" : "node"],
 			create: async (name: string, description: object) => this.create(name, description).id,

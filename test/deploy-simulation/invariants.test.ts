@@ -68,7 +68,7 @@ async function checkSuccess(world: World, { shape, version, perSecond }: Scenari
 		expect(world.works()).toBe(true);
 		await world.wait(5_000);
 	}
-	if (version.behaviour === "good") expect(failedVisits(world)).toBe(0);
+	if (isGood(version)) expect(failedVisits(world)).toBe(0);
 	if (!isGood(version) || (version.directory && !shape.hasUploads)) return;
 
 	expect((await world.deploy(version, { isRollback: true }))?.Outcome).toBe("deployed");
@@ -82,16 +82,21 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
 	if (movesData) expect(report.Outcome).toBe("refused");
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
 
-	// Everything except a database is rolled back.
-	if (version.database !== undefined && / is down: |version of db stays/.test(report.Text))
-		return expect(report.Text).toMatch(/: disco rollback db/);
+	// Only a service that may have converted its data stays, and then the last line names the way back.
+	const kept = /^Failed, and (.+) is not rolled back\./.exec(report.Text)?.[1]?.split(", ") ?? [];
+	const mayStay = [version.database === "good" && "db", interruption && shape.hasNginx && shape.hasUploads && "web"];
+	expect(mayStay).toEqual(expect.arrayContaining(kept));
+	if (kept.length > 0) expect(report.Text).toMatch(new RegExp(`: disco rollback ${kept.join(" ")}$`));
+	if (report.Outcome !== "refused") expect(report.Text.includes("No route is down.")).toBe(world.works());
+	if (kept.includes("web")) return;
+
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
 	await world.wait(35_000);
 	expect(world.works()).toBe(true);
 
-	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
-	if (startsFirst && version.behaviour !== "page" && version.database === undefined)
-		expect(failedVisits(world)).toBe(0);
+	// The probes find these versions before any visitor does. Only a proxy passes requests on to a standby container.
+	const isExposed = shape.hasNginx && shape.startsFirst;
+	if (version.behaviour !== "page" && !isExposed) expect(failedVisits(world)).toBe(0);
 }
 
 /**
@@ -274,7 +279,8 @@ test.each([{}, { hasUploads: true }, { hasNginx: true }])(
 			] as const) {
 				const world = await runningWorld(shape);
 				const startMs = world.clock.monotonicMs() + fromMs;
-				world.cluster.silence = (nowMs) => nowMs >= startMs && nowMs < startMs + lengthMs;
+				const gap = behaviour === "400" ? "silence" : "leaderChange";
+				world.cluster[gap] = (nowMs) => nowMs >= startMs && nowMs < startMs + lengthMs;
 
 				const report = await world.deploy({ number: 2, behaviour });
 				expect([report?.Outcome === "deployed", world.versions()], world.lines.join("\n")).toEqual([false, [1]]);
@@ -298,8 +304,95 @@ test("the rollback of a worker does not release the requests that wait for the a
 
 test("each attempt with a database that fails names the way back", async () => {
 	const world = await runningWorld({ hasDatabase: true });
-	const version: Version = { number: 2, behaviour: "good", database: "crashes" };
+	const version: Version = { number: 2, behaviour: "crashes", database: "good" };
 
 	for (let attempt = 0; attempt < 2; attempt++)
-		expect((await world.deploy(version))?.Text).toMatch(/: disco rollback db$/);
+		expect((await world.deploy(version))?.Text).toMatch(/No route is down\. .*: disco rollback db$/);
+});
+
+test("a database that refuses to start goes back", async () => {
+	const world = await runningWorld({ hasDatabase: true });
+	world.sendVisitors(5);
+
+	const report = await world.deploy({ number: 2, behaviour: "good", database: "crashes" });
+	expect([report?.Outcome, world.dockers[0]?.running("db")[0]?.image.version]).toEqual(["rolled-back", 1]);
+});
+
+test.each(["silence", "leaderChange"] as const)("nothing stops while a %s hides the hold", async (gap) => {
+	const world = await runningWorld({ hasUploads: true });
+	const [before] = world.dockers[0]?.running("web") ?? [];
+	world.cluster[gap] = () => world.cluster.progress?.Gates?.Held.length !== undefined;
+
+	expect((await world.deploy({ number: 2, behaviour: "good" }))?.Outcome).toBe("failed");
+	expect(world.dockers[0]?.running("web")).toEqual([before]);
+});
+
+test("a version that fails on the first host never reaches the second", async () => {
+	const world = await runningWorld({ hosts: 2, hasUploads: true });
+	const [before] = world.dockers[1]?.running("web") ?? [];
+	world.sendVisitors(10, (count) => (count % 3 === 0 ? "/" : "/page"));
+	await world.wait(3_000);
+
+	expect((await world.deploy({ number: 2, behaviour: "page" }))?.Outcome).toBe("rolled-back");
+	expect(world.dockers[1]?.running("web")).toEqual([before]);
+});
+
+test.each([3, 7])("a version that never responds to one request in %i is rolled back", async (share) => {
+	const world = await runningWorld({});
+	world.sendVisitors(10, (count) => (count % share === 0 ? "/page" : "/"));
+	await world.wait(3_000);
+
+	expect((await world.deploy({ number: 2, behaviour: "page-hangs" }))?.Outcome).toBe("rolled-back");
+});
+
+test("the requests that are stuck in the previous version do not count against its fix", async () => {
+	const world = new World(plain);
+	await world.composeUp({ number: 1, behaviour: "page-hangs" });
+	world.sendVisitors(10);
+	await world.wait(10_000);
+
+	expect((await world.deploy({ number: 2, behaviour: "good" }))?.Outcome).toBe("deployed");
+});
+
+test.each([
+	{ hasUploads: true, timeoutMs: undefined, Outcome: "deployed" },
+	{ hasUploads: true, timeoutMs: 60_000, Outcome: "rolled-back" },
+	{ hasUploads: false, timeoutMs: undefined, Outcome: "rolled-back" },
+])("a version that converts data for 100 s ends as %j", async ({ hasUploads, timeoutMs, Outcome }) => {
+	const world = await runningWorld({ hasUploads });
+	world.sendVisitors(1);
+
+	const report = await world.deploy({ number: 2, behaviour: "converts" }, timeoutMs ? { timeoutMs } : {});
+	expect([report?.Outcome, failedVisits(world)]).toEqual([Outcome, 0]);
+});
+
+test("a rollback refuses to undo an older change than the last one", async () => {
+	const world = await runningWorld({});
+	const second: Version = { number: 2, behaviour: "good" };
+	await world.deploy(second);
+	await world.deploy({ ...second, setting: "wrong" });
+
+	const report = await world.deploy({ ...second, setting: "wrong" }, { isRollback: true });
+	expect([report?.Outcome, world.versions()]).toEqual(["refused", [2]]);
+});
+
+test("a forced recreation does not prevent a rollback", async () => {
+	const world = await runningWorld({});
+	const second: Version = { number: 2, behaviour: "good" };
+	await world.deploy(second);
+	await world.deploy(second, { forcesRecreation: true });
+
+	await world.deploy(second, { isRollback: true });
+	expect(world.versions()).toEqual([1]);
+});
+
+test.each([
+	[(world: World) => Object.assign(world.cluster, { isOutdated: true }), "upgrade disco on all machines"],
+	[(world: World) => Object.assign(world.dockers[0] ?? {}, { missingPaths: ["/srv/shop/uploads"] }), "does not exist"],
+])("the command refuses before any change (%#)", async (prepare, reason) => {
+	const world = await runningWorld({ hasUploads: true });
+	prepare(world);
+
+	const report = await world.deploy({ number: 2, behaviour: "good" });
+	expect([report?.Outcome, report?.Text, world.versions()]).toEqual(["refused", expect.stringContaining(reason), [1]]);
 });

@@ -27,6 +27,7 @@ export interface Version {
 	readonly isRenamed?: boolean;
 	readonly isDatabaseRenamed?: boolean;
 	readonly directory?: string;
+	readonly setting?: string;
 }
 
 export const pick = <const Choice>(random: Random, ...choices: readonly Choice[]) =>
@@ -62,7 +63,7 @@ export function describeProject(shape: Shape, version: Version) {
 	};
 	const web = {
 		...image("web", number, behaviour),
-		environment: shape.hasNginx ? {} : routed,
+		environment: { ...(!shape.hasNginx && routed), ...(version.setting && { SETTING: version.setting }) },
 		volumes: shape.hasUploads ? [{ type: "bind", source: `${directory}/uploads`, target: "/uploads" }] : [],
 		deploy: { replicas: shape.replicas, update_config: shape.startsFirst ? { order: "start-first" } : {} },
 		depends_on,

@@ -22,6 +22,7 @@ export interface Interruption {
 
 interface CommandOptions extends Partial<UserOptions> {
 	readonly isRollback?: boolean;
+	readonly timeoutMs?: number;
 	/** The hosts that the command lists with -H (default: all). */
 	readonly nodes?: readonly string[];
 	readonly interruption?: Interruption | undefined;
@@ -64,15 +65,16 @@ export class World {
 
 			if (role !== "database") return;
 			if (version < newestDatabase) this.dataRisks.push(`${container.name} opens the files of a newer version`);
-			newestDatabase = Math.max(newestDatabase, version);
+			// A database that crashes at its start has refused the files, and left them unchanged.
+			if (container.image.behaviour !== "crashes") newestDatabase = Math.max(newestDatabase, version);
 		};
 	}
 
-	/** Starts sending visitors. Three out of four request a page that no probe checks. */
-	sendVisitors(perSecond: number): void {
+	/** Starts sending visitors. By default, three out of four request a page that no probe checks. */
+	sendVisitors(perSecond: number, choosePath = (count: number): string => (count % 4 === 0 ? "/" : "/page")): void {
 		let count = 0;
 		const next = () => {
-			void this.cluster.visit(++count % 4 === 0 ? "/" : "/page");
+			void this.cluster.visit(choosePath(++count));
 			this.clock.after(1_000 / perSecond, next);
 		};
 		if (perSecond > 0) next();
@@ -102,7 +104,7 @@ export class World {
 	/** Returns undefined if the command was killed. */
 	async deploy(
 		version: Version,
-		{ isRollback, nodes, interruption, ...choices }: CommandOptions = {},
+		{ isRollback, nodes, interruption, timeoutMs, ...choices }: CommandOptions = {},
 	): Promise<Report | undefined> {
 		const { clock, cluster } = this;
 		const { project, registry } = describeProject(this.#shape, version);
@@ -140,7 +142,13 @@ export class World {
 			monotonicMs: () => clock.monotonicMs(),
 			after: (ms: number, callback: () => void) => clock.after(ms, () => killed.signal.aborted || callback()),
 		};
-		const context = { clock: mortalClock, output, signal: aborted.signal, readyMs: 60_000 };
+		const context = {
+			clock: mortalClock,
+			output,
+			signal: aborted.signal,
+			readyMs: timeoutMs ?? 60_000,
+			conversionMs: timeoutMs ?? 300_000,
+		};
 		const journal = new Journal(hosts[0].agent, project.name, "test", context);
 
 		const nothing = {
@@ -151,7 +159,15 @@ export class World {
 			allowsNewMounts: false,
 		};
 		const all = { ...nothing, services: [], isDryRun: false, selectionFlags: "", ...choices };
-		const session = { ...context, project, hosts, journal, userOptions: all, startMs: clock.monotonicMs() };
+		const session = {
+			...context,
+			project,
+			hosts,
+			journal,
+			userOptions: all,
+			startMs: clock.monotonicMs(),
+			existsLocally: () => false,
+		};
 
 		const timer = clock.after(interruption?.afterMs ?? commandMsMax, () => {
 			print(interruption?.kind ?? "the command does not end");

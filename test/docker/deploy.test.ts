@@ -26,7 +26,7 @@ it(
 		expect(await shop.containers()).toEqual(first);
 
 		write("fails");
-		expect(await shop.failToDeploy("-timeout=3s")).toMatch(/start first.*GET \/ returns 500.*Rolled back/s);
+		expect(await shop.failToDeploy("-timeout=6s")).toMatch(/start first.*GET \/ returns 500.*Rolled back/s);
 		expect(await shop.containers()).toEqual(first);
 
 		write("two");

@@ -29,7 +29,10 @@ export const projectFlags = {
 /** The options of `disco deploy` and `disco rollback` that control how the deployment runs. */
 export const runFlags = {
 	"allow-new-mounts": { kind: "bool", usage: "Allow a writable mount to switch to another directory or volume" },
-	timeout: { kind: "duration", usage: "Time for a new container to listen and pass its checks (default: 1m)" },
+	timeout: {
+		kind: "duration",
+		usage: "Time for a new container to become ready (default: 1m, or 5m while it converts data)",
+	},
 	"dry-run": { kind: "bool", usage: "Print the plan, and change nothing" },
 	...formatFlags,
 	...clientFlags,
@@ -41,7 +44,7 @@ type Task = Pick<DeployOptions, "task" | "services"> & Partial<DeployOptions>;
 
 /** Checks the shared options, runs a task, and returns its exit code. */
 export async function runTask(task: Task, values: Values, io: CommandIo): Promise<number> {
-	const { f: files = [], H: hosts = [], "env-file": envFiles = [], profile: profiles = [], timeout = 60_000 } = values;
+	const { f: files = [], H: hosts = [], "env-file": envFiles = [], profile: profiles = [], timeout } = values;
 
 	// Without -http-addr, the agent in each host's disco container is used, so the other client options would be ignored.
 	const hasSeparateAgent = values["http-addr"] !== undefined;
@@ -51,7 +54,7 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 		throw invalid("-http-addr cannot be combined with several -H options, because an agent belongs to one host");
 	if ([...hosts, ...files, values.p].includes("")) throw invalid("-H, -f and -p must not be empty");
 	if (files.includes("-")) throw invalid("-f cannot be standard input, because Compose reads the file several times");
-	if (timeout <= 0) throw invalid("-timeout must be positive");
+	if (timeout !== undefined && timeout <= 0) throw invalid("-timeout must be positive");
 
 	const composeOptions = [
 		...files.map((file) => `--file=${file}`),
@@ -73,7 +76,8 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 		composeOptions,
 		hosts,
 		env: io.env,
-		readyMs: timeout,
+		readyMs: timeout ?? 60_000,
+		conversionMs: timeout ?? 300_000,
 		allowsNewMounts: values["allow-new-mounts"] === true,
 		isDryRun: values["dry-run"] === true,
 		isJson: wantsJson(values.format),

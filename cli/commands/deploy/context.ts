@@ -8,8 +8,10 @@ export interface Context {
 	readonly output: Output;
 	/** Aborted by Ctrl-C. The rollback that follows uses a separate signal (see `withoutAbortSignal`). */
 	readonly signal: AbortSignal;
-	/** How long a container may take to listen and to pass the agent's checks. */
+	/** How long a container may take to become ready. */
 	readonly readyMs: number;
+	/** The same, for a container that seems to be converting its data. */
+	readonly conversionMs: number;
 }
 
 /**

@@ -9,6 +9,7 @@ import { fetchImages } from "./steps/images.ts";
 import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { cleanUpRecreations, planProject } from "./steps/survey.ts";
+import type { Target } from "./steps/target.ts";
 
 /** Brings the project's containers in line with its Compose file. */
 export async function deployProject(session: Session): Promise<Report> {
@@ -28,8 +29,8 @@ export async function deployProject(session: Session): Promise<Report> {
 	}
 
 	const plan = { ...(await planProject(session, () => project)), unreleased: await releases.findUnreleased() };
-	const { report, isCommitted } = await executePlan(plan, session);
-	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan), session), session);
+	const { report, isCommitted } = await executePlan("deploy", plan, session);
+	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan, session), session), session);
 	return report;
 }
 
@@ -44,7 +45,7 @@ export async function warnIfNotRecorded(recording: Promise<void>, { output }: Se
 /**
  * Lists what a plan has changed, in the form that the release history needs. Services are identified as `SERVICE@NODE`.
  */
-function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
+function summarizeChanges({ targets, orphans }: Plan, { userOptions }: Session): ReleaseChanges {
 	const listKeys = ({ node }: Host, containers: readonly Container[]) =>
 		containers.map((each) => `${serviceName(each)}@${node}`);
 	// Pairs the key of each obsolete container with the key of its replacement. They differ if the service was renamed.
@@ -52,6 +53,7 @@ function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
 		listKeys(host, obsolete).map((previousKey) => [previousKey, key] as const),
 	);
 	const replaced = targets.filter(({ action }) => isReplacement(action));
+	const hasNewSettings = ({ changes }: Target) => !userOptions.forcesRecreation || changes.variables.length > 0;
 
 	return {
 		removed: [
@@ -59,6 +61,6 @@ function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
 			...orphans.flatMap(({ host, containers }) => listKeys(host, containers)),
 		],
 		renamed: new Map(keyPairs),
-		hasNewSettings: replaced.length > 0 && !replaced.some(({ hasNewImage }) => hasNewImage),
+		hasNewSettings: replaced.some(hasNewSettings) && !replaced.some(({ hasNewImage }) => hasNewImage),
 	};
 }

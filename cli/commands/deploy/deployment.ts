@@ -9,13 +9,9 @@ import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
 import { restartOrphans } from "./steps/orphans.ts";
 import { printError, Recovery } from "./steps/recovery.ts";
-import type { Rollout } from "./steps/rollout.ts";
 import type { Run } from "./steps/run-context.ts";
 import { type Plan, Sequence } from "./steps/sequence.ts";
 import { readContainers } from "./steps/target.ts";
-
-/** A route that has just been switched or restored gets this long to respond before it counts as down. */
-const settleMs = 3_000;
 
 /** Runs a plan, rolls it back after a failure, and reports the actual outcome (docs/internals/deploy.md). */
 export class Deployment {
@@ -24,17 +20,15 @@ export class Deployment {
 	/** The context for the steps that Ctrl-C must not cut short. */
 	readonly #run: Run;
 	readonly #recovery: Recovery;
-	/** The command-line options that select this project and its hosts, for use in suggested commands. */
-	readonly #selectionFlags: string;
-	#failedRollouts: readonly Rollout[] = [];
+	readonly #invocation: Pick<Ending, "command" | "selectionFlags">;
 	#startMs = 0;
 
-	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
+	constructor(plan: Plan, run: Omit<Run, "checkContainers">, invocation: Pick<Ending, "command" | "selectionFlags">) {
 		this.#plan = plan;
 		this.#sequence = new Sequence(plan, run);
 		this.#run = withoutAbortSignal(this.#sequence.run);
 		this.#recovery = new Recovery(this.#sequence.startedRollouts, this.#run);
-		this.#selectionFlags = selection;
+		this.#invocation = invocation;
 	}
 
 	/** Whether the deployment has passed the point at which it could still be rolled back. */
@@ -58,12 +52,9 @@ export class Deployment {
 
 	async #finishSuccessfully(): Promise<Report> {
 		const { routes, output } = this.#run;
-		const { outages, failingProbes, removedRoutes } = await routes.findOutages(settleMs, this.#run);
-		for (const route of removedRoutes) output.line(`Warning: no container serves ${route} any more`);
-		for (const { route, reason } of failingProbes)
-			output.warn(
-				`${route} works for visitors, but its probe fails, as it did before the deployment (${reason}); specify another path with ROUTE_PROBE`,
-			);
+		const { outages, degraded } = await routes.findOutages(this.#run);
+		// The probes before the commit have passed, so only a route that was removed on purpose can be left.
+		for (const { route, reason } of degraded) output.line(`Warning: ${route} no longer works as before: ${reason}`);
 
 		return this.#finish("completed", outages, this.#toleratedFailure ?? (describeOutages(outages) || undefined));
 	}
@@ -84,7 +75,6 @@ export class Deployment {
 		const failedRollouts = startedRollouts.filter(
 			({ target }) => error instanceof BadVersion && target.service.name === error.service,
 		);
-		this.#failedRollouts = failedRollouts;
 		const mustPause = failedRollouts.some(({ target }) => target.service.failureAction === "pause");
 		routes.forgetNewVersion();
 		await this.#tryStep(() =>
@@ -111,17 +101,10 @@ export class Deployment {
 		const { targets, unreleased } = this.#plan;
 		return targets
 			.filter(({ key }) => key in this.#run.journal.pending)
-			.map((target) => {
-				const { key, service, action, previous, obsolete, hasNewImage } = target;
+			.map(({ key, service: { name }, previous, obsolete, hasNewImage }) => {
 				const isReplaced = previous.some((each) => isRunning(each) && isAmong(obsolete, each));
-				const isUnreleased = unreleased?.includes(key) === true;
-
-				const hasFailed = this.#failedRollouts.some((rollout) => rollout.target === target);
-				const isFailedVersion = hasFailed && ((action === "stop-first" && previous.some(isRunning)) || isUnreleased);
-
-				if ((isReplaced && hasNewImage) || isUnreleased)
-					return { name: service.name, isFailedVersion, wayBack: "image" };
-				return { name: service.name, isFailedVersion, wayBack: isReplaced ? "settings" : "none" };
+				if ((isReplaced && hasNewImage) || unreleased?.includes(key)) return { name, wayBack: "image" };
+				return { name, wayBack: isReplaced ? "settings" : "none" };
 			});
 	}
 
@@ -142,7 +125,7 @@ export class Deployment {
 		// A restored version needs time to start, so wait for it as long as for a new one. If nothing was restored, there
 		// is no reason to wait that long.
 		const isRestored = [...this.#recovery.results.values()].some((result) => result.isRestored);
-		const { outages, degraded } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
+		const { outages, degraded } = await routes.findOutages(this.#run, isRestored ? readyMs : 0);
 
 		// Keep one entry per route. An outage takes precedence.
 		const found = [...new Map([...degraded, ...outages].map((outage) => [outage.route, outage])).values()];
@@ -159,13 +142,13 @@ export class Deployment {
 		return missing;
 	}
 
-	/** Warns about failed requests if a stop-first update made the balancers hold requests, which may have timed out. */
+	/** Warns about failed requests if a stop-first update made the balancers hold requests, which no watch counts. */
 	async #reportFailedRequests(): Promise<void> {
 		const hasHeldRequests = this.#sequence.startedRollouts.some(({ target }) => target.action === "stop-first");
 		const failedCount = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
 		if (failedCount > 0)
 			this.#run.output.warn(
-				`${failedCount} ${failedCount === 1 ? "request" : "requests"} failed during this deployment; if requests timed out while waiting for a container to start, raise ROUTE_HOLD`,
+				`${failedCount} ${failedCount === 1 ? "request" : "requests"} failed during this deployment`,
 			);
 	}
 
@@ -195,9 +178,10 @@ export class Deployment {
 			outages,
 			wasDownBefore:
 				outages?.every(({ route }) => routes.baseline.routes.get(route)?.probe?.State === "fails") ?? false,
-			restored: touched.length === 0 ? undefined : describeRollback(touched),
+			touched: [...new Set(touched.map(({ service }) => service.name))],
+			restored: describeRollback(touched),
 			unfinished: this.#listUnfinished(),
-			selectionFlags: this.#selectionFlags,
+			...this.#invocation,
 		});
 
 		const changed = targets.filter(({ action }) => action !== "none");

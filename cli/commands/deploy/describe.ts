@@ -1,7 +1,9 @@
 import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
-import { isReplacement, rollbackObstacle } from "./plan/plan.ts";
-import { releaseRepository } from "./plan/releases.ts";
+import { mayKeepNewImage } from "./plan/keep-rule.ts";
+import { findCodeMount } from "./plan/mounts.ts";
+import { isReplacement } from "./plan/plan.ts";
+import { withoutReleaseTags } from "./plan/releases.ts";
 import type { Target } from "./steps/target.ts";
 
 const namesMax = 8;
@@ -14,7 +16,7 @@ const unknownImageNote = "the image may change when it is built or pulled";
 export function describeTarget(target: Target, all: readonly Target[]): readonly string[] {
 	const title = ({ service, onHost }: Target) => service.name + onHost;
 	const width = Math.max(...all.map((each) => title(each).length));
-	const heading = `${title(target).padEnd(width)}   ${describeChange(target)}`;
+	const heading = `${title(target).padEnd(width)}   ${withoutReleaseTags(describeChange(target))}`;
 	if (!isReplacement(target.action)) return [heading];
 
 	const { changes, reason, obsolete, service } = target;
@@ -40,10 +42,14 @@ function describeFailureAction(target: Target): string {
 		return `${service.failureAction} (set by failure_action)`;
 	if (containers.length === 0) return "the new containers are removed";
 	if (!previous.some(isRunning)) return "no rollback, because the previous version is not running";
+
+	const codePath = findCodeMount(previous[0] as Container);
+	if (codePath !== undefined)
+		return `only the image and the settings go back, because the code in ${codePath} is a mount`;
 	if (action === "start-first") return "the previous containers keep serving";
 
-	const obstacle = rollbackObstacle(target);
-	if (obstacle !== undefined) return `no rollback, because ${obstacle}`;
+	if (mayKeepNewImage(target) && !target.isBehindProxy)
+		return `no rollback once it listens, because it may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
 	return `the previous version starts again${dataPath === undefined ? "" : ", but its volumes are not restored"}`;
 }
 
@@ -67,30 +73,23 @@ function describeVersion({ action, obsolete, service, hasNewImage }: Target): st
 
 /** Summarizes the changes in one line for the cluster's history. */
 export function summarizeTargets(targets: readonly Target[]): string {
-	return [...new Set(targets.map((target) => `${target.service.name} ${describeVersion(target)}`))].join(", ");
+	const changes = targets.map((target) => `${target.service.name} ${describeVersion(target)}`);
+	return withoutReleaseTags([...new Set(changes)].join(", "));
 }
 
-/** Reports which version is serving after a complete rollback, and that the user's files still describe the new one. */
+/** Says what is serving after a complete rollback. */
 export function describeRollback(targets: readonly Target[]): string {
-	if (targets.every(({ containers }) => containers.length === 0))
-		return "Rolled back: the new containers are removed. Your files still describe those containers.";
+	const previous = targets.flatMap((target) => target.previous);
+	if (previous.length === 0) return "the new containers are removed";
 
-	// Name the images only if exactly one image name has changed, and the previous name is not one of disco's internal
-	// tags.
-	const retagged = targets.filter(
-		({ previous, service }) => previous.length > 0 && listImages(previous) !== service.image,
-	);
-	const newImages = [...new Set(retagged.map(({ service }) => service.image))];
-	const serving = listImages(retagged.flatMap(({ previous }) => previous));
-	if (newImages.length !== 1 || serving.includes(`${releaseRepository}/`))
-		return "Rolled back: the previous version is serving. Your files still describe the new version.";
-
-	return `Rolled back: ${serving} is serving. The Compose project still names ${newImages[0]}.`;
+	const [codePath] = previous.flatMap((container) => findCodeMount(container) ?? []);
+	return `the previous version is serving${codePath === undefined ? "" : `, but with the current files in ${codePath}`}`;
 }
 
 export function describeContainers(containers: ServiceReport["Containers"]): string {
 	if (containers === null) return "unknown, because the host does not respond";
-	return containers.map(({ Name, Image, State }) => `${Name} (${Image}, ${State})`).join(", ") || "no container";
+	const texts = containers.map(({ Name, Image, State }) => `${Name} (${withoutReleaseTags(Image)}, ${State})`);
+	return texts.join(", ") || "no container";
 }
 
 export function createServiceReport(

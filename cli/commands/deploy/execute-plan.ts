@@ -2,20 +2,24 @@ import { Deployment } from "./deployment.ts";
 import { createServiceReport, describeTarget } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
-import { describeOutages } from "./plan/outcome.ts";
+import { describeOutages, type Ending } from "./plan/outcome.ts";
 import type { Session } from "./session.ts";
 import { awaitBalancers } from "./steps/balancers.ts";
 import { readBaseline } from "./steps/baseline.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
-import { rejectUnsafePlan, requireStandby } from "./steps/safety-checks.ts";
+import { rejectUnsafePlan, requireCurrentBalancers } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
 
 /**
  * Validates a plan, records the state of the routes as a baseline, and runs the deployment. A dry run only prints the
  * plan.
  */
-export async function executePlan(plan: Plan, session: Session): Promise<{ report: Report; isCommitted: boolean }> {
-	const { project, journal, userOptions, output } = session;
+export async function executePlan(
+	command: Ending["command"],
+	plan: Plan,
+	session: Session,
+): Promise<{ report: Report; isCommitted: boolean }> {
+	const { project, userOptions } = session;
 	const { hosts, targets } = plan;
 	const changedTargets = targets.filter(({ action }) => action !== "none");
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
@@ -32,10 +36,8 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	const untestedContainers = targets.flatMap(({ containers, previous }) =>
 		containers.filter((each) => !isAmong(previous, each)),
 	);
-	// Reuse the traffic that a recent failed run has recorded, because the current counts include that run's errors.
-	const recordedTraffic = hasWork ? journal.usual : new Map();
-	const baseline = await readBaseline(hosts, untestedContainers, recordedTraffic, session);
-	requireStandby(targets, baseline);
+	const baseline = await readBaseline(hosts, untestedContainers, session);
+	requireCurrentBalancers(targets, baseline);
 	session.signal.throwIfAborted();
 
 	const replaced = changedTargets.flatMap(({ obsolete }) => obsolete);
@@ -46,13 +48,9 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 		return { report: withExistingOutages(report, routes), isCommitted: false };
 	}
 
-	// Record each route's normal traffic, so that the next run can use it if this one fails.
-	journal.usual = new Map([...baseline.routes].map(([route, { usual }]) => [route, usual]));
-
-	const { clock, signal, readyMs, startMs } = session;
-	const run = { clock, signal, readyMs, output, journal, routes, project: project.name };
-	const deployment = new Deployment(plan, run, userOptions.selectionFlags);
-	return { report: await deployment.run(startMs), isCommitted: deployment.isCommitted };
+	const run = { ...session, routes, project: project.name };
+	const deployment = new Deployment(plan, run, { command, selectionFlags: userOptions.selectionFlags });
+	return { report: await deployment.run(session.startMs), isCommitted: deployment.isCommitted };
 }
 
 /** Turns the report of a deployment with nothing to do into a failure if some routes are already down. */

@@ -34,12 +34,12 @@ export function interpolatedVariables(
 	return [Object.fromEntries(Object.entries(env).filter(isPrivate)), ...paths.map(readVariables)];
 }
 
-function withParents(directory: string): readonly string[] {
+export function withParents(directory: string): readonly string[] {
 	const parent = dirname(directory);
 	return parent === directory ? [directory] : [directory, ...withParents(parent)];
 }
 
-function readVariables(path: string): Environment {
+export function readVariables(path: string): Environment {
 	try {
 		return statSync(path).isFile() ? parseEnv(readFileSync(path, "utf8")) : {};
 	} catch {

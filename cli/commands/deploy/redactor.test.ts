@@ -46,6 +46,14 @@ it.each([
 	expect(redact(`got ${value}`, { [name]: value }, route, { NODE_ENV: "production" })).toBe(`got \${${name}}`);
 });
 
+it("shows the project's name, even if a password equals it", () => {
+	const redactor = new Redactor();
+	redactor.add({ DB_PASSWORD: "shop" });
+	redactor.allowProjectNames(parseProject(JSON.stringify({ name: "shop", services: { web: {} } })));
+
+	expect(redactor.redact("shop-web-1 has exited")).toBe("shop-web-1 has exited");
+});
+
 it("shows the project's images and the domains in its labels", () => {
 	const labels = { "traefik.http.routers.web.rule": "Host(`shop.example.net`) && Header(`X`, `sword.fish`)" };
 	const redactor = new Redactor();

@@ -48,7 +48,7 @@ export class Redactor {
 		}
 	}
 
-	/** Keeps the project's names, images and domains readable, unless a secret has the same value. */
+	/** Keeps the project's names, images and domains readable. */
 	allowProjectNames(project: Project): void {
 		this.#safeValues.addProject(project);
 	}
@@ -78,7 +78,7 @@ export class Redactor {
 	#hiddenSpellings(): ReadonlyMap<string, string> {
 		const names = new Map<string, string>();
 		for (const { name, text, isSecret } of this.#values.values()) {
-			if (!isSecret && this.#safeValues.isSafeToShow(name, text)) continue;
+			if (this.#safeValues.isProjectName(text) || (!isSecret && this.#safeValues.isSafeToShow(name, text))) continue;
 
 			const inJson = JSON.stringify(text).slice(1, -1);
 			for (const spelling of [text, inJson, encodeURIComponent(text)]) names.set(spelling, name);

@@ -3,7 +3,7 @@ import { warnIfNotRecorded } from "./deploy-project.ts";
 import { deployError } from "./errors.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
-import { rollbackObstacle } from "./plan/plan.ts";
+import { mayKeepNewImage } from "./plan/keep-rule.ts";
 import type { Project, Service } from "./plan/project.ts";
 import {
 	differsFromRelease,
@@ -17,6 +17,7 @@ import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { cleanUpRecreations, planProject } from "./steps/survey.ts";
+import type { Target } from "./steps/target.ts";
 
 /**
  * Deploys the images of the newest release that differs from what is running now. The settings still come from the
@@ -39,10 +40,15 @@ export async function rollBackProject(session: Session): Promise<Report> {
 		);
 	}
 
+	// The older images would run with the new settings, so the last change would stay, and an earlier one be undone.
+	const [latest] = releases.list;
+	if (latest?.HasNewSettings && release !== latest)
+		throw deployError(
+			"the last deployment changed only settings, which a rollback cannot restore. To undo it, restore your Compose and env files, and run disco deploy. To run older images, name them in the Compose file; disco rollback -list shows them",
+		);
+
 	const origin = release.Author === "" ? "the images that were running at" : "the release from";
 	output.line(`Rolling back to ${origin} ${release.Time}.`);
-	if (releases.list[0]?.HasNewSettings)
-		output.warn("settings have changed since then, and a rollback does not restore them");
 
 	const onUnlistedHosts = releases.findOnUnlistedHosts();
 	if (onUnlistedHosts.length > 0)
@@ -52,20 +58,13 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
 	checkLaterAdditions(findLaterAdditions(current, release, changed), session);
 
-	const { report, isCommitted } = await executePlan(plan, session);
-
-	// The rollback is itself a deployment, so it can fail and be rolled back in turn.
-	if (report.Outcome === "rolled-back")
-		return { ...report, Text: "The older images failed, so the newer ones are serving again." };
+	const { report, isCommitted } = await executePlan("rollback", plan, session);
 	if (!isCommitted) return report;
 
 	// Update the history, so that another rollback goes back one more release.
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
 	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
-
-	const reminder =
-		"Your Compose file still names the newer images, so the next deployment would start those images again.";
-	return report.Outcome === "deployed" ? { ...report, Text: `${report.Text} ${reminder}` } : report;
+	return report;
 }
 
 /** Refuses a rollback that would leave a service with two versions, and warns about other services that it skips. */
@@ -84,9 +83,10 @@ function checkLaterAdditions({ conflicting, unaffected }: LaterAdditions, { outp
  */
 async function planRollback(release: Release, current: ReleasedImages, session: Session): Promise<Plan> {
 	const plan = await planWithReleaseImages(release, current, [], session);
-	const databases = plan.targets.filter(
-		(target) => rollbackObstacle(target) !== undefined && !session.userOptions.services.includes(target.service.name),
-	);
+	const isUsedOnlyByProxy = ({ isBehindProxy, dependents }: Target) => isBehindProxy && dependents.length === 1;
+	const databases = plan.targets
+		.filter((target) => mayKeepNewImage(target) && !isUsedOnlyByProxy(target))
+		.filter(({ service }) => !session.userOptions.services.includes(service.name));
 	if (databases.length === 0) return plan;
 
 	const names = [...new Set(databases.map(({ service }) => service.name))];

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
@@ -29,6 +30,7 @@ export interface DeployOptions extends UserOptions {
 	/** Whether to deploy only the named services, without the services that they depend on. */
 	readonly skipsDependencies: boolean;
 	readonly readyMs: number;
+	readonly conversionMs: number;
 	readonly isJson: boolean;
 	/** The agent that -http-addr specifies. If undefined, the agent in each host's disco container is used. */
 	readonly separateAgent: DeployAgent | undefined;
@@ -42,7 +44,8 @@ export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<
 	const opened: { close(): unknown }[] = [];
 
 	try {
-		const context = { clock: nodeClock, output, signal: interruption.signal, readyMs: options.readyMs };
+		const { readyMs, conversionMs } = options;
+		const context = { clock: nodeClock, output, signal: interruption.signal, readyMs, conversionMs };
 		const report = await tasks[options.task](await openSession(options, opened, context));
 		output.finish(report);
 		return report.Outcome === "failed" || report.Outcome === "rolled-back" ? 1 : 0;
@@ -80,7 +83,7 @@ async function openSession(options: DeployOptions, opened: { close(): unknown }[
 		if (hasWaited) project = await readProject(options, context);
 	}
 
-	return { ...context, project, hosts, journal, userOptions: options, startMs };
+	return { ...context, project, hosts, journal, userOptions: options, startMs, existsLocally: existsSync };
 }
 
 /** Reads the Compose project, and registers its variables and secrets with the redactor. */

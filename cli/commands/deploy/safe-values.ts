@@ -70,12 +70,16 @@ export class SafeValues {
 		}
 	}
 
+	/** These names are never hidden. The output is full of them, so hiding one would reveal which secret equals it. */
+	isProjectName(value: string): boolean {
+		return this.#projectNames.has(value);
+	}
+
 	/**
 	 * Returns whether a variable's value may be shown. Call this only if the variable's name does not suggest a secret.
 	 */
 	isSafeToShow(name: string, value: string): boolean {
-		const isKnownValue = commonSettingValues.has(value.toLowerCase()) || this.#projectNames.has(value);
-		if (isKnownValue || systemVariablePattern.test(name)) return true;
+		if (commonSettingValues.has(value.toLowerCase()) || systemVariablePattern.test(name)) return true;
 
 		// A route is public, unless it contains credentials (`@`) or a query (`?`).
 		if (routeVariablePattern.test(name)) return !/[@?]/.test(value);

@@ -27,6 +27,8 @@ export interface Session extends Context {
 	readonly journal: Journal;
 	readonly userOptions: UserOptions;
 	readonly startMs: number;
+	/** Returns whether a path exists on the machine that runs this command. */
+	existsLocally(path: string): boolean;
 }
 
 /**

@@ -9,7 +9,8 @@ export const holdSecondsMax = 300;
 export const hold: RouteOption<number> = {
 	label: "HOLD",
 	example: "30s",
-	meaning: "sets how long a request waits for an instance (default: 15 s, or until `disco deploy` is done; at most 5 min)",
+	meaning:
+		"sets how long a request waits for an instance (default: 15 s, or until `disco deploy` is done; at most 5 min)",
 	read(text) {
 		const seconds = parseSeconds(text);
 		if (!(seconds >= 0 && seconds <= holdSecondsMax)) throw invalidValue("a duration from 0s to 5m, such as 30s");

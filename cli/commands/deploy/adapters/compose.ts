@@ -1,8 +1,9 @@
-import { dirname } from "node:path";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
+import { readVariables, withParents } from "../interpolation.ts";
 import { type Container, isRunning, serviceName } from "../plan/container.ts";
 import { type Project, parseProject, type Service } from "../plan/project.ts";
+import { findDefaultFiles } from "./compose-files.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
 /** Makes `up` use only local images, because they have already been pulled or built. */
@@ -32,13 +33,13 @@ interface ProgressLine {
 export class Compose {
 	readonly #cli: DockerCli;
 	readonly #options: readonly string[];
-	readonly #config: string | undefined;
+	readonly #override: string | undefined;
 
-	/** `config` replaces the user's Compose files. It contains secrets, so it is passed on standard input. */
-	constructor(cli: DockerCli, options: readonly string[], config?: string) {
+	/** `override` is the text of the Compose file that `options` name as standard input. */
+	constructor(cli: DockerCli, options: readonly string[], override?: string) {
 		this.#cli = cli;
 		this.#options = options;
-		this.#config = config;
+		this.#override = override;
 	}
 
 	/**
@@ -58,7 +59,10 @@ export class Compose {
 			selected.length === 0 ? undefined : readAllServices(),
 		]);
 
-		for (const line of withoutLogFields(stderr).split("\n").filter(Boolean)) warnings.add(line);
+		// Compose warns that only Swarm uses `update_config`, but this command does, too.
+		for (const line of withoutLogFields(stderr).split("\n"))
+			if (line && !line.includes("update_config")) warnings.add(line);
+
 		const project = parseProject(stdout, allServices?.stdout);
 		await this.#requireSupportedVersion(project);
 		return { project, warnings: [...warnings] };
@@ -70,30 +74,34 @@ export class Compose {
 		return stdout.split("\n").map((line) => line.trim());
 	}
 
-	/**
-	 * Returns a `Compose` for the same project, in which each of these services uses its `image` and is never built or
-	 * pulled.
-	 */
+	/** Returns a `Compose` for the same project, in which each of these services uses its `image`. */
 	async withImages(services: readonly Service[]): Promise<Compose> {
 		if (services.length === 0) return this;
-
-		const config = JSON.parse((await this.#readConfig(services.map(({ name }) => name))).stdout);
-		for (const { name, image } of services)
-			Object.assign(config.services[name], { image, build: undefined, pull_policy: undefined });
-		return this.#withConfig(config);
+		return this.#withOverride(services.map(({ name, image }) => [name, JSON.stringify({ image })]));
 	}
 
-	/** Returns a `Compose` that reads this configuration from standard input instead of the user's files. */
-	#withConfig(config: object): Compose {
-		// Keep the project directory, because secrets may come from its `.env` file.
-		const file = this.#options.find((option) => option.startsWith("--file="))?.slice("--file=".length);
-		const others = this.#options.filter((option) => !option.startsWith("--file="));
-		const options = ["--file=-", `--project-directory=${dirname(file ?? ".")}`, ...others];
-		return new Compose(this.#cli, options, JSON.stringify(config));
+	/** Returns a `Compose` that reads the user's files, and then a few fields (in YAML) for each of these services. */
+	async #withOverride(services: readonly (readonly [name: string, fields: string])[]): Promise<Compose> {
+		const hasFiles = this.#options.some((option) => option.startsWith("--file="));
+		const options = hasFiles ? this.#options : await this.#withDefaultFiles();
+
+		const lines = services.map(([name, fields]) => `  ${JSON.stringify(name)}: ${fields}\n`);
+		return new Compose(this.#cli, [...options, "--file=-"], `services:\n${lines.join("")}`);
+	}
+
+	/** Returns options that name the files which Compose finds by itself, after checking that they give the same project. */
+	async #withDefaultFiles(): Promise<readonly string[]> {
+		const files = findDefaultFiles({ ...readVariables(".env"), ...this.#cli.env }, withParents(process.cwd()));
+		const options = [...files.map((file) => `--file=${file}`), ...this.#options];
+
+		const [found, named] = await Promise.all([this.#readConfig([]), new Compose(this.#cli, options).#readConfig([])]);
+		if (files.length === 0 || found.stdout !== named.stdout)
+			throw deployError("cannot determine which files Compose reads; name each of them with -f");
+		return options;
 	}
 
 	#readConfig(selected: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-		return this.#run(["config", "--format=json", "--", ...selected]).catch((error: unknown) => {
+		return this.#run(["config", "--", ...selected]).catch((error: unknown) => {
 			const isMissing = /unknown (?:flag|command)|not a docker command/.test(errorMessage(error));
 			const reason = isMissing ? "install the Docker Compose plugin" : withoutLogFields(errorMessage(error));
 			throw deployError(`failed to read the Compose project: ${reason}`);
@@ -101,7 +109,7 @@ export class Compose {
 	}
 
 	#run(words: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
-		return this.#cli.run(["compose", "--ansi=never", ...this.#options, ...words], signal, this.#config);
+		return this.#cli.run(["compose", "--ansi=never", ...this.#options, ...words], signal, this.#override);
 	}
 
 	/**
@@ -161,16 +169,12 @@ export class Compose {
 
 	/**
 	 * Builds a service that has several `build.platforms` for just one platform, as `up` does. `build` has no option for
-	 * this, so we pass it a copy of the project without these lists.
+	 * this, so we remove these lists.
 	 */
 	async buildForOnePlatform({ services }: Project, service: string, signal: AbortSignal): Promise<void> {
-		const names = services.map(({ name }) => name);
-		const { stdout } = await this.#run(["config", "--format=json", "--", ...names], signal);
-
-		const config = JSON.parse(stdout) as { services: Record<string, { build?: { platforms?: unknown } }> };
-		for (const { build } of Object.values(config.services)) delete build?.platforms;
-
-		await this.#withConfig(config).#run(["--progress=plain", "build", "--", service], signal);
+		const builders = services.filter(({ definition }) => definition.build !== undefined);
+		const compose = await this.#withOverride(builders.map(({ name }) => [name, "{ build: { platforms: !reset [] } }"]));
+		await compose.#run(["--progress=plain", "build", "--", service], signal);
 	}
 
 	/** Pulls a single image, which `docker compose pull` cannot do for a hook or a volume. */

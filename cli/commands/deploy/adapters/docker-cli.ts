@@ -14,11 +14,11 @@ const notInstalled = "docker is not on the PATH";
  * Ctrl-C neither interrupts Compose between two steps nor cuts the connections that the rollback needs.
  */
 export class DockerCli {
-	readonly #env: CommandIo["env"];
+	readonly env: CommandIo["env"];
 	readonly #hostLost = new AbortController();
 
 	constructor(host: string | undefined, env: CommandIo["env"]) {
-		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
+		this.env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
 	}
 
 	/** A signal that is aborted when the host stops responding. */
@@ -39,7 +39,7 @@ export class DockerCli {
 		const child = execa("docker", args, {
 			// Disable buildx's default attestation, because it contains the build time and would give an unchanged image a
 			// new ID.
-			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
+			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
 			...(input === undefined ? { stdin: "ignore" } : { input }),
 			detached: true,
@@ -69,7 +69,7 @@ export class DockerCli {
 
 	/** Starts a command that runs until its input is closed. When it exits, `onEnd` is called with the reason. */
 	open(args: readonly string[], onEnd: (reason: string) => void): ChildProcessWithoutNullStreams {
-		const child = spawn("docker", args, { env: this.#env, detached: true });
+		const child = spawn("docker", args, { env: this.env, detached: true });
 
 		let reason = "";
 		child.stderr.setEncoding("utf8").on("data", (text: string) => {

@@ -95,6 +95,21 @@ export class Engine {
 			.filter((line) => line.trim() !== "");
 	}
 
+	/**
+	 * Returns whether the host lacks a path. Docker validates a new container's mounts before it looks for the image, so
+	 * a request without an existing image checks the path, and never creates anything.
+	 */
+	async lacksPath(path: string): Promise<boolean> {
+		const Mounts = [{ Type: "bind", Source: path, Target: "/check" }];
+		try {
+			await this.#call("POST", "/containers/create", { Image: `sha256:${"0".repeat(64)}`, HostConfig: { Mounts } });
+			return false;
+		} catch (error) {
+			if (!errorCode(error)?.startsWith("DOCKER_")) throw error;
+			return errorMessage(error).includes(`does not exist: ${path}`);
+		}
+	}
+
 	/** Creates a container, and returns its ID. */
 	async create(name: string, description: object): Promise<string> {
 		return (await this.#json<{ Id: string }>("POST", `/containers/create?name=${name}`, description)).Id;

@@ -29,11 +29,6 @@ const protocolVersionMin = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
 const heartbeatMs = 2_000;
 const silenceMs = 30_000;
-/**
- * During a recreation, the container detects a lost connection sooner. It must restart the service before the held
- * requests time out, which happens after 15 seconds.
- */
-const guardedSilenceMs = 10_000;
 
 interface Tunnel extends DeployAgent {
 	/** Announces that a recreation is starting, or that it has ended if `recreation` is null. */
@@ -124,15 +119,13 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 
 	const lines = createInterface(process.stdin);
 	const heartbeat = setInterval(() => io.stdout("\n"), heartbeatMs);
-	let silenceTimer = setTimeout(() => lines.close(), silenceMs);
+	const silenceTimer = setTimeout(() => lines.close(), silenceMs);
 	lines.on("line", () => silenceTimer.refresh());
 
 	let activeRecreation: Recreation | null = null;
 	const agent: Tunnel = Object.assign(new DirectAgent(client, maintenance), {
 		async guard(recreation: Recreation | null) {
 			activeRecreation = recreation;
-			clearTimeout(silenceTimer);
-			silenceTimer = setTimeout(() => lines.close(), recreation === null ? silenceMs : guardedSilenceMs);
 		},
 	});
 

@@ -26,7 +26,8 @@ export interface Container {
 		readonly Image: string;
 		readonly Hostname: string;
 		readonly StopTimeout?: number;
-		readonly Healthcheck?: { readonly Test?: readonly string[] | null; readonly Timeout?: number } | null;
+		readonly Healthcheck?: Readonly<{ Test?: readonly string[] | null; Timeout?: number; StartPeriod?: number }> | null;
+		readonly WorkingDir?: string;
 		readonly Shell?: readonly string[] | null;
 	};
 	readonly HostConfig: {

@@ -73,6 +73,16 @@ export function sharesMount(writer: Container, other: Container): boolean {
 	return other.Mounts.some((mount) => sources.includes(mountSource(mount)));
 }
 
+/**
+ * Returns the path of a mount that covers the container's code, which is its working directory or its script. A
+ * `VOLUME` of the image contains data, even if it is the working directory.
+ */
+export function findCodeMount({ Config, Mounts }: Container): string | undefined {
+	const codePaths = [Config.WorkingDir, ...(Config.Cmd ?? []).slice(0, 2)];
+	const mountedPaths = Mounts.map(({ Destination }) => Destination).filter((path) => !Config.Volumes?.[path]);
+	return mountedPaths.find((mounted) => codePaths.some((path) => `${path}/`.startsWith(`${mounted}/`)));
+}
+
 /** Returns a directory or volume to which both the new version and this container write. */
 export function findSharedData({ service }: Versions, container: Container): string | undefined {
 	const writable = (service.definition.volumes ?? []).filter(({ read_only }) => !read_only);

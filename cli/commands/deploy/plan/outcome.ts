@@ -2,7 +2,6 @@
 import type { DeploymentResult } from "../../../../lib/catalog/deployments.ts";
 
 const outagesMax = 3;
-const unfinishedAdvice = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
 
 /** A route that is failing for its visitors. */
 export interface Outage {
@@ -13,14 +12,13 @@ export interface Outage {
 /** A service that a failed deployment has not returned to its previous version. */
 export interface UnfinishedService {
 	readonly name: string;
-	/** Whether it is the service that has failed, and a previous version exists. */
-	readonly isFailedVersion: boolean;
 	/** What brings the previous version back: its `image`, its `settings`, or nothing, because none was running. */
 	readonly wayBack: "image" | "settings" | "none";
 }
 
 /** The facts at the end of a deployment. */
 export interface Ending {
+	readonly command: "deploy" | "rollback";
 	/**
 	 * - `completed`: all steps have run.
 	 * - `reverted`: a step has failed, and the deployment was rolled back as far as that is safe.
@@ -35,60 +33,79 @@ export interface Ending {
 	readonly outages: readonly Outage[] | undefined;
 	/** Whether all these outages began before the deployment. */
 	readonly wasDownBefore: boolean;
-	/** Describes the version that a complete rollback has restored; undefined if no service was touched. */
-	readonly restored: string | undefined;
+	/** The services that the deployment has begun to change. */
+	readonly touched: readonly string[];
+	/** Says what is serving if all of them are rolled back. */
+	readonly restored: string;
 	readonly unfinished: readonly UnfinishedService[];
 	/** The options that select the same project and hosts, for use in suggested commands. */
 	readonly selectionFlags: string;
 }
 
-export interface Outcome {
-	readonly outcome: DeploymentResult["Outcome"];
-	readonly text: string;
+/** Returns the outcome, and a text that says what is running, whether it works, and what to do. */
+export function decideOutcome(ending: Ending): { outcome: DeploymentResult["Outcome"]; text: string } {
+	const { course, outages, toleratedFailure, touched, unfinished } = ending;
+	const works = outages?.length === 0;
+
+	const isDeployed = works && course === "completed" && toleratedFailure === undefined;
+	const isRolledBack = works && course === "reverted" && touched.length > 0 && unfinished.length === 0;
+	const isSettled = isDeployed || isRolledBack;
+
+	const sentences = [describeState(ending), describeHealth(outages), isSettled ? remind(ending) : advise(ending)];
+	const text = sentences.filter(Boolean).join(" ");
+	if (isDeployed) return { outcome: "deployed", text };
+	return { outcome: isRolledBack ? "rolled-back" : "failed", text };
 }
 
-export function decideOutcome(ending: Ending): Outcome {
-	const { course, outages, toleratedFailure, unfinished, restored } = ending;
-	const failed = (text: string) => ({ outcome: "failed", text }) as const;
+function describeState(ending: Ending): string {
+	const { command, course, duration, toleratedFailure, touched, unfinished, restored, outages } = ending;
+	const names = [...new Set(unfinished.map(({ name }) => name))].join(", ");
 
-	if (course === "halted") return failed(unfinishedAdvice);
-	if (outages === undefined) return failed(`${unfinishedAdvice} The state of the routes is unknown.`);
-
+	if (course === "halted") return "The deployment is unfinished.";
+	if (course === "paused") return `Paused because failure_action is set to pause, so ${names} is not rolled back.`;
 	if (course === "completed") {
-		if (toleratedFailure !== undefined)
-			return failed(`Deployed, although ${toleratedFailure}. ${describeOutages(outages)}`.trim());
-		if (outages.length === 0) return { outcome: "deployed", text: `Deployed in ${ending.duration}.` };
-		return failed(
-			`Deployed, but ${describeOutages(outages)} Fix the cause, or specify a working path with ROUTE_PROBE.`,
-		);
+		const done = command === "deploy" ? "Deployed" : `Rolled back ${touched.join(", ")}`;
+		return toleratedFailure === undefined ? `${done} in ${duration}.` : `${done}, although ${toleratedFailure}.`;
 	}
-	if (outages.length > 0) return failed(`${describeOutages(outages)} ${advise(ending)}`);
 
-	const pauseNote = course === "paused" ? "Paused because failure_action is set to pause. " : "";
-	const stillDeployed = unfinished.find(({ isFailedVersion }) => isFailedVersion);
-	if (stillDeployed !== undefined)
-		return failed(`${pauseNote}The failed version of ${stillDeployed.name} is still deployed. ${advise(ending)}`);
+	if (names !== "") return `Failed, and ${names} is not rolled back.`;
+	if (touched.length === 0) return "Failed before any service was replaced.";
+	if (command === "rollback") return "The older images failed, so the newer ones run again.";
+	return outages?.length === 0 ? `Rolled back: ${restored}.` : "Rolled back.";
+}
 
-	if (course === "paused") return failed(`${pauseNote}${unfinishedAdvice}`);
-	if (restored === undefined) return failed("Failed before any service was replaced.");
-	return unfinished.length > 0 ? failed(unfinishedAdvice) : { outcome: "rolled-back", text: restored };
+function describeHealth(outages: Ending["outages"]): string {
+	if (outages === undefined) return "The state of the routes is unknown.";
+	return outages.length === 0 ? "No route is down." : describeOutages(outages);
+}
+
+/** Returns what the user must still know if the requested or the previous version works. */
+function remind({ command, course }: Ending): string {
+	if (command === "deploy") return course === "completed" ? "" : "Your files still describe the new version.";
+	return course === "completed"
+		? "Data and settings are not restored, and your Compose file still names the newer images."
+		: "";
 }
 
 /** Suggests the command that brings back a working version. */
-function advise({ unfinished, wasDownBefore, selectionFlags }: Ending): string {
-	const formatCommand = (name: string, ...words: readonly string[]) =>
+function advise({ command, course, outages, unfinished, wasDownBefore, selectionFlags }: Ending): string {
+	const format = (name: string, ...words: readonly string[]) =>
 		["disco", name, selectionFlags, ...words].filter(Boolean).join(" ");
+	const retry = `Fix the cause, and run: ${format(command)}`;
+
+	if (course === "completed") return "Fix the cause, or specify a working path with ROUTE_PROBE.";
+	if (course === "halted" || (course === "paused" && outages?.length === 0)) return retry;
+
+	// After a failed `disco rollback`, the Compose file describes the version that ran before.
+	if (command === "rollback" && unfinished.length > 0) return `To run the newer images again: ${format("deploy")}`;
 
 	const upgraded = [...new Set(unfinished.flatMap(({ name, wayBack }) => (wayBack === "image" ? name : [])))];
-	if (upgraded.length > 0) return `To run the previous image again: ${formatCommand("rollback", ...upgraded)}`;
+	if (upgraded.length > 0) return `To run the previous image again: ${format("rollback", ...upgraded)}`;
 	if (unfinished.some(({ wayBack }) => wayBack === "settings"))
-		return `To return to the previous version, restore the previous Compose file, and run: ${formatCommand("deploy")}`;
-	if (unfinished.length > 0) return `No working version exists. Fix the cause, and run: ${formatCommand("deploy")}`;
+		return `To return to the previous version, restore the previous Compose file, and run: ${format("deploy")}`;
 
-	const reason = wasDownBefore
-		? "The outage began before this deployment."
-		: "The previous version is running, but its data may have changed.";
-	return `${reason} Fix the cause, and run: ${formatCommand("deploy")}`;
+	if (unfinished.length > 0 || !outages?.length) return retry;
+	return `${wasDownBefore ? "The outage began before this deployment." : "The new version may have changed the data."} ${retry}`;
 }
 
 export function describeOutages(outages: readonly Outage[]): string {

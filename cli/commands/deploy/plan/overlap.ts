@@ -19,6 +19,15 @@ export function overlapObstacle(
 	hasRoute: boolean,
 	peers: readonly Container[],
 ): string | undefined {
+	const { service } = versions;
+	const other = findObstacle(versions, hasRoute, peers);
+	if (!service.definition.ports?.some(({ published = "" }) => isFixedPort(published))) return other;
+
+	const advice = hasRoute && other === undefined ? ", which a service with a route does not need" : "";
+	return `it publishes a fixed port${advice}`;
+}
+
+function findObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {
 	const { order } = versions.service;
 	const conflict = findConflict(versions);
 	if (conflict !== undefined || order === "start-first") return conflict;
@@ -38,12 +47,10 @@ export function overlapObstacle(
  * these reasons.
  */
 function findConflict(versions: Versions): string | undefined {
-	const { container_name, network_mode = "", ports, networks, mac_address, pre_start } = versions.service.definition;
+	const { container_name, network_mode = "", networks, mac_address, pre_start } = versions.service.definition;
 	if (container_name !== undefined) return "it has a container_name";
 	if (network_mode === "host") return "it uses the host's network";
 	if (network_mode.includes(":")) return "it uses the network of another container";
-
-	if (ports?.some(({ published = "" }) => isFixedPort(published))) return "it publishes a fixed port";
 
 	const hasFixedAddress = Object.values(networks ?? {}).some(
 		(network) => network?.ipv4_address ?? network?.ipv6_address ?? network?.mac_address,

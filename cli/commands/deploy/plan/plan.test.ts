@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { noCounts } from "../../../../lib/traffic/index.ts";
 import { type Container, listNames } from "./container.ts";
+import { findCodeMount } from "./mounts.ts";
 import { type HostState, planHost } from "./plan.ts";
 import { type Definition, parseProject } from "./project.ts";
 import { findBalancersNotUsing } from "./readings.ts";
@@ -79,6 +80,26 @@ describe("the planner", () => {
 		{ labels: { SERVICE_5432_ROUTE: "tcp://db.internal:5432", SERVICE_5432_ROUTE_BALANCE: "true" } },
 	])("overlaps %j", (fields) => {
 		expect(plan({ web: { ...routed, ...fields } })[0]?.action).toBe("start-first");
+	});
+
+	it("says if a routed service stops first only for its published port", () => {
+		const reason = (fields: Definition) =>
+			plan({ web: { ...routed, ports: [{ published: "80" }], ...fields } })[0]?.reason;
+
+		expect(reason({})).toContain("does not need");
+		expect([reason({ volumes: [uploads] }), reason({ environment: {} })]).toEqual(
+			Array(2).fill("it publishes a fixed port"),
+		);
+	});
+
+	it.each([
+		[{ WorkingDir: "/uploads/app" }, "/uploads"],
+		[{ Cmd: ["node", "/uploads/server.js"] }, "/uploads"],
+		[{ WorkingDir: "/uploads", Volumes: { "/uploads": {} } }, undefined],
+		[{ WorkingDir: "/uploads-app", Cmd: ["serve", "--data", "/uploads"] }, undefined],
+	])("finds the code of %j in the mount %s", (config, path) => {
+		const web = withUploads("web-1");
+		expect(findCodeMount({ ...web, Config: { ...web.Config, ...config } })).toBe(path);
 	});
 
 	it("overlaps with a writable mount only if two containers of the image share it already", () => {

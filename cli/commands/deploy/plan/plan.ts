@@ -1,5 +1,4 @@
 import type { DeploymentProgress } from "../../../../lib/catalog/deployments.ts";
-import { findApplicationServices } from "./application.ts";
 import { type Changes, findChanges } from "./changes.ts";
 import {
 	type Container,
@@ -70,11 +69,10 @@ export interface Update {
 	readonly hasRoute: boolean;
 	/** The first writable path, if any. The new version may migrate the data there. */
 	readonly dataPath: string | undefined;
-	/**
-	 * Whether the service seems to be a database that gets a new image. The previous image may then be unable to read the
-	 * data.
-	 */
-	readonly isDatabaseUpgrade: boolean;
+	/** Whether a proxy with an HTTP route depends directly on the service. */
+	readonly isBehindProxy: boolean;
+	/** Whether a service with this image has an HTTP route, or is behind a proxy and needs other services itself. */
+	readonly servesVisitors: boolean;
 	/** Describes the writable mounts whose source would change. */
 	readonly movedData: readonly string[];
 	/**
@@ -86,9 +84,15 @@ export interface Update {
 
 /** Returns an update for each selected service, in the project's order. Has no side effects. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
-	const applicationServices = findApplicationServices(project, host);
-
 	const containersOf = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
+
+	const hasHttpRoute = (service: Service) =>
+		instancesOf(containersOf(service), host.instances).some(({ isHttp }) => isHttp);
+
+	const proxies = project.all.filter((service) => host.proxies.has(service.name) && hasHttpRoute(service));
+	const isBehindProxy = (service: Service) => proxies.some((proxy) => dependsOn(proxy, service));
+	const needsOthers = (service: Service) => project.all.some((other) => !other.isJob && dependsOn(service, other));
+	const serving = project.all.filter((each) => hasHttpRoute(each) || (isBehindProxy(each) && needsOthers(each)));
 
 	// A new service may be an orphan under a new name, so match the orphans to the new services.
 	const isNew = (service: Service) =>
@@ -107,20 +111,22 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 
 		const update = planService(service, project, host, {
 			mustRestart: updates.some(forcesRestart),
-			isApplication: applicationServices.has(service.name),
+			servesVisitors: serving.some(({ image }) => image === service.image),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
 		const writeConflict = versions === undefined ? undefined : findWriteConflict(versions, unclaimedOrphans);
-		updates.push({ ...update, writeConflict });
+		updates.push({ ...update, writeConflict, isBehindProxy: isBehindProxy(service) });
 	}
 
 	// A job also runs if any service that depends on it changes, directly or through other jobs.
 	const mustRun = ({ service, action }: Update): boolean => {
-		const dependents = updates.filter((other) => other.service.definition.depends_on?.[service.name] !== undefined);
+		const dependents = updates.filter((other) => dependsOn(other.service, service));
 		return action !== "none" || (service.isJob && dependents.some(mustRun));
 	};
 	return updates.map((update) => (update.service.isJob && mustRun(update) ? { ...update, action: "job" } : update));
 }
+
+const dependsOn = ({ definition }: Service, { name }: Service) => definition.depends_on?.[name] !== undefined;
 
 export function isReplacement(action: Update["action"]): boolean {
 	return action === "start-first" || action === "stop-first";
@@ -134,19 +140,10 @@ export function isTask({ action, hasRoute, previous }: Update): boolean {
 	return action === "job" || (!hasRoute && previous.length > 0 && previous.every(hasCompleted));
 }
 
-/**
- * Returns why a failed stop-first update cannot be rolled back once the new version has run, or undefined if it can.
- */
-export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Update): string | undefined {
-	if (!isDatabaseUpgrade || service.failureAction === "rollback") return undefined;
-	return `the new version may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
-}
-
 interface ServiceTraits {
 	/** Whether a dependency with `restart: true` is being replaced. */
 	readonly mustRestart: boolean;
-	/** Whether the service is part of the application, as opposed to a database. */
-	readonly isApplication: boolean;
+	readonly servesVisitors: boolean;
 	/** The orphans that the service replaces. */
 	readonly renamed: readonly Container[];
 }
@@ -155,8 +152,8 @@ function planService(
 	service: Service,
 	project: Project,
 	host: HostState,
-	{ mustRestart, isApplication, renamed }: ServiceTraits,
-): Omit<Update, "writeConflict"> {
+	{ mustRestart, servesVisitors, renamed }: ServiceTraits,
+): Omit<Update, "writeConflict" | "isBehindProxy"> {
 	const key = `${service.name}@${host.node}`;
 	const image = host.images.get(service.image);
 	const pendingIds = host.pending[key];
@@ -186,7 +183,6 @@ function planService(
 	const hasNewImage = outdated.some(({ Image }) => Image !== image?.Id);
 	const [dataPath] = writablePaths(versions);
 	const replaced = { ...versions, containers: outdated };
-	const mayBeDatabase = dataPath !== undefined && !isApplication && !instances.some(({ isHttp }) => isHttp);
 
 	return {
 		key,
@@ -202,7 +198,8 @@ function planService(
 		hadRoute,
 		hasRoute,
 		dataPath,
-		isDatabaseUpgrade: mayBeDatabase && hasNewImage,
+		// After a rename, only the previous containers have the route.
+		servesVisitors: servesVisitors || instances.some(({ isHttp }) => isHttp),
 		movedData: service.replicas > 0 ? findMovedData(replaced) : [],
 	};
 }

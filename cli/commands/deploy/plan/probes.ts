@@ -9,6 +9,8 @@ const stateRanks = { pending: -1, fails: 0, responds: 1, works: 2 };
 /** An application or its proxy returns these statuses while it is not ready yet. */
 const startingStatuses = [502, 503, 504];
 const badRequest = 400;
+/** How long an instance may respond worse than before the deployment. This allows for a cold start. */
+export const worseMsMax = 10_000;
 
 /**
  * The reason why an instance has not passed its probe. `kind` is one of:

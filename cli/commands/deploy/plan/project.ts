@@ -1,4 +1,5 @@
 import { parseDurationMs } from "../../../../lib/duration.ts";
+import { plainYaml, readYaml } from "../../../../lib/yaml/index.ts";
 import { deployError } from "../errors.ts";
 
 export type Variables = Readonly<Record<string, string | null>>;
@@ -81,15 +82,13 @@ interface Config {
 }
 
 /**
- * Parses the output of `docker compose config --format json`. `json` describes the selected services, and
- * `allServicesJson` the entire project.
+ * Parses the output of `docker compose config`. `selectedText` describes the selected services, and `entireText` the
+ * entire project. It is YAML, because Compose cannot print every project as JSON.
  */
-export function parseProject(json: string, allServicesJson = "{}"): Project {
+export function parseProject(selectedText: string, entireText = "{}"): Project {
 	// Compose escapes each dollar sign in its output by doubling it.
-	const [selected, entire] = [json, allServicesJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [
-		Config,
-		Config,
-	];
+	const parse = (text: string) => plainYaml(readYaml(text.replaceAll("$$", "$"))) as unknown as Config;
+	const [selected, entire] = [parse(selectedText), parse(entireText)];
 	const services = { ...entire.services, ...selected.services };
 	const config = { name: selected.name, services, volumes: { ...entire.volumes, ...selected.volumes } };
 

@@ -58,6 +58,11 @@ export function releaseImageName(project: string, { Name, Id }: ReleasedImage): 
 	return `${releaseRepository}/${baseName}:${tag}`;
 }
 
+/** Replaces our tags in a text with the image's base name and its ID, because users do not know these tags. */
+export function withoutReleaseTags(text: string): string {
+	return text.replace(new RegExp(`${releaseRepository}/([^:]+):([0-9a-f]{12})\\.[\\w-]+`, "g"), "$1@$2");
+}
+
 export function isReleaseImageName(project: string, name: string): boolean {
 	const [, owner] = new RegExp(`^${releaseRepository}/[^:]+:[0-9a-f]{12}\\.(.+)$`).exec(name) ?? [];
 	return owner === project;

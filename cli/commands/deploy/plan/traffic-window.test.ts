@@ -61,6 +61,25 @@ it.each<[string, TrafficCounts, (second: number) => TrafficCounts, RegExp]>([
 		/passes/,
 	],
 	["reports never come", reports, (at) => responses(0, { Requests: 2 * at }), /unanswered/],
+	[
+		"a third of the requests hang",
+		usual,
+		(at) => responses(7 * at, { Requests: 10 * at, Waiting: 3 * at }),
+		/unanswered/,
+	],
+	["visitors give up on a third", usual, (at) => responses(7 * at, { Requests: 10 * at }), /unanswered/],
+	[
+		"visitors had given up while they were held",
+		usual,
+		(at) => responses(10 * at, { Requests: 10 * at + 300 }),
+		/passes/,
+	],
+	[
+		"held requests are worked off slowly",
+		usual,
+		(at) => responses(30 * at, { Requests: 1_000, Waiting: 1_000 - 30 * at, ResponseMs: 30 * at * 500 * at }),
+		/passes/,
+	],
 	["long polls connect again", responses(50, { Waiting: 30 }), () => responses(0, { Requests: 30 }), /passes/],
 ])("%s", (_, before, countsAt, result) => {
 	expect(watch(before, countsAt)).toMatch(result);

@@ -19,6 +19,10 @@ import {
 const failuresMin = 5;
 const clientErrorsMin = 10;
 const overdueMin = 3;
+/** Unanswered requests must also make up this share of all requests, beyond those that are usually waiting. */
+const overdueShareMin = 0.1;
+/** Visitors who gave up while their request was held show up as unanswered in this time after the release. */
+const releaseMs = 3_000;
 /**
  * The p-values at which an increase in failures is significant. The test is repeated many times during a watch, so a
  * route that always has some failures needs the stricter level to avoid false alarms.
@@ -48,10 +52,9 @@ export class TrafficWindow {
 	readonly usual: TrafficCounts;
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
-	/**
-	 * Samples of the total number of requests, which show how many had arrived by a given time. Old samples are dropped.
-	 */
-	#arrivals: { readonly atMs: number; readonly requests: number }[] = [];
+	#abandonedAtRelease = 0;
+	/** Since when too many requests have been unanswered. */
+	#backlogSinceMs: number | undefined;
 	/** Set while a symptom awaits confirmation: when it was first seen, and the counts after the initial burst. */
 	#unconfirmed: { readonly atMs: number; counts: TrafficCounts } | undefined;
 
@@ -81,13 +84,12 @@ export class TrafficWindow {
 
 	/** Returns whether the watch should continue beyond its `monitor` time. */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
-		const { counts, usual } = this;
+		const { counts } = this;
 		const watchedMs = nowMs - this.#startMs;
 
 		// If requests are piling up, wait long enough for them to become overdue.
-		const unanswered = countRequestsWithoutResponse(counts);
-		const isUnresponsive = unanswered > 0 && finishedRequests(counts) === 0;
-		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
+		const isUnresponsive = counts.Requests > this.#abandonedAtRelease && finishedRequests(counts) === 0;
+		const hasBacklog = this.#backlogSinceMs !== undefined;
 		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueAfterMs + monitorMs) return true;
 
 		return (this.hasMoreFailures || this.#unconfirmed !== undefined) && watchedMs < extensionFactorMax * monitorMs;
@@ -172,24 +174,25 @@ export class TrafficWindow {
 		return (this.#findErrors(since) ?? this.#findClientErrors(since)) === undefined ? undefined : symptom;
 	}
 
-	/** Returns a description if most requests are unanswered, and several of them have been waiting for too long. */
+	/** Returns a description if too many requests have been unanswered for too long. */
 	#findOverdue(nowMs: number): string | undefined {
 		const { counts, usual } = this;
-		this.#arrivals.push({ atMs: nowMs, requests: counts.Requests });
+		const watchedMs = nowMs - this.#startMs;
+		const withoutResponse = countRequestsWithoutResponse(counts);
+		if (watchedMs < releaseMs) this.#abandonedAtRelease = Math.max(0, withoutResponse - counts.Waiting);
 
-		// Find out how many requests arrived so long ago that they should have finished by now.
-		const sampleIndex = this.#arrivals.findLastIndex(({ atMs }) => nowMs - atMs >= this.#overdueAfterMs);
-		const expectedFinished = this.#arrivals[sampleIndex]?.requests ?? 0;
-		this.#arrivals = this.#arrivals.slice(Math.max(0, sampleIndex));
+		// Long polls were waiting before the deployment, too. Other requests are in progress for as long as this version
+		// takes to respond, which is long while it works off the held ones. Allow twice as many of both.
+		const inProgress = (counts.Requests * meanResponseMs(counts)) / Math.max(1, watchedMs);
+		const unanswered = withoutResponse - this.#abandonedAtRelease;
+		const excess = unanswered - 2 * Math.max(usual.Waiting, inProgress);
 
-		// Some requests, such as long polls, wait for a long time by design. Allow as many as were waiting before the
-		// deployment.
-		const overdue = expectedFinished - finishedRequests(counts);
-		if (overdue < overdueMin + usual.Waiting || countRequestsWithoutResponse(counts) <= counts.Requests / 2)
-			return undefined;
+		const hasBacklog = excess >= Math.max(overdueMin, overdueShareMin * counts.Requests);
+		this.#backlogSinceMs = hasBacklog ? (this.#backlogSinceMs ?? nowMs) : undefined;
+		if (nowMs - (this.#backlogSinceMs ?? nowMs) < this.#overdueAfterMs) return undefined;
 
 		const limit = `${Math.round(this.#overdueAfterMs / 1_000)} s`;
-		return `left ${countRequestsWithoutResponse(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
+		return `left ${unanswered} of ${counts.Requests} requests unanswered, some for over ${limit}`;
 	}
 
 	/**

@@ -1,18 +1,16 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
 import { groupBy } from "../../../../lib/collections/group-by.ts";
-import { countRequestsWithoutResponse } from "../../../../lib/traffic/index.ts";
+import { addCounts, countRequestsWithoutResponse, failedRequests, noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
-import { countsBetween, listReadings, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
+import { listReadings, type Reading, recentCounts } from "../plan/readings.ts";
 import { balancerMsMax, silenceError } from "./balancers.ts";
 import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
 
-/** How long to wait for a probe's result. The probe itself times out after ten seconds. */
-export const probeMsMax = 13_000;
 /** If no balancer lists an instance after this time, we assume that the balancers have rejected its route. */
 const registrationMs = 5_000;
 
@@ -40,13 +38,11 @@ type ProbedReading = Reading & { readonly container: Container };
 
 /**
  * Probes all routes of the project, and reads their recent requests. The containers in `unproven`, which an unfinished
- * run has started, are ignored. `recordedTraffic` contains the request counts from before a recent failed run, and
- * takes precedence over the current counts.
+ * run has started, are ignored.
  */
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
 	unproven: readonly Container[],
-	recordedTraffic: ReadonlyMap<string, TrafficCounts>,
 	context: Context,
 ): Promise<Baseline> {
 	const [{ agent }] = hosts;
@@ -72,7 +68,7 @@ export async function readBaseline(
 			probe: bestProbe(routeReadings.map(({ Probe }) => Probe)),
 			probes: new Map(byContainer.map(([id, each]) => [id, bestProbe(each.map(({ Probe }) => Probe))])),
 			containers: routeReadings.map(({ container }) => container),
-			usual: recordedTraffic.get(route) ?? usualTraffic(route, report, recent, routeReadings),
+			usual: usualTraffic(recentCounts(recent, route), routeReadings),
 		});
 	}
 
@@ -120,23 +116,21 @@ function findUnserved(members: RouteMembers, readings: readonly Reading[]): read
 }
 
 /**
- * Returns a route's usual traffic. The history includes neither the slowest response nor the waiting requests, so these
- * come from the current counts.
+ * Returns a route's usual traffic. Its recent history may include the errors of a version that was rolled back, so it
+ * keeps only as many errors as the running containers have caused in their lifetime.
  */
-function usualTraffic(
-	route: string,
-	report: TrafficReport,
-	recent: TrafficReport,
-	readings: readonly Reading[],
-): TrafficCounts {
-	const total = countsBetween(new Map(), routeCounters(report, route));
-	const SlowestMs = Math.max(...readings.map(({ Counts }) => Counts.SlowestMs));
-	const waiting = readings.reduce((sum, { Counts }) => sum + Counts.Waiting, 0);
+function usualTraffic(recent: TrafficCounts, readings: readonly Reading[]): TrafficCounts {
+	const own = readings.map(({ Counts }) => Counts).reduce(addCounts, noCounts);
 
 	// On some routes, clients regularly disconnect before their long poll gets a response, so these requests look
 	// unanswered forever. If that affects more than a quarter of all requests, count them as normally waiting.
-	const abandoned = readings.reduce((sum, { Counts }) => sum + countRequestsWithoutResponse(Counts), 0);
-	const Waiting = abandoned > total.Requests / 4 ? Math.max(waiting, abandoned) : waiting;
+	const abandoned = countRequestsWithoutResponse(own);
 
-	return { ...recentCounts(recent, route), SlowestMs, Waiting };
+	return {
+		...recent,
+		ServerErrors: Math.min(recent.ServerErrors, failedRequests(own)),
+		ClientErrors: Math.min(recent.ClientErrors, own.ClientErrors),
+		SlowestMs: own.SlowestMs,
+		Waiting: abandoned > own.Requests / 4 ? Math.max(own.Waiting, abandoned) : own.Waiting,
+	};
 }

@@ -3,11 +3,13 @@
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Engine } from "../adapters/engine.ts";
+import { type Context, pollTicks } from "../context.ts";
 import type { Container } from "../plan/container.ts";
 
 const intervalMs = 1_000;
 /** Docker's default for the `timeout` of a health check. */
 const timeoutMsDefault = 30_000;
+const listenCheckMsMax = 3_000;
 
 /**
  * A command that exits with 0 if the container listens on any TCP port on all addresses. It matches a socket with a
@@ -15,6 +17,23 @@ const timeoutMsDefault = 30_000;
  * command's output.
  */
 export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
+
+/** grep exits with 1 or 2 if it finds nothing. Any other failure means that the image has no grep. */
+export const notListeningCodes: readonly unknown[] = [1, 2];
+
+/** Returns whether a running container listens on a TCP port, or undefined if that cannot be checked. */
+export async function isListening(
+	engine: Engine,
+	container: Container,
+	context: Context,
+): Promise<boolean | undefined> {
+	const command = new RepeatedCommand(engine, container, listensCommand, context.clock);
+	for await (const elapsedMs of pollTicks(context)) {
+		if (await command.hasSucceeded()) return true;
+		if (command.exitCode !== undefined || elapsedMs > listenCheckMsMax) break;
+	}
+	return notListeningCodes.includes(command.exitCode) ? false : undefined;
+}
 
 /** Returns the command of a container's health check; undefined if it has none. */
 export function healthCommand({ Config }: Container): readonly string[] | undefined {

@@ -1,25 +1,14 @@
-import { pause } from "../../../../lib/env/index.ts";
-import { DiscoError } from "../../../../lib/errors.ts";
 import { pollTicks } from "../context.ts";
 import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
 import { sharesMount } from "../plan/mounts.ts";
-import { selectReadings } from "../plan/readings.ts";
-import { readBalancers } from "./balancers.ts";
-import { listensCommand, RepeatedCommand } from "./commands.ts";
+import { isListening } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
+import { awaitHold } from "./hold.ts";
 import { cachesAddresses } from "./processes.ts";
 import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { journalNames, readContainers, type Target } from "./target.ts";
 
-/** How long to wait for the dependents' open requests to finish. */
-const drainMs = 5_000;
-const listenCheckMs = 3_000;
-/**
- * If a replacement takes longer than this, the held requests are released if the dependents work without the service.
- * This must happen before the requests time out, which is after 15 seconds by default.
- */
-const earlyReleaseMs = 10_000;
 /** The probe statuses of a proxy that cannot reach its upstream. Undefined means that there was no response. */
 const gatewayErrors = [undefined, 502, 504];
 
@@ -53,17 +42,10 @@ export class Dependents {
 		const dependents = await this.#readRunning();
 		if (previous === undefined || dependents.length === 0) return { isListening: false, isNeeded: false };
 
-		const command = new RepeatedCommand(this.#target.host.engine, previous, listensCommand, run.clock);
-		for await (const elapsedMs of pollTicks(run)) {
-			await command.hasSucceeded();
-			if (command.exitCode !== undefined || elapsedMs > listenCheckMs) break;
-		}
-
-		// grep exits with 1 or 2 if it finds no listening port. Even then, the service may listen on a Unix socket in a
-		// volume that it shares with a dependent.
-		const hasNoPort = command.exitCode === 1 || command.exitCode === 2;
-		const isNeeded = !hasNoPort || dependents.some((dependent) => sharesMount(previous, dependent));
-		return { isListening: command.exitCode === 0, isNeeded };
+		// A service without a port may listen on a Unix socket in a volume that it shares with a dependent.
+		const listens = await isListening(this.#target.host.engine, previous, run);
+		const isNeeded = listens !== false || dependents.some((dependent) => sharesMount(previous, dependent));
+		return { isListening: listens === true, isNeeded };
 	}
 
 	/** Makes the balancers hold new requests to the dependents, and waits for open requests to finish. */
@@ -75,55 +57,14 @@ export class Dependents {
 
 		const routed = containers.filter((container) => instancesOf([container], instances).length > 0);
 		run.journal.held.set(this, journalNames(this.#target, routed));
+		for (const route of run.routes.addressesOf(routed)) run.journal.routes.add(route);
 		await run.journal.save();
-
-		// Wait only for requests that have no response headers yet. Streams that are already open may not involve the
-		// service at all.
-		const ids = instances.map(({ id }) => id);
-		const services = instances.map(({ service }) => service);
-		for await (const elapsedMs of pollTicks(run)) {
-			const view = await readBalancers(host.agent, services);
-			const isDrained =
-				view.isComplete &&
-				selectReadings(view.readings, host.node, ids).every(({ InRotation, Counts }) => !InRotation && !Counts.Waiting);
-			if (isDrained || elapsedMs > drainMs) return;
-		}
+		await awaitHold(this.#target, routed, run);
 	}
 
 	/** Ends the hold. Returns whether the journal has changed and needs to be saved. */
 	release({ journal }: Run): boolean {
 		return journal.held.delete(this);
-	}
-
-	/**
-	 * Runs `work`. If it takes a long time, the held requests are released as soon as the dependents pass their probes.
-	 */
-	async holdDuring(work: () => Promise<void>, run: Run): Promise<void> {
-		const ended = new AbortController();
-		const earlyRelease = this.#releaseEarly({ ...run, signal: ended.signal }).catch((error: unknown) => {
-			if (ended.signal.aborted) return;
-			if (!(error instanceof DiscoError)) throw error;
-			run.output.warn(`failed to release the held requests early: ${error.message}`);
-		});
-
-		try {
-			await work();
-		} finally {
-			ended.abort();
-			await earlyRelease;
-		}
-	}
-
-	async #releaseEarly(run: Run): Promise<void> {
-		await pause(earlyReleaseMs, run.clock, run.signal);
-		if (!run.journal.held.has(this)) return;
-
-		const skipRepair = async () => false;
-		const failure = await run.routes.awaitProbes(this.ownsFinding, run, skipRepair);
-		if (failure !== undefined) return;
-
-		this.release(run);
-		await run.journal.save();
 	}
 
 	/**

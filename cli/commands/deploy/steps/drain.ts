@@ -15,16 +15,7 @@ const unroutedDrainMs = 2_000;
 /** A hook may run for this long, or for the service's `stop_grace_period` if that is longer. */
 const hookMsMin = 60_000;
 
-/**
- * The options for draining before a stop-first update. The deadline is short, because new requests are held in the
- * meantime, by default for at most 15 seconds, and the new container needs most of that time to start.
- */
-export const holdDrainOptions = { mode: "hold", deadlineMs: 5_000 } as const;
-const rollbackDrainOptions = { mode: "drain", deadlineMs: 10_000 } as const;
-
 interface DrainOptions {
-	/** `hold` if the balancers hold new requests in the meantime, and `drain` if other containers serve them. */
-	readonly mode: "drain" | "hold";
 	/** How long to wait for open requests, counted from `startMs`. */
 	readonly deadlineMs: number;
 	/** When the maintenance began (default: now). */
@@ -55,19 +46,20 @@ export async function drain(
 	context: Context,
 ): Promise<string | undefined> {
 	const { host, onHost } = target;
-	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), onPoll } = options;
+	const { deadlineMs, startMs = context.clock.monotonicMs(), onPoll } = options;
 
+	const names = listNames(containers) + onHost;
 	if (containers.length === 0) return undefined;
-	context.output.showWaiting(`draining ${listNames(containers)}`);
+	context.output.showWaiting(`draining ${names}`);
 
 	for await (const waitedMs of pollTicks(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 
 		// Set the maintenance on every poll, because a container loses it when it restarts.
-		const instances = await setMaintenance(target, containers, mode);
+		const instances = await setMaintenance(target, containers, "drain");
 		if (instances.length === 0) break;
 		if (!instances.some(({ hasRoute }) => hasRoute)) {
-			if (elapsedMs >= unroutedDrainMs || mode === "hold") break;
+			if (elapsedMs >= unroutedDrainMs) break;
 			continue;
 		}
 
@@ -77,46 +69,26 @@ export async function drain(
 		const sending = readings.find(({ InRotation }) => InRotation);
 
 		if (view.isComplete && sending === undefined) {
-			const openCount = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
-			if (openCount === 0) break;
+			if (readings.every(({ Counts }) => Counts.Open === 0)) break;
 			if (elapsedMs >= deadlineMs) {
-				context.output.line(describeOpenRequests(openCount, containers, onHost, deadlineMs));
+				context.output.line(`  requests to ${names} are still open after ${formatSeconds(deadlineMs)} of draining`);
 				break;
 			}
 		} else if (elapsedMs >= deadlineMs && waitedMs > balancerMsMax) {
 			const reason = view.isComplete ? `the balancer on ${sending?.balancer} still uses it` : view.reason;
-			return `cannot confirm that ${listNames(containers)}${onHost} is drained, because ${reason}`;
+			return `cannot confirm that ${names} is drained, because ${reason}`;
 		}
 		await onPoll?.();
 	}
 	return undefined;
 }
 
-function describeOpenRequests(
-	count: number,
-	containers: readonly Container[],
-	onHost: string,
-	deadlineMs: number,
-): string {
-	return `  ${count} ${count === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${onHost} after ${formatSeconds(deadlineMs)} of draining`;
-}
-
-/**
- * Drains containers before a rollback removes them. A failed drain only causes a warning, because aborting the rollback
- * would leave the bad version in place.
- */
-export async function drainForRollback(
-	target: Target,
-	containers: readonly Container[],
-	mode: DrainOptions["mode"],
-	context: Context,
-): Promise<void> {
-	await drain(target, containers, mode === "hold" ? holdDrainOptions : rollbackDrainOptions, context).catch(
-		(error: unknown) => {
-			if (!(error instanceof DiscoError)) throw error;
-			context.output.warn(`failed to drain ${listNames(containers)}${target.onHost}: ${error.message}`);
-		},
-	);
+/** Turns the failure of a rollback's step into a warning, because aborting would leave the bad version in place. */
+export async function warnOnFailure(step: Promise<unknown>, { output }: Context): Promise<void> {
+	await step.catch((error: unknown) => {
+		if (!(error instanceof DiscoError)) throw error;
+		output.warn(error.message);
+	});
 }
 
 /** Ends maintenance for containers, and gives the balancers time to start using them again. */
@@ -133,13 +105,11 @@ export async function returnToRotation(
 	if (returning.length === 0) return;
 
 	const services = returning.map(({ service }) => service);
-	await awaitBalancers(agent, services, context, {
+	const confirmation = awaitBalancers(agent, services, context, {
 		change: `that it uses ${listNames(containers)} again`,
 		findLagging: ({ report }) => returning.flatMap(({ id }) => findBalancersNotUsing(report, node, id)),
-	}).catch((error: unknown) => {
-		if (!(error instanceof DiscoError)) throw error;
-		context.output.warn(error.message);
 	});
+	await warnOnFailure(confirmation, context);
 }
 
 /** Runs a container's hooks. A failing hook is only a warning, because the container has to stop or start anyway. */

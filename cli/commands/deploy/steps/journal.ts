@@ -1,8 +1,6 @@
-import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import { InOrder } from "../../../../lib/async/in-order.ts";
 import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../../../lib/catalog/deployments.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
-import { noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { Halt } from "../errors.ts";
@@ -10,15 +8,10 @@ import { type Container, shortId } from "../plan/container.ts";
 
 /** A result's text is also stored as the note of a KV change, whose length the agent limits. */
 const resultLengthMax = 500;
-/**
- * Recorded traffic is reused for this long, which is how long the balancers' request history still includes a failed
- * run.
- */
-const historyMs = 3_600_000;
 
 /**
  * Holds the project's lock in the cluster, and maintains the record that is stored as the lock's value. The record has
- * two purposes. Its gates (`switches`, `held` and `healthy`) control which containers the balancers send requests to.
+ * two purposes. Its gates (`switches`, `held`, `routes` and `healthy`) control where the balancers send requests.
  * Its pending services let the next run resume after an interruption. Changes take effect on `save`.
  */
 export class Journal {
@@ -37,11 +30,8 @@ export class Journal {
 	 * check.
 	 */
 	readonly healthy = new Set<string>();
-	/**
-	 * The usual traffic of each route. It is stored so that a retry can compare with the traffic from before a failed
-	 * run.
-	 */
-	usual: ReadonlyMap<string, TrafficCounts> = new Map();
+	/** The routes whose requests wait, whenever they have no instance, until this command ends. */
+	readonly routes = new Set<string>();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
 	readonly #context: Context;
@@ -65,12 +55,8 @@ export class Journal {
 	/** Loads the stored record into this journal, and returns the state of the lock. */
 	async read() {
 		const lock = await this.#agent.readLock(this.#project);
-		const { Pending = {}, Gates, Usual = {}, Since = "" } = lock.progress ?? {};
+		const { Pending = {}, Gates } = lock.progress ?? {};
 		this.#pending = new Map(Object.entries(Pending));
-
-		const isRecent = this.#context.clock.nowMs() - Date.parse(Since) < historyMs;
-		const usual = isRecent ? Object.entries(Usual) : [];
-		this.usual = new Map(usual.map(([route, counts]) => [route, { ...noCounts, ...counts }]));
 
 		this.switches.clear();
 		this.healthy.clear();
@@ -125,7 +111,7 @@ export class Journal {
 	/** Releases all held requests, and stores the deployment's result. */
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
 		this.held.clear();
-		if (outcome === "deployed") this.usual = new Map();
+		this.routes.clear();
 		this.#dropFinishedGates();
 		await this.save();
 
@@ -153,17 +139,12 @@ export class Journal {
 			const gates: Gates = {
 				Switches: Object.fromEntries(this.switches),
 				Held: [...new Set([...this.held.values()].flat())],
+				Routes: [...this.routes],
 				Healthy: [...this.healthy],
 			};
-			const hasGates = this.switches.size + this.held.size + this.healthy.size > 0;
+			const hasGates = this.switches.size + this.held.size + this.routes.size + this.healthy.size > 0;
 
-			const Usual = Object.fromEntries([...this.usual].map(([route, counts]) => [route, { ...counts }]));
-			const progress = {
-				Author: this.author,
-				Since: this.#since,
-				Pending: this.pending,
-				...(this.usual.size > 0 && { Usual }),
-			};
+			const progress = { Author: this.author, Since: this.#since, Pending: this.pending };
 			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
 		});
 	}

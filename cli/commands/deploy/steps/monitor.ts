@@ -1,4 +1,4 @@
-import { errorMessage } from "../../../../lib/errors.ts";
+import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { pollTicks } from "../context.ts";
 import { BadVersion } from "../errors.ts";
 import { formatSeconds } from "../output.ts";
@@ -12,28 +12,18 @@ import {
 	isStarting,
 	listNames,
 } from "../plan/container.ts";
-import { selectReadings } from "../plan/readings.ts";
-import { balancerMsMax, readBalancers } from "./balancers.ts";
-import { listensCommand, RepeatedCommand } from "./commands.ts";
+import { balancerMsMax } from "./balancers.ts";
+import { listensCommand, notListeningCodes, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
-import {
-	findProbingObstacle,
-	findRotationObstacle,
-	notListeningObstacle,
-	type Obstacle,
-	routingMsMax,
-	timedObstacle,
-} from "./readiness.ts";
+import { findProbingObstacle, findRotationObstacle, notListeningObstacle, type Obstacle } from "./readiness.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
-/**
- * An obstacle is a reason why a container cannot move on to its next phase yet. Each obstacle has a time limit, which
- * restarts when the kind of obstacle changes. So that alternating obstacles cannot delay a deployment forever, the
- * total wait is capped at this multiple of the limit.
- */
-const limitFactorMax = 4;
+/** A container counts as busy if it has written to its log within this time. */
+const busyMs = 30_000;
+/** A busy container's deadline is extended in steps of this length. */
+const extensionMs = 10_000;
 
 /** A new container that is being monitored. */
 interface Candidate {
@@ -42,21 +32,23 @@ interface Candidate {
 	/** A container is `ready` once it may receive requests, and `serving` once all balancers send it requests. */
 	phase: "starting" | "ready" | "serving";
 	readySinceMs: number;
-	/** The kind of the current obstacle, when that kind began, and when the first obstacle of any kind appeared. */
-	obstacle: { readonly kind: string; readonly sinceMs: number; readonly firstMs: number } | undefined;
+	/** Set once a step waits for the container's next phase: since when, and for how long at most. */
+	wait: { readonly sinceMs: number; limitMs: number } | undefined;
+	/** When an obstacle with a limit of its own began. */
+	obstacleSinceMs: number | undefined;
 	/** Runs the container's health command. */
 	health: EarlyHealthCheck | undefined;
 	/** Checks whether the container listens on a port. */
 	listener: RepeatedCommand | undefined;
 }
 
-export interface MonitorOptions {
-	/**
-	 * Allows a container to restart or be unhealthy during startup. This is used if it does not replace a working
-	 * version.
-	 */
-	readonly isLenient: boolean;
-}
+const untested = {
+	phase: "starting",
+	wait: undefined,
+	obstacleSinceMs: undefined,
+	health: undefined,
+	listener: undefined,
+} as const;
 
 /**
  * Follows the new containers of one service on one host, from `starting` through `ready` to `serving`. Its methods
@@ -72,12 +64,13 @@ export class Monitor {
 	mustListen = false;
 	readonly #target: Target;
 	readonly #run: Run;
+	/** Allows a container to restart or be unhealthy during startup, because it does not replace a working version. */
 	readonly #isLenient: boolean;
 	#prober: Prober;
 	#candidates: Candidate[] = [];
 	#instances: readonly Instance[] = [];
 
-	constructor(target: Target, run: Run, { isLenient }: MonitorOptions) {
+	constructor(target: Target, run: Run, { isLenient }: { isLenient: boolean }) {
 		this.#target = target;
 		this.#run = run;
 		this.#isLenient = isLenient;
@@ -100,15 +93,12 @@ export class Monitor {
 
 	/** Starts monitoring these containers, which were started at `startMs`. */
 	track(containers: readonly Container[], startMs: number): void {
-		const initialState = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
-		this.#candidates.push(
-			...containers.map((container): Candidate => ({ container, phase: "starting", ...initialState })),
-		);
+		const initialState = { startMs, readySinceMs: 0, ...untested };
+		this.#candidates.push(...containers.map((container): Candidate => ({ container, ...initialState })));
 	}
 
-	/** Stops monitoring all containers, and no longer requires their routes to exist. */
+	/** Stops monitoring all containers. */
 	untrackAll(): void {
-		this.#run.routes.stopExpecting(this.containers);
 		this.#candidates = [];
 	}
 
@@ -117,11 +107,19 @@ export class Monitor {
 		const isBehind = (candidate: Candidate) => candidate.phase !== phase && candidate.phase !== "serving";
 		if (!this.#candidates.some(isBehind)) return;
 		this.#run.output.showWaiting(`starting ${listNames(this.containers)}`);
+		for (const candidate of this.#candidates.filter(isBehind)) candidate.wait ??= this.#startWait(candidate);
 
 		for await (const _ of pollTicks(this.#run)) {
 			await this.check();
 			if (!this.#candidates.some(isBehind)) return;
 		}
+	}
+
+	/** One time limit covers everything that a container needs to become ready. A longer `start_period` extends it. */
+	#startWait({ container, phase }: Candidate): NonNullable<Candidate["wait"]> {
+		// Docker reports the period in nanoseconds.
+		const readyMs = Math.max(this.#run.readyMs, (container.Config.Healthcheck?.StartPeriod ?? 0) / 1e6);
+		return { sinceMs: this.#run.clock.monotonicMs(), limitMs: phase === "starting" ? readyMs : balancerMsMax };
 	}
 
 	/** Advances each container to its next phase if it is ready. Throws if a container has exited or fails a check. */
@@ -213,30 +211,31 @@ export class Monitor {
 	}
 
 	#resetToStarting(candidate: Candidate): void {
-		Object.assign(candidate, { phase: "starting", obstacle: undefined, health: undefined, listener: undefined });
+		const wait = candidate.phase === "starting" ? candidate.wait : this.#startWait({ ...candidate, ...untested });
+		Object.assign(candidate, untested, { wait });
 		this.#prober = new Prober(this.#target.host.agent, this.#run.clock);
 	}
 
 	/** Returns why a container cannot be probed yet. */
 	async #findStartObstacle(candidate: Candidate): Promise<Obstacle | undefined> {
-		const { container } = candidate;
-		const { readyMs } = this.#run;
+		const { container, wait } = candidate;
+		const limitMs = wait?.limitMs ?? 0;
+		const after = `after ${formatSeconds(limitMs)}`;
 		if (this.#isCompletedTask(container)) return undefined;
+		if (!isRunning(container)) return { text: `is still restarting ${after}` };
 
-		// The `starts` obstacle needs no time limit. `#checkProcess` limits how long a container may be stopped or
-		// unhealthy, and Docker marks it as unhealthy once its health check has run out of retries.
-		const isRecovering = !isRunning(container) || container.State.Health?.Status === "unhealthy";
-		if (isRecovering || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
-			return { kind: "starts", text: "", limitMs: Number.POSITIVE_INFINITY };
+		const isUnhealthy = container.State.Health?.Status === "unhealthy";
+		if (isUnhealthy || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
+			return { text: `does not pass its health check ${after}` };
 
 		const detail = this.#failingCheck(container);
-		if (detail !== undefined) return timedObstacle("fails a check", readyMs, detail);
+		if (detail !== undefined) return { text: `fails a check ${after}`, detail };
 
 		const advice = "Check its labels. To remove the last route on purpose, run docker compose up -d.";
 		if (this.#routedInstances(container).length > 0) return undefined;
-		if (this.#target.hasRoute) return timedObstacle("has no route", routingMsMax, advice);
+		if (this.#target.hasRoute) return { text: `has no route ${after}`, detail: advice };
 
-		return (await this.#listensIfNeeded(candidate)) ? undefined : notListeningObstacle(readyMs);
+		return (await this.#listensIfNeeded(candidate)) ? undefined : notListeningObstacle(limitMs);
 	}
 
 	#passesHealthCommand(candidate: Candidate): Promise<boolean> {
@@ -252,9 +251,9 @@ export class Monitor {
 		candidate.listener ??= new RepeatedCommand(this.#target.host.engine, container, listensCommand, this.#run.clock);
 		if (await candidate.listener.hasSucceeded()) return true;
 
-		// grep exits with 1 or 2 if it finds nothing. Any other code means that the image has no grep, so we cannot tell
-		// and let the container pass.
-		return ![undefined, 1, 2].includes(candidate.listener.exitCode);
+		// If the image has no grep, we cannot tell, and let the container pass.
+		const { exitCode } = candidate.listener;
+		return exitCode !== undefined && !notListeningCodes.includes(exitCode);
 	}
 
 	/**
@@ -263,43 +262,26 @@ export class Monitor {
 	 */
 	async #findRouteObstacles(candidates: readonly Candidate[]): Promise<readonly [Candidate, Obstacle | undefined][]> {
 		const target = this.#target;
-		const { routes, readyMs } = this.#run;
-		const startingInstances = this.#findInstancesInPhase(candidates, "starting");
-		const readyInstances = this.#findInstancesInPhase(candidates, "ready");
+		const listInstances = (selected: readonly Candidate[]) =>
+			selected.flatMap((each) => this.#routedInstances(each.container));
+		const probedIds = listInstances(candidates.filter(({ phase }) => phase === "starting")).map(({ id }) => id);
 
-		const probed = await this.#prober.read(this.#findServicesToQuery(startingInstances), ({ Node, ID }) =>
-			startingInstances.some(({ id }) => id === ID && Node === target.host.node),
+		const view = await this.#prober.read(
+			this.#findServicesToQuery(listInstances(candidates)),
+			({ Node }) => Node === target.host.node,
+			({ ID }) => probedIds.includes(ID),
 		);
-		const rotation = await readBalancers(target.host.agent, this.#findServicesToQuery(readyInstances));
 
 		return candidates.map((candidate) => {
 			const { container, phase } = candidate;
-			const view = phase === "starting" ? probed : rotation;
 			const instances = this.#routedInstances(container);
 			if (instances.length === 0) return [candidate, undefined];
-			if (!view.isComplete)
-				return [
-					candidate,
-					{ kind: "unknown", text: `cannot be checked, because ${view.reason}`, limitMs: balancerMsMax },
-				];
+			if (!view.isComplete) return [candidate, { text: `cannot be checked, because ${view.reason}` }];
 
-			const ids = instances.map(({ id }) => id);
-			const readings = selectReadings(view.readings, target.host.node, ids);
-			const state = { target, container, instances, baseline: routes.baseline, readyMs, report: view.report, readings };
-			if (phase !== "starting") return [candidate, findRotationObstacle(state)];
-
-			const obstacle = findProbingObstacle(state);
-			// The container has passed its probes, so its routes must not disappear from now on.
-			if (obstacle === undefined) for (const { route } of readings) routes.expect(route, container);
-			return [candidate, obstacle];
+			const { baseline } = this.#run.routes;
+			const state = { node: target.host.node, instances, view, baseline, limitMs: candidate.wait?.limitMs ?? 0 };
+			return [candidate, phase === "starting" ? findProbingObstacle(state) : findRotationObstacle(state)];
 		});
-	}
-
-	/** Returns the routed instances of the candidates that are in this phase. */
-	#findInstancesInPhase(candidates: readonly Candidate[], phase: Candidate["phase"]): readonly Instance[] {
-		return candidates
-			.filter((each) => each.phase === phase)
-			.flatMap(({ container }) => this.#routedInstances(container));
 	}
 
 	/**
@@ -315,41 +297,66 @@ export class Monitor {
 		return [...new Set([...instances, ...previousInstances].map(({ service }) => service))];
 	}
 
-	/** Moves a container to its next phase if it has no obstacle. Throws if an obstacle has outlasted its time limit. */
+	/** Moves a container to its next phase if it has no obstacle. Throws if its time is up. */
 	async #advance(candidate: Candidate, obstacle: Obstacle | undefined): Promise<void> {
 		const { container, startMs } = candidate;
-		const { clock, output, readyMs } = this.#run;
-		const nowMs = clock.monotonicMs();
+		const nowMs = this.#run.clock.monotonicMs();
+		if (candidate.phase === "ready") candidate.wait ??= this.#startWait(candidate);
 
 		if (obstacle !== undefined) {
-			const { kind, limitMs } = obstacle;
-			// The time that the container spent starting up does not count towards any limit.
-			const earlier = candidate.obstacle?.kind === "starts" ? undefined : candidate.obstacle;
-			const sinceMs = earlier?.kind === kind ? earlier.sinceMs : nowMs;
-			candidate.obstacle = { kind, sinceMs, firstMs: earlier?.firstMs ?? nowMs };
-
-			const exceedsTotalLimit = nowMs - candidate.obstacle.firstMs > limitFactorMax * Math.max(limitMs, readyMs);
-			if (nowMs - sinceMs <= limitMs && !exceedsTotalLimit) return;
+			if (!(await this.#isTimeUp(candidate, obstacle, nowMs))) return;
 			if (!obstacle.passesOnTimeout) throw await this.#notReadyError(container, obstacle);
 		}
 
-		candidate.obstacle = undefined;
+		Object.assign(candidate, { wait: undefined, obstacleSinceMs: undefined });
 		if (candidate.phase === "ready") {
 			candidate.phase = "serving";
 			return;
 		}
 
+		const name = container.Name + this.#target.onHost;
 		if (candidate.readySinceMs === 0)
-			output.line(`  started ${container.Name}${this.#target.onHost}, ready after ${formatSeconds(nowMs - startMs)}`);
+			this.#run.output.line(`  started ${name}, ready after ${formatSeconds(nowMs - startMs)}`);
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
-	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {
-		const services = instancesOf([container], this.#instances).map(({ service }) => service);
-		if (isUnused !== true) return this.containerError(container, text, detail === undefined ? [] : [detail]);
+	async #isTimeUp(candidate: Candidate, { limitMs }: Obstacle, nowMs: number): Promise<boolean> {
+		const { wait, container, phase } = candidate;
+		if (wait === undefined) return false;
 
+		candidate.obstacleSinceMs = limitMs === undefined ? undefined : (candidate.obstacleSinceMs ?? nowMs);
+		if (limitMs !== undefined && nowMs - (candidate.obstacleSinceMs ?? nowMs) > limitMs) return true;
+		if (nowMs - wait.sinceMs <= wait.limitMs) return false;
+
+		// Stopping a container while it converts its data could leave data that no version can read.
+		const { dataPath, onHost } = this.#target;
+		const { conversionMs, output } = this.#run;
+		const mayConvert = phase === "starting" && dataPath !== undefined && wait.limitMs < conversionMs;
+		if (!mayConvert || !(await this.#isBusy(container))) return true;
+
+		if (wait.limitMs === this.#startWait(candidate).limitMs)
+			output.line(
+				`  ${container.Name}${onHost} is not ready, but still writes to its log, so it may be converting the data in ${dataPath}; waiting for up to ${formatSeconds(conversionMs)} (-timeout)`,
+			);
+		wait.limitMs = Math.min(wait.limitMs + extensionMs, conversionMs);
+		return false;
+	}
+
+	async #isBusy(container: Container): Promise<boolean> {
+		const { engine } = this.#target.host;
+		const lines = await engine.lastLogLines(container.Id, (await engine.nowMs()) - busyMs).catch((error: unknown) => {
+			// Some logging drivers cannot be read.
+			if (errorCode(error) !== "DOCKER_REFUSED") throw error;
+			return [];
+		});
+		return isRunning(container) && container.RestartCount === 0 && lines.length > 0;
+	}
+
+	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {
 		// Only the balancer knows why it rejected a route.
-		return this.containerError(container, text, await this.#target.host.agent.routeProblems(services));
+		const services = this.#routedInstances(container).map(({ service }) => service);
+		const problems = isUnused ? await this.#target.host.agent.routeProblems(services) : [];
+		return this.containerError(container, text, detail === undefined ? problems : [detail]);
 	}
 
 	#routedInstances(container: Container): readonly Instance[] {

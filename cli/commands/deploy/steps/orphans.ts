@@ -12,7 +12,7 @@ export interface Orphans extends NamedHost {
 
 /** Drains and stops the orphans, but keeps them for a rollback. */
 export async function stopOrphans(orphans: Orphans, context: Context): Promise<void> {
-	await drain(orphans, orphans.containers, { mode: "drain", deadlineMs: drainMs }, context);
+	await drain(orphans, orphans.containers, { deadlineMs: drainMs }, context);
 	await Promise.all(orphans.containers.map((container) => orphans.host.engine.stop(container)));
 }
 

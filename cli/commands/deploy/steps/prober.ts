@@ -6,11 +6,6 @@ import { type BalancerView, readBalancers } from "./balancers.ts";
 
 /** The minimum time between probe rounds. It limits how often each balancer probes an application. */
 const roundMsMin = 400;
-/**
- * If a probe fails without a response in less than this time, we assume that the connection was refused. This allows
- * for time spent queued behind the previous probe.
- */
-const refusalMs = 2_000;
 
 /** Makes each round's token unique within this process. */
 let rounds = 0;
@@ -60,12 +55,6 @@ export class Prober {
 		if (Probe === undefined) return reading;
 
 		if (Probe.State !== "pending") this.#results.set(readingKey(reading), Probe);
-		const latest = this.#results.get(readingKey(reading)) ?? Probe;
-
-		// A refused connection fails quickly. So if the current probe is taking a long time, the instance now accepts
-		// connections, and an earlier refusal is out of date.
-		const wasRefused = latest.Status === undefined && (latest.DurationMs ?? refusalMs) < refusalMs;
-		const isOutdated = wasRefused && this.#clock.monotonicMs() - this.#round.startMs > refusalMs;
-		return { ...reading, Probe: isOutdated ? Probe : latest };
+		return { ...reading, Probe: this.#results.get(readingKey(reading)) ?? Probe };
 	}
 }

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { BadVersion } from "../errors.ts";
 import type { Output } from "../output.ts";
-import { isAmong, isRunning } from "../plan/container.ts";
+import { isRunning } from "../plan/container.ts";
 import { isTask } from "../plan/plan.ts";
 import { returnToRotation, setMaintenance } from "./drain.ts";
 import type { Rollout } from "./rollout.ts";
@@ -32,13 +32,11 @@ export class Recovery {
 
 		for (const rollout of failedRollouts) {
 			const { target } = rollout;
-			const containers = await rollout.containers();
-			const previous = containers.filter((container) => isAmong(target.previous, container));
+			const { previous, added } = await rollout.splitByVersion();
 			if (!previous.some(isRunning)) continue;
 
 			await returnToRotation(target, previous, this.#run);
-			const failed = containers.filter((container) => !previous.includes(container));
-			await setMaintenance(target, failed, "pause");
+			await setMaintenance(target, added, "pause");
 		}
 	}
 
@@ -54,14 +52,15 @@ export class Recovery {
 
 		// A failed rollout may go first because the services before it have passed their checks, unless one was postponed.
 		const mayGoFirst = ({ rollbackTurn }: Rollout) => rollbackTurn === "first";
-		const isAnyCheckPostponed = this.#startedRollouts.some(({ hasPostponedCheck }) => hasPostponedCheck);
-		const first = isAnyCheckPostponed ? [] : failedRollouts.filter(mayGoFirst).reverse();
+		const postponed = this.#startedRollouts.filter(({ hasPostponedCheck }) => hasPostponedCheck);
+		const blamed = [...failedRollouts, ...postponed].map(({ target }) => target);
+		const first = postponed.length > 0 ? [] : failedRollouts.filter(mayGoFirst).reverse();
 
 		const ordered = new Set([...first, ...this.#startedRollouts.filter((each) => !canWait(each)), ...later]);
 		for (const rollout of ordered) {
 			const { target } = rollout;
 			try {
-				const obstacle = await rollout.rollBack(this.#run);
+				const obstacle = await rollout.rollBack(this.#run, blamed);
 				const reason = `not rolled back, because ${obstacle}`;
 				this.results.set(target, obstacle === undefined ? { isRestored: true } : { isRestored: false, reason });
 				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);

@@ -1,12 +1,14 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import { BadVersion } from "../errors.ts";
-import { type Container, isAmong, isRunning } from "../plan/container.ts";
+import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
 import { Dependents } from "./dependents.ts";
-import { setMaintenance, stopContainers } from "./drain.ts";
+import { drain, removeContainers, returnToRotation, setMaintenance, stopContainers, warnOnFailure } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
 import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
+
+const rollbackDrainMs = 10_000;
 
 /**
  * Carries out the update of one service on one host. Each subclass implements one strategy: `Job`, `Start`,
@@ -36,8 +38,11 @@ export abstract class Rollout {
 	/** Starts the new version, in a way that `rollBack` can undo. */
 	abstract apply(): Promise<void>;
 
-	/** Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not. */
-	abstract rollBack(run: Run): Promise<string | undefined>;
+	/**
+	 * Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not.
+	 * `blamed` are the targets whose steps have failed.
+	 */
+	abstract rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined>;
 
 	/**
 	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only has
@@ -70,11 +75,7 @@ export abstract class Rollout {
 		if (obsolete.length === 0) return false;
 
 		const hasProxies = (await this.dependents.findCachingProxies()).length > 0;
-		if (hasProxies) {
-			// Restarting the proxies disrupts requests, which must not count against the new version.
-			run.routes.stopCounting();
-			await this.dependents.hold(run);
-		}
+		if (hasProxies) await this.dependents.hold(run);
 
 		await stopContainers(this.target, obsolete, run);
 		await this.dependents.refresh(run);
@@ -153,8 +154,33 @@ export abstract class Rollout {
 		this.run.routes.markStarted(containers);
 	}
 
+	/** Removes the stopped obsolete containers, because Compose would start them again. */
+	protected async removeStopped(): Promise<void> {
+		const stopped = this.target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
+		await removeContainers(this.target, stopped, this.run);
+	}
+
+	/** Splits the service's containers into those that a rollback returns to, and those that it removes. */
+	async splitByVersion(): Promise<Record<"previous" | "added", readonly Container[]>> {
+		const containers = await this.containers();
+		const previous = containers.filter((container) => isAmong(this.target.previous, container));
+		return { previous, added: containers.filter((container) => !previous.includes(container)) };
+	}
+
+	/** Lets the previous containers serve again, and removes the added ones. */
+	protected async removeAdded(run: Run): Promise<void> {
+		const { target } = this;
+		const { previous, added } = await this.splitByVersion();
+		await this.#startAgain(previous, run);
+		await returnToRotation(target, previous, run);
+
+		await warnOnFailure(drain(target, added, { deadlineMs: rollbackDrainMs }, run), run);
+		await removeContainers(target, added, run);
+		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.onHost}`);
+	}
+
 	/** Starts the previous containers that `stopObsolete` has stopped, and waits until they are ready. */
-	protected async startAgain(previous: readonly Container[], run: Run): Promise<void> {
+	async #startAgain(previous: readonly Container[], run: Run): Promise<void> {
 		const { target } = this;
 		const stopped = previous.filter(
 			(each) => each.State.Status === "exited" && isAmong(target.previous.filter(isRunning), each),
@@ -165,10 +191,17 @@ export abstract class Rollout {
 		for (const { Id } of stopped) await target.host.engine.start(Id);
 		await setMaintenance(target, stopped, "off");
 
-		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
+		await this.awaitRestored(stopped, startMs, run);
+	}
+
+	/** Waits until containers of the previous version are ready again. They may restart meanwhile. */
+	protected async awaitRestored(containers: readonly Container[], startMs: number, run: Run): Promise<Monitor> {
+		const monitor = new Monitor({ ...this.target, hasRoute: this.target.hadRoute }, run, { isLenient: true });
 		monitor.mustListen = this.monitor.mustListen;
-		monitor.track(stopped, startMs);
+		monitor.track(containers, startMs);
+
 		await monitor.waitUntil("ready");
+		return monitor;
 	}
 
 	/**

@@ -27,9 +27,6 @@ export interface RouteResults {
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 }
 
-/** Maps each route of the new containers to one container that serves it. */
-type ExpectedRoutes = ReadonlyMap<string, readonly Container[]>;
-
 /**
  * Probes the containers that are serving now, and compares the results with the baseline, which is the state of the
  * routes before the deployment.
@@ -37,13 +34,11 @@ type ExpectedRoutes = ReadonlyMap<string, readonly Container[]>;
 export class RouteProbes {
 	readonly #hosts: readonly Host[];
 	readonly #baseline: Baseline;
-	readonly #expected: ExpectedRoutes;
 	readonly #prober: Prober;
 
-	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, expected: ExpectedRoutes, { clock }: Context) {
+	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, { clock }: Context) {
 		this.#hosts = hosts;
 		this.#baseline = baseline;
-		this.#expected = expected;
 		this.#prober = new Prober(hosts[0].agent, clock);
 	}
 
@@ -99,16 +94,10 @@ export class RouteProbes {
 		return { ...obstacle, route, member, containers: [container], status: Probe?.Status };
 	}
 
-	/**
-	 * Returns a finding for each route that has disappeared. This covers the baseline's routes, and those that new
-	 * containers had when they became ready, because the balancers may have dropped one of those since.
-	 */
+	/** Returns a finding for each route of the baseline that has disappeared. */
 	#findVanishedRoutes(probes: RouteResults["probes"]): readonly RouteFinding[] {
-		const baselineRoutes = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
-		const containersByRoute = new Map([...baselineRoutes, ...this.#expected]);
-
 		const findings: RouteFinding[] = [];
-		for (const [route, containers] of containersByRoute) {
+		for (const [route, { containers }] of this.#baseline.routes) {
 			if (!probes.has(route))
 				findings.push({ kind: "silent", text: "it has no instances", route, member: undefined, containers });
 		}

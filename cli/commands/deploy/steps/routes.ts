@@ -3,20 +3,20 @@ import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { deployError } from "../errors.ts";
-import { type Container, isAmong } from "../plan/container.ts";
+import { type Container, isAmong, serviceName } from "../plan/container.ts";
 import type { Outage } from "../plan/outcome.ts";
-import { countsBetween, routeCounters } from "../plan/readings.ts";
+import { worseMsMax } from "../plan/probes.ts";
+import { countsBetween, listReadings, type Reading, routeCounters } from "../plan/readings.ts";
 import { awaitBalancers, balancerMsMax, readBalancers } from "./balancers.ts";
-import { type Baseline, probeMsMax } from "./baseline.ts";
+import type { Baseline } from "./baseline.ts";
 import { RouteMembers } from "./members.ts";
 import { type RouteFinding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
-/**
- * How long an instance may respond worse than before the deployment, if its response does not suggest that it is
- * starting.
- */
-export const worseMsMax = 3_000;
+/** How long a route may fail before a container is restarted to repair it. */
+const repairAfterMs = 1_000;
+/** A route that has just been switched or restored gets this long to respond before it counts as down. */
+const settleMs = 3_000;
 
 /** Compares all routes of the project with their state before the deployment. */
 export class ProjectRoutes {
@@ -25,11 +25,6 @@ export class ProjectRoutes {
 	readonly #added: Container[] = [];
 	/** The containers that this deployment removes. */
 	readonly #obsolete: readonly Container[];
-	/**
-	 * The routes that new containers had when they became ready, each with one of those containers. They must not
-	 * disappear.
-	 */
-	readonly #expected = new Map<string, readonly Container[]>();
 	/** The obsolete containers whose services have not been updated yet. */
 	#notYetReplaced: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
@@ -69,23 +64,34 @@ export class ProjectRoutes {
 		this.#notYetReplaced = this.#notYetReplaced.filter((container) => !isAmong(containers, container));
 	}
 
-	expect(route: string, container: Container): void {
-		this.#expected.set(route, [container]);
+	/** Returns the routes that the services of these containers had before the deployment. */
+	addressesOf(containers: readonly Container[]): readonly string[] {
+		const { members, report } = this.baseline;
+		const services = containers.map(serviceName);
+
+		return listReadings(report).flatMap((reading) => {
+			const member = members.find(reading);
+			return member !== undefined && services.includes(serviceName(member.container)) ? reading.route : [];
+		});
 	}
 
-	stopExpecting(containers: readonly Container[]): void {
-		for (const [route, [owner]] of this.#expected)
-			if (owner !== undefined && isAmong(containers, owner)) this.#expected.delete(route);
-	}
-
-	/** Starts a new count of the visitors' requests. */
-	async startCounting(context: Context): Promise<void> {
-		const members = await RouteMembers.read(this.#hosts);
+	/** Starts a new count of the visitors' requests to the containers on these hosts that remain after the deployment. */
+	async startCounting(hosts: readonly Host[], context: Context): Promise<void> {
+		const members = await RouteMembers.read(hosts);
 		if (members.services.length === 0 || !this.#areChecksEnabled) return this.stopCounting();
 
-		const { report } = await awaitBalancers(this.#hosts[0].agent, members.services, context);
-		const selection = { added: this.#added, notYetReplaced: this.#notYetReplaced };
-		this.#traffic = new RouteTraffic(this.baseline, members, selection, report, context.clock.monotonicMs());
+		const hasContainer = (isSelected: (container: Container) => boolean) => (reading: Reading) => {
+			const member = members.find(reading);
+			return member !== undefined && isSelected(member.container);
+		};
+		const selection = {
+			services: members.services,
+			isJudged: hasContainer((container) => !isAmong(this.#obsolete, container)),
+			isNew: hasContainer((container) => this.isNew(container)),
+		};
+
+		const view = await awaitBalancers(this.#hosts[0].agent, members.services, context);
+		this.#traffic = new RouteTraffic(this.baseline, selection, view, context.clock.monotonicMs());
 		this.#lastTraffic = this.traffic;
 	}
 
@@ -137,7 +143,7 @@ export class ProjectRoutes {
 	): Promise<RouteFinding | undefined> {
 		if (!this.#areChecksEnabled) return undefined;
 
-		let probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
+		let probes = new RouteProbes(this.#hosts, this.baseline, context);
 		const firstSeenMs = new Map<string, number>();
 
 		for await (const elapsedMs of pollTicks(context)) {
@@ -153,15 +159,15 @@ export class ProjectRoutes {
 				const lastedMs = elapsedMs - sinceMs;
 
 				// After a repair, the earlier results are out of date, so start over.
-				const mayRepair = kind !== "pending" && lastedMs > worseMsMax / 3;
+				const mayRepair = kind !== "pending" && lastedMs > repairAfterMs;
 				if (mayRepair && (await repair(finding))) {
-					probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
+					probes = new RouteProbes(this.#hosts, this.baseline, context);
 					firstSeenMs.clear();
 					break;
 				}
 
 				const isUnlikelyToRecover = kind === "worse" || this.willBeReplaced(finding);
-				const limitMs = isUnlikelyToRecover ? worseMsMax : Math.max(context.readyMs, probeMsMax);
+				const limitMs = isUnlikelyToRecover ? worseMsMax : Math.max(context.readyMs, balancerMsMax);
 				if (lastedMs > limitMs) return finding;
 			}
 		}
@@ -177,24 +183,14 @@ export class ProjectRoutes {
 	}
 
 	/**
-	 * Probes all routes, and returns their final state. Waits up to `recoveryMs` for failing routes to recover, and up to
-	 * `startupMs` for instances that seem to be starting.
+	 * Probes all routes. Returns those that are down, and those that respond worse than before or have no instances. Waits
+	 * up to `startupMs` for instances that seem to be starting.
 	 */
 	async findOutages(
-		recoveryMs: number,
 		context: Context,
 		startupMs = 0,
-	): Promise<{
-		/** The routes that are down, whether or not they were down before. */
-		outages: readonly Outage[];
-		/** The routes whose probe fails as it did before, although their real requests succeed. */
-		failingProbes: readonly Outage[];
-		/** The routes that the deployment has removed on purpose. */
-		removedRoutes: readonly string[];
-		/** The routes that respond worse than before, or have no instances. */
-		degraded: readonly Outage[];
-	}> {
-		const probes = new RouteProbes(this.#hosts, this.baseline, this.#expected, context);
+	): Promise<{ outages: readonly Outage[]; degraded: readonly Outage[] }> {
+		const probes = new RouteProbes(this.#hosts, this.baseline, context);
 		let results: RouteResults = { findings: [], probes: new Map() };
 		const listOutages = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
 
@@ -207,19 +203,17 @@ export class ProjectRoutes {
 
 			const mayBeStarting = results.findings.some(({ kind }) => kind === "silent" || kind === "starting");
 			if (mayBeStarting && elapsedMs < startupMs) continue;
-			if (elapsedMs >= recoveryMs || listOutages().length === 0) break;
+			if (elapsedMs >= settleMs || listOutages().length === 0) break;
 		}
 
 		const outages = listOutages();
-		const failingProbes = [...results.probes].flatMap(([route, probe]) =>
-			probe?.State === "fails" && !outages.some((each) => each.route === route) ? { route, reason: probe.Text } : [],
-		);
-		const removedRoutes = results.findings
-			.filter((finding) => this.#isRemovedOnPurpose(finding))
-			.map(({ route }) => route);
-		const degraded = results.findings.map(({ route, text }) => ({ route, reason: text }));
-
-		return { outages, failingProbes, removedRoutes, degraded };
+		for (const [route, probe] of results.probes) {
+			if (probe?.State !== "fails" || outages.some((each) => each.route === route)) continue;
+			context.output.warn(
+				`${route} works for visitors, but its probe fails, as it did before the deployment (${probe.Text}); specify another path with ROUTE_PROBE`,
+			);
+		}
+		return { outages, degraded: results.findings.map(({ route, text }) => ({ route, reason: text })) };
 	}
 
 	/** Returns the routes that were already failing before the deployment. */
@@ -227,9 +221,8 @@ export class ProjectRoutes {
 		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
 	}
 
-	/** Forgets the requests and the routes of a version that is rolled back. */
+	/** Forgets the requests of a version that is rolled back. */
 	forgetNewVersion(): void {
-		this.#expected.clear();
 		this.#traffic = undefined;
 		this.#lastTraffic = undefined;
 	}

@@ -1,13 +1,14 @@
 /** Runs the safety checks that can stop a deployment before it changes anything. */
 import { deployError } from "../errors.ts";
 import { isAmong, isRunning } from "../plan/container.ts";
-import { isReplacement, rollbackObstacle } from "../plan/plan.ts";
-import { listReadings } from "../plan/readings.ts";
+import { mayKeepNewImage } from "../plan/keep-rule.ts";
+import { isReplacement } from "../plan/plan.ts";
 import type { Session } from "../session.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Target } from "./target.ts";
 
-export async function rejectUnsafePlan(targets: readonly Target[], { userOptions }: Session): Promise<void> {
+export async function rejectUnsafePlan(targets: readonly Target[], session: Session): Promise<void> {
+	const { userOptions } = session;
 	for (const target of targets) {
 		const { service, host, onHost, obsolete, movedData } = target;
 		if (host.disco !== undefined && isAmong(obsolete, host.disco))
@@ -25,7 +26,24 @@ export async function rejectUnsafePlan(targets: readonly Target[], { userOptions
 				`${service.name}${onHost} would write to ${target.writeConflict}. If you have renamed that container's service, deploy with -remove-orphans. If both containers can share the data, set order: start-first`,
 			);
 
+		if (target.action !== "none" && !userOptions.allowsNewMounts) await requireMountSources(target, session);
 		await requirePreviousImage(target);
+	}
+}
+
+/**
+ * Fails if the host lacks the source of a bind mount that has files, because the checkout or a previous container has
+ * it. Docker would mount an empty directory instead.
+ */
+async function requireMountSources({ service, host, containers }: Target, session: Session): Promise<void> {
+	const mounted = containers.flatMap(({ Mounts }) => Mounts.map(({ Destination }) => Destination));
+
+	for (const { type, source = "", target } of service.definition.volumes ?? []) {
+		const hadFiles = type === "bind" && (mounted.includes(target) || session.existsLocally(source));
+		if (hadFiles && (await host.engine.lacksPath(source)))
+			throw deployError(
+				`${service.name} mounts ${source}, which does not exist on ${host.node}; copy it there, or use -allow-new-mounts to start with an empty directory`,
+			);
 	}
 }
 
@@ -35,7 +53,7 @@ export async function rejectUnsafePlan(targets: readonly Target[], { userOptions
  */
 async function requirePreviousImage(target: Target): Promise<void> {
 	const { action, service, host, onHost, previous } = target;
-	const wouldRollBack = (service.failureAction ?? "rollback") === "rollback" && rollbackObstacle(target) === undefined;
+	const wouldRollBack = (service.failureAction ?? "rollback") === "rollback" && !mayKeepNewImage(target);
 	if (action !== "stop-first" || !wouldRollBack) return;
 
 	for (const { Name, Image } of previous.filter(isRunning)) {
@@ -47,15 +65,13 @@ async function requirePreviousImage(target: Target): Promise<void> {
 }
 
 /**
- * Fails if a balancer does not support standby. A balancer of version 0.5.0 would send requests to a new container
- * before it has been probed.
+ * Fails if a balancer has version 0.6.0 or older. It would let held requests time out while the command is still
+ * waiting, and its probes could not be compared with those of the others.
  */
-export function requireStandby(targets: readonly Target[], { report }: Baseline): void {
-	if (!targets.some(({ action, hadRoute }) => isReplacement(action) && hadRoute)) return;
+export function requireCurrentBalancers(targets: readonly Target[], { report }: Baseline): void {
+	const outdated = report.Balancers.filter(({ Routes }) => Routes.some(({ IsHeld }) => IsHeld === undefined));
+	if (outdated.length === 0 || !targets.some(({ action }) => isReplacement(action))) return;
 
-	const outdated = listReadings(report).flatMap(({ Role, balancer }) => (Role === undefined ? balancer : []));
-	if (outdated.length > 0)
-		throw deployError(
-			`the balancer on ${[...new Set(outdated)].join(", ")} cannot keep a container in standby; upgrade disco on all machines first`,
-		);
+	const names = outdated.map(({ Node }) => Node).join(", ");
+	throw deployError(`the balancer on ${names} is older than this command; upgrade disco on all machines first`);
 }

@@ -16,7 +16,7 @@ import { Start } from "./start.ts";
 import { StartFirst } from "./start-first.ts";
 import { StopFirst } from "./stop-first.ts";
 import type { Target } from "./target.ts";
-import { watch } from "./watch.ts";
+import { startCounting, watch } from "./watch.ts";
 
 /** Open requests and streams have this long to finish, or the service's `stop_grace_period` if that is longer. */
 const drainMsMin = 30_000;
@@ -66,7 +66,7 @@ export class Sequence {
 		for (const start of starts) await start.awaitServing();
 		if (starts.length === 0) return;
 
-		await this.#run.routes.startCounting(this.#run);
+		await startCounting(starts, this.#run);
 		await watch(starts, this.#run);
 	}
 
@@ -138,6 +138,9 @@ export class Sequence {
 		await this.#drainAll();
 		await this.#run.journal.save();
 
+		// The requests that are still stuck in an old container fail when it stops, which says nothing about the new one.
+		this.#run.routes.stopCounting();
+
 		// Stop in reverse dependency order, because an old container may need its dependencies until it has stopped.
 		const run = withoutAbortSignal(this.#run);
 		const behindProxies: Rollout[] = [];
@@ -150,7 +153,7 @@ export class Sequence {
 
 		// Proxies that cache addresses have only now begun to use the new versions, so their traffic needs another watch.
 		if (behindProxies.length > 0) {
-			await run.routes.startCounting(run);
+			await startCounting(behindProxies, run);
 			await watch(behindProxies, run);
 		}
 		await awaitDockerHealth(hosts, run, () => this.#checkAll());
@@ -163,7 +166,7 @@ export class Sequence {
 			const { target } = rollout;
 			const { obsolete } = await rollout.partition();
 			const deadlineMs = Math.max(drainMsMin, target.service.graceMs);
-			const options = { mode: "drain", deadlineMs, startMs, onPoll: () => this.#checkAll() } as const;
+			const options = { deadlineMs, startMs, onPoll: () => this.#checkAll() };
 
 			const unconfirmed = await drain(target, obsolete, options, this.#run);
 			if (unconfirmed !== undefined) throw new Halt(unconfirmed);

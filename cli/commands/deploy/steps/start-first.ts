@@ -1,10 +1,10 @@
 import { deployError } from "../errors.ts";
-import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
+import { type Container, isAmong, isRunning, serviceName } from "../plan/container.ts";
 import { awaitBalancers } from "./balancers.ts";
-import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import { setMaintenance } from "./drain.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
-import { watch } from "./watch.ts";
+import { startCounting, watch } from "./watch.ts";
 
 /**
  * Starts the new containers next to the old ones, in standby, where the balancers probe them but send them no requests.
@@ -55,7 +55,7 @@ export class StartFirst extends Rollout {
 	/** Switches visitors to the new version on all hosts at the same time, and watches it. */
 	static async switchOver(rollouts: readonly StartFirst[], run: Run): Promise<void> {
 		for (const rollout of rollouts) rollout.markReplaced();
-		await run.routes.startCounting(run);
+		await startCounting(rollouts, run);
 		await run.checkContainers();
 
 		for (const rollout of rollouts) {
@@ -73,10 +73,7 @@ export class StartFirst extends Rollout {
 		const { target, run, monitor } = this;
 		const { service } = target;
 		monitor.mustListen = !target.hasRoute && (await this.dependents.inspectUsage(run)).isListening;
-
-		// Remove stopped obsolete containers, because Compose would start them again.
-		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
-		await removeContainers(target, stopped, run);
+		await this.removeStopped();
 
 		while (this.#started.length < service.replicas) {
 			const batchSize = this.#started.length === 0 ? 1 : service.parallelism;
@@ -130,9 +127,7 @@ export class StartFirst extends Rollout {
 
 	async rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
-		const containers = await this.containers();
-		const previous = containers.filter((container) => isAmong(target.previous, container));
-		const added = containers.filter((container) => !previous.includes(container));
+		const { previous, added } = await this.splitByVersion();
 
 		// Keep the new containers if the service existed before, but has no working version to return to.
 		const hadRun = (container: Container) =>
@@ -142,14 +137,7 @@ export class StartFirst extends Rollout {
 			return "no previous version is running";
 		}
 
-		await this.startAgain(previous, run);
-		await returnToRotation(target, previous, run);
-		if (added.length === 0) return undefined;
-
-		await drainForRollback(target, added, "drain", run);
-		await removeContainers(target, added, run);
-		run.output.line(`  removed ${listNames(added)}${target.onHost}`);
-
+		await this.removeAdded(run);
 		await this.dependents.refresh(run);
 		await this.releaseDependents(run);
 		return undefined;

@@ -1,6 +1,6 @@
 import type { BadVersion } from "../errors.ts";
-import { isAmong, isRunning, listNames } from "../plan/container.ts";
-import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import { isRunning } from "../plan/container.ts";
+import { setMaintenance } from "./drain.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import type { Target } from "./target.ts";
@@ -23,9 +23,7 @@ export class Start extends Rollout {
 		const { target, run } = this;
 		const startMs = run.clock.monotonicMs();
 
-		// Remove stopped obsolete containers, because Compose would start them again.
-		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
-		await removeContainers(target, stopped, run);
+		await this.removeStopped();
 		if (target.service.replicas === 0) return this.markReplaced();
 
 		const before = await this.partition();
@@ -65,19 +63,13 @@ export class Start extends Rollout {
 
 	async rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
-		const containers = await this.containers();
-		const previous = containers.filter((container) => isAmong(target.previous, container));
-		const added = containers.filter((container) => !previous.includes(container));
+		const { added } = await this.splitByVersion();
 
 		// If the project's very first start fails, keep the containers, as Compose would, so that their logs can be read.
 		const isFirstStart = !target.projectContainers.some(isRunning) && run.routes.baseline.members.all.length === 0;
 		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
 
-		await this.startAgain(previous, run);
-		await returnToRotation(target, previous, run);
-		await drainForRollback(target, added, "drain", run);
-		await removeContainers(target, added, run);
-		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.onHost}`);
+		await this.removeAdded(run);
 		return undefined;
 	}
 }

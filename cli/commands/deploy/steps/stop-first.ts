@@ -1,23 +1,22 @@
-import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, isUnstarted, listNames, serviceName } from "../plan/container.ts";
-import { rollbackObstacle } from "../plan/plan.ts";
+import { keepsNewImage, mayKeepNewImage } from "../plan/keep-rule.ts";
 import type { Recreation } from "../plan/rescue.ts";
+import { isListening } from "./commands.ts";
 import {
-	drain,
-	drainForRollback,
-	holdDrainOptions,
 	removeContainers,
 	returnToRotation,
 	runHooks,
 	setMaintenance,
 	stopContainers,
+	warnOnFailure,
 } from "./drain.ts";
-import { Monitor } from "./monitor.ts";
+import { awaitHold } from "./hold.ts";
+import type { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
-import { journalNames } from "./target.ts";
-import { watch } from "./watch.ts";
+import { journalNames, type Target } from "./target.ts";
+import { startCounting, watch } from "./watch.ts";
 
 const defaultStopSeconds = 10;
 
@@ -28,31 +27,27 @@ const defaultStopSeconds = 10;
  */
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
-	/** Whether the previous version listens on a port, and whether its dependents need it to serve their requests. */
-	#usage = { isListening: false, isNeeded: false };
+	/** Whether the dependents need the service for their requests. */
+	#isNeeded = false;
 
 	async apply(): Promise<void> {
 		const { target, run, monitor, dependents } = this;
 		await this.#save();
-		this.#usage = await dependents.inspectUsage(run);
-		monitor.mustListen = this.#usage.isListening;
+		({ isListening: monitor.mustListen, isNeeded: this.#isNeeded } = await dependents.inspectUsage(run));
 
 		await this.#holdRequests(run);
-		await dependents.holdDuring(async () => {
-			await this.#recreate();
-			await this.awaitStep(monitor.waitUntil("ready"));
-		}, run);
+		await this.#recreate();
+		await this.awaitStep(monitor.waitUntil("ready"));
 
 		this.markReplaced();
 		await dependents.refresh(run);
 		if (target.dependents.length > 0) await this.awaitStep(this.requireRoutes(dependents.ownsFinding, run));
 
-		// Start counting only after the release. Held requests that timed out are the cost of stopping first, and must not
-		// count against the new version.
+		// Count before the release, because the held requests are the first test of the new version.
+		await startCounting([this], run);
 		await this.#release(monitor, run);
-		await this.awaitStep(monitor.waitUntil("serving"));
-		await run.routes.startCounting(run);
-		if (!this.hasPostponedCheck) await watch([this], run);
+		if (this.hasPostponedCheck) run.routes.stopCounting();
+		else await watch([this], run);
 	}
 
 	async #recreate(): Promise<void> {
@@ -65,8 +60,7 @@ export class StopFirst extends Rollout {
 		const mayStartReplaced = target.containers.some(isRunning);
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
-		const unconfirmed = await drain(target, target.containers, holdDrainOptions, run);
-		if (unconfirmed !== undefined) throw deployError(unconfirmed);
+		await this.#drain(target.containers, run);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.onHost}`);
 
 		// Compose does not know about the containers from before a rename, so we remove those ourselves.
@@ -87,6 +81,12 @@ export class StopFirst extends Rollout {
 		this.track(containers, startMs);
 	}
 
+	/** Waits for the containers' requests. Their maintenance moves sticky sessions, and removes them from DNS. */
+	async #drain(containers: readonly Container[], run: Run): Promise<void> {
+		await setMaintenance(this.target, containers, "hold");
+		await awaitHold(this.target, containers, run);
+	}
+
 	/**
 	 * Returns the names that select the current containers and their replacements. `PROJECT-SERVICE` is the prefix of the
 	 * names that Compose will assign.
@@ -105,6 +105,7 @@ export class StopFirst extends Rollout {
 		// A new container reuses the old one's name, so clear the record that this name has passed its health command.
 		for (const name of journalNames(target, [...target.containers, ...monitor.containers]))
 			journal.healthy.delete(name);
+		for (const route of run.routes.addressesOf(target.containers)) journal.routes.add(route);
 		if (target.hasRoute)
 			journal.held.set(
 				this,
@@ -117,7 +118,7 @@ export class StopFirst extends Rollout {
 		if (isRenamed) journal.switches.set(target.key, { Names: this.#containerSelectors(run), Serving: [] });
 		await journal.save();
 
-		if (this.#usage.isNeeded) await this.dependents.hold(run);
+		if (this.#isNeeded) await this.dependents.hold(run);
 	}
 
 	/** Lets the held requests through. */
@@ -135,15 +136,15 @@ export class StopFirst extends Rollout {
 		return this.target.service.definition.network_mode?.includes(":") ? "in order" : "first";
 	}
 
-	async rollBack(run: Run): Promise<string | undefined> {
+	async rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined> {
 		try {
-			return await this.#rollBack(run);
+			return await this.#rollBack(run, blamed);
 		} finally {
 			await this.#release(this.monitor, run);
 		}
 	}
 
-	async #rollBack(run: Run): Promise<string | undefined> {
+	async #rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined> {
 		const { target } = this;
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
@@ -162,16 +163,25 @@ export class StopFirst extends Rollout {
 
 		// If no new container has ever started, it cannot have changed the data, so a rollback is always safe.
 		const hasRun = !added.every(isUnstarted);
-		const obstacle = hasRun ? rollbackObstacle(target) : undefined;
-		if (obstacle !== undefined) return obstacle;
+		if (hasRun && mayKeepNewImage(target) && keepsNewImage(target, blamed, await this.#hasOpenedData(added, run)))
+			return `the new version may have migrated the data in ${target.dataPath} (failure_action: rollback overrides this)`;
 
-		await this.#holdRequests(run);
-		await drainForRollback(target, added, "hold", run);
+		await warnOnFailure(this.#holdRequests(run), run);
+		await warnOnFailure(this.#drain(added, run), run);
 		await this.#restore(containers, run);
 
 		if (hasRun && target.dataPath !== undefined)
 			run.output.line(`  the data in ${target.dataPath} stays as the new version left it; volumes are not restored`);
 		return undefined;
+	}
+
+	/** Returns whether a new container listens. If that cannot be checked, it is enough that it has never crashed. */
+	async #hasOpenedData(added: readonly Container[], run: Run): Promise<boolean> {
+		for (const container of added.filter(isRunning)) {
+			const listens = await isListening(this.target.host.engine, container, run);
+			if (listens ?? container.RestartCount === 0) return true;
+		}
+		return false;
 	}
 
 	/**
@@ -230,11 +240,7 @@ export class StopFirst extends Rollout {
 		await setMaintenance(target, restored, "off");
 		await Promise.all(restored.map((container) => runHooks("post_start", target, container, run)));
 
-		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
-		monitor.mustListen = this.#usage.isListening;
-		monitor.track(restored, startMs);
-		await monitor.waitUntil("ready");
-
+		const monitor = await this.awaitRestored(restored, startMs, run);
 		await this.dependents.refresh(run);
 		await this.#release(monitor, run);
 		await monitor.waitUntil("serving");

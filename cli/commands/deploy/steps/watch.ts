@@ -4,10 +4,14 @@ import { hasCompleted, listNames } from "../plan/container.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 
-/** A bad version usually fails right after the switch, so the traffic is read more often at first. */
-const earlyPhase = { forMs: 3_000, pollMs: 30 };
-const pollMs = 150;
+/** The traffic is read often, because every request to a bad version fails until the rollback. */
+const pollMs = 50;
 const containerCheckMs = 500;
+
+/** Starts counting the visitors' requests on the hosts of these rollouts. Other hosts may still run the old version. */
+export function startCounting(rollouts: readonly Rollout[], run: Run): Promise<void> {
+	return run.routes.startCounting([...new Set(rollouts.map(({ target }) => target.host))], run);
+}
 
 /**
  * Watches the project's routes and the new containers until each container has served for its `monitor` time. Throws
@@ -26,23 +30,17 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 
 	output.showWaiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
 
-	let lastTrafficCheckMs = Number.NEGATIVE_INFINITY;
 	let lastContainerCheckMs = Number.NEGATIVE_INFINITY;
-	for await (const elapsedMs of pollTicks(run, earlyPhase.pollMs)) {
-		const isTooSoonToPoll = elapsedMs > earlyPhase.forMs && elapsedMs - lastTrafficCheckMs < pollMs;
-		if (isTooSoonToPoll) continue;
-		lastTrafficCheckMs = elapsedMs;
+	for await (const elapsedMs of pollTicks(run, pollMs)) {
 		await failIfDefined(await routes.checkTraffic(run));
 
-		// Check the containers less often than the traffic, but also as soon as the `monitor` time has passed.
-		const hasJustReachedMonitorTime = elapsedMs >= monitorMs && lastContainerCheckMs < monitorMs;
-		if (elapsedMs - lastContainerCheckMs < containerCheckMs && !hasJustReachedMonitorTime) continue;
+		if (elapsedMs - lastContainerCheckMs < containerCheckMs) continue;
 		lastContainerCheckMs = elapsedMs;
 		await run.checkContainers();
 
 		// A container may restart during its first startup. The requests that failed in the meantime do not show that the
 		// version is bad, so start a new count.
-		if (findActiveRollouts(rollouts).some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
+		if (findActiveRollouts(rollouts).some(({ monitor }) => monitor.isStarting)) await startCounting(rollouts, run);
 
 		const activeRollouts = findActiveRollouts(rollouts);
 		const isOver = activeRollouts.length === 0 || (activeRollouts.every(hasServedLongEnough) && elapsedMs >= monitorMs);
@@ -65,13 +63,22 @@ function hasServedLongEnough({ monitor, target }: Rollout): boolean {
 	return servingMs >= target.service.monitorMs;
 }
 
+/** Prints what was observed. Without a route, that is only the state of the containers. */
 function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
-	for (const { monitor, target } of rollouts)
-		for (const { Name } of monitor.containers.filter(hasCompleted))
-			output.line(`  ${Name}${target.onHost} has completed`);
+	const time = formatSeconds(watchedMs);
+	const getsRequests = ({ target }: Rollout) => target.hasRoute || target.dependents.length > 0;
+	const traffic = findActiveRollouts(rollouts).some(getsRequests) ? routes.traffic?.describe() : undefined;
 
-	const { text = "no route, so only checks were used", warnings = [] } = routes.traffic?.describe() ?? {};
+	for (const { monitor, target } of rollouts) {
+		for (const container of monitor.containers) {
+			const name = container.Name + target.onHost;
+			if (hasCompleted(container)) output.line(`  ${name} has completed`);
+			else if (!target.hasRoute || traffic === undefined)
+				output.line(`  ${name} is still running after ${time} (update_config.monitor)`);
+		}
+	}
 
-	if (findActiveRollouts(rollouts).length > 0) output.line(`  watched for ${formatSeconds(watchedMs)}: ${text}`);
-	for (const warning of warnings) output.warn(warning);
+	if (traffic !== undefined) output.line(`  watched for ${time}: ${traffic}`);
+	if (routes.traffic?.hasMoreFailures)
+		output.warn("more requests have failed than before, but too few to blame the new version");
 }

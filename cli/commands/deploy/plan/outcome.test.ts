@@ -1,0 +1,33 @@
+import { expect, it } from "vitest";
+import { decideOutcome, type Ending } from "./outcome.ts";
+
+const down = [{ route: "shop.test", reason: "GET / returns 500" }];
+const choices = {
+	command: ["deploy", "rollback"],
+	course: ["completed", "reverted", "paused", "halted"],
+	toleratedFailure: [undefined, "web-1 exited"],
+	outages: [undefined, [], down],
+	touched: [[], ["web"]],
+	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack }])],
+};
+const endings = Object.entries(choices).reduce<object[]>(
+	(all, [name, values]) => all.flatMap((ending) => values.map((value) => ({ ...ending, [name]: value }))),
+	[{ duration: "3 s", restored: "the previous version is serving", wasDownBefore: false, selectionFlags: "-H m1" }],
+) as Ending[];
+
+it("every last line says whether the routes work, and every failure says what to do", () => {
+	for (const ending of endings) {
+		const { outcome, text } = decideOutcome(ending);
+
+		expect(text.includes("No route is down."), text).toBe(ending.outages?.length === 0);
+		expect(text.includes("shop.test is down"), text).toBe(ending.outages === down);
+		expect(text.includes("is unknown"), text).toBe(ending.outages === undefined);
+		if (outcome === "failed") expect(text).toMatch(/: disco (?:deploy|rollback) -H m1|Fix the cause/);
+		else expect(ending.outages).toEqual([]);
+	}
+});
+
+it("a rollback never ends with Deployed", () => {
+	for (const ending of endings.filter(({ command }) => command === "rollback"))
+		expect(decideOutcome(ending).text).not.toContain("Deployed");
+});

@@ -1,0 +1,97 @@
+import { connect } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { deploymentKey } from "../../lib/catalog/deployments.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { routeHaproxies } from "../support/balancer.ts";
+import { useSite } from "./site.ts";
+import { register } from "./support.ts";
+
+const tcpPort = 15_433;
+const heldMax = 5_000;
+
+describe.each(routeHaproxies())("HAProxy %s", (program) => {
+	const site = useSite(`-program=${program}`, `-tcp-ports=${tcpPort}`);
+	const ask = (command: string) =>
+		nodeHaproxyClient.ask({ path: join(site.dir, "data/run/haproxy.sock") }, command, 10_000);
+	const isHolding = async () => (await ask(`show map ${site.dir}/data/run/routes.map`)).includes("hold://");
+
+	/** Counts the requests that wait before the retries of the usual hold, which would run out. */
+	async function countHeld(): Promise<number> {
+		const rows = parseCounters(await ask(countersCommand)).filter(({ backend }) => backend.startsWith("route_"));
+		return rows.reduce((sum, { server, open }) => sum + (server === undefined ? open : -open), 0);
+	}
+
+	/** Removes a route's only instance during a deployment. Returns a function that ends the deployment. */
+	async function stopDuringDeployment(name: string, labels: { route: string; route_hold?: string }) {
+		const { client } = site.agent;
+		await register(client, `${name}/${name}`, site.shop, labels);
+		const isLoaded = async () => (await client.consumers.traffic({ Services: [name] })).Balancers[0]?.Routes[0];
+		await expect.poll(isLoaded).toMatchObject({ Instances: [{ InRotation: true }], IsHeld: false });
+
+		const session = await client.session.create({ LockDelay: "1ms" });
+		const Gates = { Routes: [labels.route] };
+		const progress = { Author: "test", Since: new Date(0).toISOString(), Pending: {}, Gates };
+		await client.kv.put(deploymentKey(name, "lock"), JSON.stringify(progress), { acquire: session });
+		await client.agent.deregisterService(name);
+
+		onTestFinished(async () => void (await client.session.destroy(session)));
+		return () => client.session.destroy(session);
+	}
+
+	function sendRaw(port: number, host: string) {
+		const socket = connect(port, site.host);
+		socket.write(`GET / HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`);
+		onTestFinished(() => void socket.destroy());
+		return socket;
+	}
+
+	test("a request waits until the deployment has started an instance, even if a reload is due", async () => {
+		const labels = { route: "http://waits.test" };
+		await stopDuringDeployment("waits", labels);
+		await expect.poll(isHolding).toBe(true);
+
+		const reply = site.balancer.ask(labels.route);
+		await expect.poll(countHeld).toBe(1);
+
+		await register(site.agent.client, "other/other", site.shop, { route: "http://other.test", route_compress: "true" });
+		await register(site.agent.client, "waits/waits", site.shop, labels);
+		expect((await reply).echo?.instance).toBe("shop");
+		await site.balancer.until("http://other.test", "shop");
+	});
+
+	test("a TCP connection waits too", async () => {
+		const labels = { route: `tcp://:${tcpPort}` };
+		await stopDuringDeployment("tcp", labels);
+		await expect.poll(isHolding).toBe(true);
+
+		const response = text(sendRaw(tcpPort, "tcp.test"));
+		await expect.poll(countHeld).toBe(1);
+
+		await register(site.agent.client, "tcp/tcp", site.shop, labels);
+		expect(await response).toContain("200 OK");
+	});
+
+	test("an explicit hold time is an upper limit", async () => {
+		await stopDuringDeployment("short", { route: "http://short.test", route_hold: "1s" });
+		await expect.poll(async () => (await site.balancer.ask("http://short.test")).status).toBe(503);
+	});
+
+	test("a full hold rejects the next request, leaves other routes alone, and ends with the deployment", async () => {
+		await register(site.agent.client, "next/next", site.shop, { route: "http://next.test" });
+		const endDeployment = await stopDuringDeployment("full", { route: "http://full.test" });
+		await expect.poll(isHolding).toBe(true);
+
+		for (let count = 500; count <= heldMax; count += 500) {
+			for (let at = 0; at < 500; at++) sendRaw(site.balancer.httpPort, "full.test");
+			await expect.poll(countHeld).toBe(count);
+		}
+		expect((await site.balancer.ask("http://full.test")).status).toBe(503);
+		await site.balancer.until("http://next.test", "shop");
+
+		await endDeployment();
+		await expect.poll(isHolding).toBe(false);
+	});
+});
