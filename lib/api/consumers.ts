@@ -110,6 +110,8 @@ export interface ToolProblem {
 	/** For a crash: the name of the container, and the instances that it provides when it is running. */
 	readonly Container?: string;
 	readonly Instances?: readonly { readonly Service: string; readonly ID: string }[];
+	/** For a link that is down: the node at its other end. Balancers up to 0.6.0 do not send it. */
+	readonly Peer?: string;
 }
 
 /** The body of `PUT /v1/disco/announce`, with which a tool reports its state. */

@@ -187,6 +187,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 		expect([502, 503, "closed"]).toContain(await waiting);
 		expect((await m1.balancer.status()).Balancer?.Causes).toContainEqual({
 			Code: "link-down",
+			Peer: "m2",
 			Text: `the link from m1 to m2 (${m2.node.Address}:8303) does not work: no response`,
 			Advice: expect.stringContaining(`ufw allow from ${m1.node.Address} to any port 8303 proto tcp`),
 		});

@@ -78,7 +78,7 @@ const useBody = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
 
 const instanceBody = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
 const problemBody = objectOf(
-	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instanceBody) },
+	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instanceBody), Peer: text },
 	{ ignoreUnknown: true },
 );
 
@@ -252,11 +252,12 @@ export function toAnnouncement(input: ReturnType<typeof announcementBody>): Rece
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
 		...(input.Problems && {
-			Problems: input.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances }) => ({
+			Problems: input.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances, Peer }) => ({
 				Code: truncateText(Code),
 				Text: truncateText(Text),
 				...(Advice && { Advice: truncateText(Advice) }),
 				...(Container && { Container: truncateText(Container) }),
+				...(Peer && { Peer: truncateText(Peer) }),
 				...(Instances && {
 					Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({
 						Service: truncateText(Service),

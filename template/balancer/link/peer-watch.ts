@@ -115,7 +115,7 @@ export class PeerWatch {
 		}[this.#failure];
 
 		const Text = `the link from ${self.node} to ${node} (${hostPort(address, port)}) does not work: ${reason}`;
-		return { Code: "link-down", Text, Advice };
+		return { Code: "link-down", Text, Advice, Peer: node };
 	}
 
 	/**
