@@ -27,6 +27,8 @@ export interface RouteReport {
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
+	/** Set if the first problem is that most visitors give up waiting. Balancers up to 0.6.0 never send it. */
+	readonly IsHanging?: true;
 	/** When the problem began. Absent if the route has no problem. Balancers up to 0.5.0 never send it. */
 	readonly Since?: string;
 	/**
@@ -110,8 +112,8 @@ export interface RouteInstanceReport {
 }
 
 /**
- * Traffic figures from HAProxy's counters. Errors are 5xx responses, resets and timeouts, or failed connections for a
- * TCP route.
+ * Traffic figures from HAProxy's counters. Errors are 5xx responses, resets, timeouts and visitors who gave up waiting,
+ * or failed connections for a TCP route.
  */
 export interface RouteTraffic {
 	/** Totals since the balancer started. */

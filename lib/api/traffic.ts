@@ -51,7 +51,12 @@ export interface InstanceProbe {
 	 * - `responds`: the instance responded, but the response (a 404, for example) does not show whether it works.
 	 */
 	readonly State: "pending" | "works" | "responds" | "fails";
+	/** The status of the last response. Balancers up to 0.6.0 follow no redirect. */
 	readonly Status?: number;
+	/** The path of the last request, if the probe followed a redirect. */
+	readonly RedirectedTo?: string;
+	/** Set if the redirects did not end. The state is then `responds`, because some logins need a cookie. */
+	readonly IsLoop?: true;
 	/** A description, such as `GET / returns 500`. */
 	readonly Text: string;
 	readonly DurationMs?: number;
@@ -98,6 +103,11 @@ export interface TrafficSeries {
 	readonly Requests: readonly number[];
 	readonly ClientErrors: readonly number[];
 	readonly Errors: readonly number[];
+	/**
+	 * Requests whose visitors gave up waiting. They are failures too, but not part of `Errors`. Absent if there are none,
+	 * and in the reports of balancers up to 0.6.0.
+	 */
+	readonly GaveUp?: readonly number[];
 	/** The mean response time; 0 without a response. */
 	readonly MeanMs: readonly number[];
 	/** The highest number of open requests. */

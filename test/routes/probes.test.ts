@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
@@ -64,6 +65,64 @@ test.each([
 	await untilInstance(name, { Probe: { State: "works", Status: 200 }, Counts: { Requests } }, "token");
 	expect(replica.probes).toHaveLength(1);
 	expect(seen.at(-1)).toEqual(seen.at(-2));
+});
+
+test.each([
+	["portal", 500, { State: "fails", Status: 500, RedirectedTo: "/login" }],
+	["cookies", 302, { State: "responds", Status: 302, IsLoop: true }],
+])("a requested probe of %s follows the redirect to a login page that returns %d", async (name, status, Probe) => {
+	await startSite(name, { route: `http://${name}.test` }, ({ url }, response) =>
+		response.writeHead(url === "/" ? 302 : status, { location: "/login" }).end(),
+	);
+	await site.balancer.until(`http://${name}.test`, 302);
+
+	await untilInstance(name, { Probe }, "token");
+});
+
+test("a visitor who gives up is an error in the log and the charts, unlike an upload or a closed stream", async () => {
+	const { balancer, agent, host } = site;
+	const route = "http://git.test";
+	await startSite("git", { route }, (request, response) => {
+		request.resume();
+		if (request.url === "/events") response.flushHeaders();
+		if (request.url === "/") response.end();
+	});
+	await balancer.until(route, 200);
+
+	// The visitors' patience is the input of this test.
+	const leave = async (start: string, rest = "\r\n") => {
+		const socket = connect(balancer.httpPort, host).resume();
+		socket.write(`${start} HTTP/1.1\r\nHost: git.test\r\n${rest}`);
+		await sleep(3_000);
+		socket.destroy();
+	};
+	await Promise.all([
+		leave("GET /issues"),
+		leave("POST /comment", "Content-Length: 2\r\n\r\nhi"),
+		leave("PUT /upload", `Content-Length: 9000000\r\n\r\n${"a".repeat(100_000)}`),
+		leave("GET /events"),
+	]);
+
+	await whileRunning([balancer], "the log and the chart", async () => {
+		const { Requests } = await agent.client.consumers.requests({ address: "git.test" });
+		const lines = Requests.filter(({ Path }) => Path !== "/").map(
+			({ Path, Status, Cause }) => `${Path} ${Status} ${Cause}`,
+		);
+		expect(lines.sort()).toEqual([
+			"/comment 0 the application did not respond, and the client gave up waiting",
+			"/issues 0 the application did not respond, and the client gave up waiting",
+			"/upload 0 the client disconnected before the application responded",
+		]);
+
+		const { Balancers } = await agent.client.consumers.traffic({ Services: ["git"], View: "history" });
+		const { GaveUp = [] } = Balancers[0]?.Routes[0]?.History?.Total ?? {};
+		expect(GaveUp.reduce((sum, count) => sum + count, 0)).toBeCloseTo(2, 0);
+		return true;
+	});
+
+	const { State, Traffic } = await balancer.report(route, "git", (report) => report.Traffic.Errors > 0);
+	expect([State, Traffic.Errors]).toEqual(["ok", 2]);
+	await untilInstance("git", { Counts: { ServerErrors: 0, Broken: 0 } });
 });
 
 test("one failed visit reports a site as down, and a probe ends that", async () => {

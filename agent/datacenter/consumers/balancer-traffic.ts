@@ -22,7 +22,10 @@ const numbers = listOf(number);
 const roles = ["serves", "waits", "held"] as const;
 
 const countsBody = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
-const probeBody = objectOf({ State: text, Status: number, Text: text, DurationMs: number }, lenient);
+const probeBody = objectOf(
+	{ State: text, Status: number, RedirectedTo: text, IsLoop: boolean, Text: text, DurationMs: number },
+	lenient,
+);
 const instanceBody = objectOf(
 	{
 		ID: text,
@@ -38,7 +41,7 @@ const instanceBody = objectOf(
 	lenient,
 );
 const seriesBody = objectOf(
-	{ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers },
+	{ Requests: numbers, ClientErrors: numbers, Errors: numbers, GaveUp: numbers, MeanMs: numbers, Open: numbers },
 	lenient,
 );
 const historyBody = objectOf(
@@ -95,10 +98,13 @@ export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>)
 	};
 }
 
-function toInstanceProbe({ State, Status, Text, DurationMs }: ReturnType<typeof probeBody>): InstanceProbe {
+function toInstanceProbe(input: ReturnType<typeof probeBody>): InstanceProbe {
+	const { State, Status, RedirectedTo, IsLoop, Text, DurationMs } = input;
 	return {
 		State: State === "works" || State === "responds" || State === "fails" ? State : "pending",
 		...(Status !== undefined && { Status }),
+		...(RedirectedTo && { RedirectedTo: truncateText(RedirectedTo) }),
+		...(IsLoop && { IsLoop }),
 		Text: truncateText(Text),
 		...(DurationMs !== undefined && { DurationMs }),
 	};
@@ -121,8 +127,8 @@ function toTrafficHistory(input: ReturnType<typeof historyBody>): TrafficHistory
 }
 
 function toTrafficSeries(input: ReturnType<typeof seriesBody> = {}): TrafficSeries {
-	const { Requests = [], ClientErrors = [], Errors = [], MeanMs = [], Open = [] } = input;
-	return { Requests, ClientErrors, Errors, MeanMs, Open };
+	const { Requests = [], ClientErrors = [], Errors = [], GaveUp, MeanMs = [], Open = [] } = input;
+	return { Requests, ClientErrors, Errors, ...(GaveUp && { GaveUp }), MeanMs, Open };
 }
 
 /** Validates the parameters of a traffic query. Fails with `JSON_FIELD_INVALID`. */

@@ -147,6 +147,7 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 		Problems: findings.map(({ text }) => text),
 		...(mainFinding && { Cause: mainFinding.cause }),
 		...(failure && mainFinding?.cause === failureCause && { Since: failure.since }),
+		...(failure?.isHang && mainFinding?.cause === failureCause && { IsHanging: true }),
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),

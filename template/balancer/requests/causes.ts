@@ -1,6 +1,7 @@
 import { isPrivate } from "../routes/private-names.ts";
 import type { Route } from "../routes/types.ts";
 import type { LogLine } from "./log-line.ts";
+import { detectSymptom } from "./symptoms.ts";
 
 /**
  * Explains HAProxy's termination states. The first letter indicates who ended the request (an uppercase S or C is an
@@ -37,7 +38,8 @@ const causesByState: Readonly<Record<string, string>> = {
  */
 const linkCausesByState: Readonly<Record<string, string>> = {
 	"SC 503": "the balancer on the instance's machine refused the mTLS link",
-	"sC 503": "the mTLS link to the instance's machine timed out; check that port 8303 is open",
+	"sC 503":
+		"the mTLS link to the instance's machine timed out; if that machine is up, check that its port 8303 is open",
 	"PH 503": "the balancer on the instance's machine could not connect to the instance",
 	"SH 502": "the mTLS link or the application closed the connection without a response",
 };
@@ -96,10 +98,15 @@ function describeRule(rule: string, status: number): string {
 }
 
 /** Returns why a request that the balancer accepted has failed, or an empty string if it succeeded. */
-function describeAcceptedRequest({ termination, status, server }: LogLine): string {
+function describeAcceptedRequest(line: LogLine): string {
+	const { termination, status, server } = line;
+
 	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
+
+	if (termination === "CH" && detectSymptom(line) === "abandoned")
+		return "the application did not respond, and the client gave up waiting";
 
 	const isBehindLink = linkServerPattern.test(server);
 	const linkCause = isBehindLink ? linkCausesByState[`${termination} ${status || 503}`] : undefined;

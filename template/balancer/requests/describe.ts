@@ -7,6 +7,7 @@ import { lookupPath, matchRoute } from "../routes/match.ts";
 import type { Route } from "../routes/types.ts";
 import { describeCause } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
+import { hasLeftWithoutResponse } from "./symptoms.ts";
 
 /** One request in this balancer's part of `disco routes log`. */
 export type RequestRecord = BalancerLog["Requests"][number];
@@ -20,7 +21,7 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
 		Method: line.method,
 		Host: line.scheme === "tcp" && line.host === "" ? `:${line.port}` : line.host,
 		Path: line.path,
-		Status: line.status,
+		Status: hasLeftWithoutResponse(line) ? 0 : line.status,
 		DurationMs: line.durationMs,
 		Route: route === undefined ? "" : routeAddressText(route.address),
 		// A service that is served by its name has no route, and its backend is called `SERVICE_backend`.

@@ -24,26 +24,29 @@ export interface LogLine {
 	readonly port: number;
 	/** The number of open requests in the backend; 0 if the template does not send it. */
 	readonly backendOpen: number;
+	/** The bytes that the client has sent, including the headers. Templates up to 0.6.0 do not log them. */
+	readonly sentBytes: number | undefined;
 }
 
 const pathLengthMax = 200;
 const methodLengthMax = 20;
 
-/** Matches a request's syslog line, and captures its time, its fields and the number of open requests. */
-const requestLinePattern = /^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/;
+/** Matches a request's syslog line, and captures its time, its fields, the open requests and the bytes sent. */
+const requestLinePattern =
+	/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d*)[^"]*(?:" sent="(\d+))?)?/;
 /** Matches the placeholders that HAProxy logs for a field without a value. */
 const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
 
 /**
  * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
  *
- * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT"]`. The fields are
- * separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination state, 2 backend,
- * 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method, 12 path. For a TCP
- * connection, 11 is the frontend and 12 the port.
+ * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT" sent="BYTES"]`.
+ * The fields are separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination
+ * state, 2 backend, 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method,
+ * 12 path. For a TCP connection, 11 is the frontend and 12 the port.
  */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = "", openCount = 0] = requestLinePattern.exec(line) ?? [];
+	const [, time = "", record = "", openCount = 0, sentBytes] = requestLinePattern.exec(line) ?? [];
 	const fields = record.split(" ").map((text) => (emptyFieldPattern.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
@@ -69,6 +72,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 		path: printable(path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}...` : path),
 		port: isConnection ? numberField(12) : 0,
 		backendOpen: Number(openCount),
+		sentBytes: sentBytes === undefined ? undefined : Number(sentBytes),
 	};
 }
 

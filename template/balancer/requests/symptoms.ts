@@ -3,6 +3,8 @@ import type { LogLine } from "./log-line.ts";
 
 /** A client that disconnects sooner than this has probably just clicked another link. */
 const abandonedAfterMs = 1_000;
+/** HAProxy does not log whether a request was complete. A client that has sent more than this was probably uploading. */
+const uploadBytesMin = 16_384;
 
 // These patterns match HAProxy's termination states, which are explained at `detectSymptom`.
 const clientLeftWhileWaiting = /^C[CHQ]$/;
@@ -17,13 +19,14 @@ const serverGaveNoValidResponse = /^(?:[Ss][CH]|PH)$/;
  * HAProxy (P), in lowercase for a timeout. The second gives the phase: request (R), queue (Q), connect (C), response
  * headers (H) or data (D).
  */
-export function detectSymptom({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {
+export function detectSymptom(line: LogLine): Symptom | undefined {
+	const { termination, status, server, rule, method, durationMs } = line;
 	const hasWaited = durationMs >= abandonedAfterMs;
 
 	// The request has ended during forward auth.
 	if (rule === "login") {
-		const hasClientGivenUp = termination === "CR" && hasWaited;
-		return status >= 500 || hasClientGivenUp ? "login-failed" : undefined;
+		if (status >= 500) return "login-failed";
+		return termination === "CR" && hasWaited ? "login-abandoned" : undefined;
 	}
 
 	const hasClientLeft = clientLeftWhileWaiting.test(termination);
@@ -32,7 +35,7 @@ export function detectSymptom({ termination, status, server, rule, method, durat
 	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
-	if (hasClientLeft) return hasWaited ? "abandoned" : undefined;
+	if (hasClientLeft) return hasWaited && !mayBeUpload(line) ? "abandoned" : undefined;
 	if (endedByClient.test(termination) && status < 500) return undefined;
 	if (status >= 500 || serverGaveNoValidResponse.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;
@@ -41,4 +44,13 @@ export function detectSymptom({ termination, status, server, rule, method, durat
 	// response that leaves the request body unread, so truncation is certain only for a GET.
 	const isTruncated = termination === "SD" && method === "GET";
 	return isTruncated || rule.startsWith("grpc-") ? "failed-late" : undefined;
+}
+
+function mayBeUpload({ method, sentBytes = Infinity }: LogLine): boolean {
+	return method !== "GET" && sentBytes > uploadBytesMin;
+}
+
+/** Returns whether the client left before it got a response. HAProxy logs that as 400, although it sends nothing. */
+export function hasLeftWithoutResponse({ termination, status }: LogLine): boolean {
+	return clientLeftWhileWaiting.test(termination) && status === 400;
 }

@@ -22,7 +22,7 @@ export function lookupPath(path: string): string {
  * scheme. `routes` is keyed by `routeMapKey`, and the path must come from `lookupPath`.
  */
 export function matchRoute<Route>(
-	routes: ReadonlyMap<string, Route>,
+	routes: Pick<ReadonlyMap<string, Route>, "get">,
 	{ host, path, port }: Pick<RouteAddress, "host" | "path" | "port">,
 	schemes: readonly RouteAddress["scheme"][],
 ): Route | undefined {

@@ -72,8 +72,13 @@ interface Ejection {
 	/** The evidence, in a form that can follow the word "it". */
 	readonly text: string;
 	readonly untilMs: number;
-	/** The share of the route's requests that failed before the ejection; undefined if it was not caused by errors. */
+	/**
+	 * The share of the route's requests that failed before the ejection. It is undefined unless the cause was errors, or
+	 * a backlog that few clients may have caused.
+	 */
 	readonly failedShare: number | undefined;
+	/** Whether requests without a response count as failures, because they were the cause. */
+	readonly isBacklog: boolean;
 	/** The share of its requests that the instance served before the ejection. */
 	readonly servedShare: number;
 	/** Set until it is clear that the same clients do not also fail on the siblings. A trial ejection is not reported. */
@@ -176,11 +181,14 @@ export class Ejector {
 				// With sticky sessions, a few visitors can cause all the failures of one instance. So it must still look bad
 				// after their requests have been discounted.
 				const { isSticky, failedClients } = state.candidate;
-				if (isSticky) {
-					const discounted = withoutPinnedVisitors(traffic, failedClients(window.startMs));
-					const siblings = sum(counts.toSpliced(at, 1));
-					if (judgeAgainst(discounted, siblings, options).state !== "bad") continue;
-				}
+				const clients = failedClients(window.startMs);
+				const isBad = (own: TrafficCounts) => judgeAgainst(own, sum(counts.toSpliced(at, 1)), options).state === "bad";
+				if (isSticky && !isBad(withoutPinnedVisitors(traffic, clients))) continue;
+
+				// A visitor can abort any number of requests on purpose, so the aborts of a few clients are no evidence.
+				const mayBeAborts = judgement.reason === "unanswered" && clients < clientsMin;
+				if (mayBeAborts && !isBad(withoutAborted(traffic.counts))) continue;
+
 				outliers.set(state, { judgement, window });
 			}
 		}
@@ -221,7 +229,9 @@ export class Ejector {
 				state.ejection = undefined;
 				state.readmittedAtMs = nowMs;
 			} else if (ejection.isTrial) {
-				const isConfirmed = candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, sinceEjection);
+				const { probes } = candidate;
+				const hasWorseProbes = probes?.hasFailedTwice && compareProbes(probes, this.#activeProbes()) !== undefined;
+				const isConfirmed = hasWorseProbes || hasPassedTrial(ejection, sinceEjection);
 				if (isConfirmed) state.ejection = { ...ejection, isTrial: false };
 			}
 		}
@@ -264,7 +274,8 @@ export class Ejector {
 			const periods = [totals, ...windows.map(({ traffic }) => traffic)];
 			if (!comparison.siblingWorks && periods.some((traffic) => servesMoreThanOthers(traffic, at))) continue;
 
-			this.#eject(state, { text: comparison.text, failedShare: undefined, servedShare: 0, isTrial: false }, nowMs);
+			const evidence = { text: comparison.text, failedShare: undefined, servedShare: 0 };
+			this.#eject(state, { ...evidence, isBacklog: false, isTrial: false }, nowMs);
 		}
 	}
 
@@ -276,13 +287,16 @@ export class Ejector {
 
 		const routeTotal = routeCounts(window);
 		const instanceCounts = window.traffic[this.#active.indexOf(state)]?.counts ?? noCounts;
-		const hasErrors = judgement.reason === "errors";
+		const isBacklog = judgement.reason === "unanswered";
+		const isTrial = judgement.reason !== "slow" && state.candidate.failedClients(window.startMs) < clientsMin;
+		const failures = isBacklog ? countRequestsWithoutResponse(instanceCounts) : failedRequests(routeTotal);
 
 		const ejection = {
 			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
-			failedShare: hasErrors ? failedRequests(routeTotal) / routeTotal.Requests : undefined,
+			failedShare: isTrial || judgement.reason === "errors" ? failures / routeTotal.Requests : undefined,
 			servedShare: successRate(instanceCounts) ?? 0,
-			isTrial: hasErrors && state.candidate.failedClients(window.startMs) < clientsMin,
+			isBacklog,
+			isTrial,
 		};
 		this.#eject(state, ejection, nowMs);
 	}
@@ -350,12 +364,13 @@ function othersServeFewer(ejection: Ejection, sinceEjection: TrafficCounts = noC
  * Returns whether the route fails about as often as before the ejection, which means that the instance was not the
  * cause.
  */
-function haveFailuresMoved({ failedShare, isTrial }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
+function haveFailuresMoved(ejection: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
+	const { failedShare, isBacklog, isTrial } = ejection;
 	if (failedShare === undefined) return false;
 
 	// A trial rests on weak evidence, so it takes less to end it.
 	const [failuresMin, shareMin] = isTrial ? [3, 0.5 * failedShare] : [20, 0.8 * failedShare];
-	const failures = failedRequests(sinceEjection);
+	const failures = failedRequests(sinceEjection) + (isBacklog ? countAborted(sinceEjection) : 0);
 	return failures >= failuresMin && failures / sinceEjection.Requests >= shareMin;
 }
 
@@ -363,10 +378,15 @@ function haveFailuresMoved({ failedShare, isTrial }: Ejection, sinceEjection: Tr
  * Returns whether the siblings have handled enough requests to expect five failures at the previous rate, and have had
  * less than half of the expected number.
  */
-function hasPassedTrial({ failedShare = 1 }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
+function hasPassedTrial({ failedShare = 1, isBacklog }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
 	const expected = failedShare * sinceEjection.Responses;
-	return expected >= 5 && failedRequests(sinceEjection) < expected / 2;
+	const failures = failedRequests(sinceEjection) + (isBacklog ? countRequestsWithoutResponse(sinceEjection) : 0);
+	return expected >= 5 && failures < expected / 2;
 }
+
+/** Returns the number of requests whose clients left before the response. */
+const countAborted = (counts: TrafficCounts) => Math.max(0, countRequestsWithoutResponse(counts) - counts.Waiting);
+const withoutAborted = (counts: TrafficCounts) => ({ ...counts, Requests: counts.Requests - countAborted(counts) });
 
 const sum = (counts: readonly TrafficCounts[]) => counts.reduce(addCounts, noCounts);
 const routeCounts = ({ traffic }: Window) => sum(traffic.map(({ counts }) => counts));

@@ -8,8 +8,11 @@ export interface ClientFailure {
 	readonly client: string;
 	/** Identifies the instance (see `serverSuffix`); empty if the request did not reach an instance. */
 	readonly suffix: string;
-	/** Whether the request was for the route's root path or its probe path. */
+	readonly path: string;
+	/** Whether the request was for the route's root path, or for a path that its probes request. */
 	readonly isFrontPage: boolean;
+	/** Whether the client gave up waiting, instead of getting an error. */
+	readonly gaveUp: boolean;
 	readonly atMs: number;
 }
 
@@ -25,7 +28,7 @@ export class FailedClients {
 	 * `clientMemoryMs`.
 	 */
 	add(failure: ClientFailure): boolean {
-		const key = `${failure.client} ${failure.suffix} ${failure.isFrontPage}`;
+		const key = `${failure.client} ${failure.suffix} ${failure.isFrontPage} ${failure.gaveUp}`;
 		this.#failures ??= new BoundedMap({ entriesMax });
 
 		const previousMs = this.#failures.peek(key)?.atMs ?? -Infinity;

@@ -30,6 +30,8 @@ export class FailureStreak {
 	lastMs: number;
 	failed = 0;
 	succeeded = 0;
+	/** The failures whose visitors gave up waiting. */
+	gaveUp = 0;
 	/** The failures that never reached an instance: forward auth failed, or no instance became available in time. */
 	forwardAuthFailures = 0;
 	expiredHolds = 0;
@@ -50,8 +52,9 @@ export class FailureStreak {
 		this.add({ ...first, succeeded: 0 });
 	}
 
-	add({ failed, succeeded, clientErrors, forwardAuthFailures, expiredHolds, failedAtMs }: Visits): void {
+	add({ failed, gaveUp, succeeded, clientErrors, forwardAuthFailures, expiredHolds, failedAtMs }: Visits): void {
 		this.failed += failed;
+		this.gaveUp += gaveUp;
 		this.succeeded += succeeded;
 		this.forwardAuthFailures += forwardAuthFailures;
 		this.expiredHolds += expiredHolds;
@@ -67,6 +70,11 @@ export class FailureStreak {
 				clientErrors: this.#sinceLastFailure.clientErrors + clientErrors,
 			};
 		}
+	}
+
+	/** Whether most of the failures are visitors who gave up. */
+	get isHang(): boolean {
+		return this.gaveUp > this.failed / 2;
 	}
 
 	/** Whether the streak is long enough to count as an outage. */

@@ -1,5 +1,6 @@
-import type { TrafficCounts, TrafficHistory, TrafficMark, TrafficSeries } from "../../../lib/api/index.ts";
+import type { TrafficHistory, TrafficMark, TrafficSeries } from "../../../lib/api/index.ts";
 import { failedRequests } from "../../../lib/traffic/index.ts";
+import type { PeriodCounts } from "./tally.ts";
 
 const hourMs = 3_600_000;
 const [fineStepMs, coarseStepMs] = [10_000, 60_000];
@@ -16,7 +17,7 @@ const marksPerRouteMax = 40;
 const allMarksMax = 2_000;
 
 /** The position of each value within the row for one step. */
-const columns = { requests: 0, clientErrors: 1, errors: 2, responses: 3, responseMs: 4, open: 5 };
+const columns = { requests: 0, clientErrors: 1, errors: 2, responses: 3, responseMs: 4, gaveUp: 5, open: 6 };
 const columnCount = Object.keys(columns).length;
 
 /** The time between two readings, by the wall clock. */
@@ -46,10 +47,11 @@ class Series {
 	}
 
 	/** Spreads the counts evenly over the period, because readings are not aligned with the steps. */
-	add(counts: TrafficCounts, { startMs, endMs }: Period): void {
+	add(counts: PeriodCounts, { startMs, endMs }: Period): void {
 		const { stepMs } = this;
+		const { Requests, ClientErrors, Responses, ResponseMs, GaveUp = 0 } = counts;
 		// These are in the order of `columns`.
-		const sums = [counts.Requests, counts.ClientErrors, failedRequests(counts), counts.Responses, counts.ResponseMs];
+		const sums = [Requests, ClientErrors, failedRequests(counts), Responses, ResponseMs, GaveUp];
 
 		for (let step = Math.floor(Math.max(startMs, endMs - hourMs) / stepMs); step * stepMs < endMs; step++) {
 			this.#advance(step);
@@ -76,10 +78,12 @@ class Series {
 		const sum = (rows: Float32Array[], column: number) => rows.reduce((total, row) => total + (row[column] ?? 0), 0);
 		const perGroup = (value: (rows: Float32Array[]) => number) =>
 			groups.map((rows) => Math.round(10 * value(rows)) / 10);
+		const GaveUp = perGroup((rows) => sum(rows, columns.gaveUp));
 		return {
 			Requests: perGroup((rows) => sum(rows, columns.requests)),
 			ClientErrors: perGroup((rows) => sum(rows, columns.clientErrors)),
 			Errors: perGroup((rows) => sum(rows, columns.errors)),
+			...(GaveUp.some((count) => count > 0) && { GaveUp }),
 			MeanMs: perGroup((rows) => sum(rows, columns.responseMs) / (sum(rows, columns.responses) || 1)),
 			Open: perGroup((rows) => Math.max(0, ...rows.map((row) => row[columns.open] ?? 0))),
 		};
@@ -127,7 +131,7 @@ export class History {
 		}
 	}
 
-	add(key: string, period: Period, total: TrafficCounts, instances: ReadonlyMap<string, TrafficCounts>): void {
+	add(key: string, period: Period, total: PeriodCounts, instances: ReadonlyMap<string, PeriodCounts>): void {
 		if (isIdle(total)) return;
 		const route = this.#routes.get(key) ?? this.#createRoute(key, period.startMs);
 		if (route === undefined) return;
@@ -195,4 +199,5 @@ export class History {
 	}
 }
 
-const isIdle = ({ Requests, Responses, Broken, Open }: TrafficCounts) => Requests + Responses + Broken + Open === 0;
+const isIdle = ({ Requests, Responses, Broken, Open, GaveUp = 0 }: PeriodCounts) =>
+	Requests + Responses + Broken + Open + GaveUp === 0;

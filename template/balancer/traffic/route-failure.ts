@@ -1,4 +1,5 @@
 import type { Clock } from "../../../lib/env/index.ts";
+import type { AbandonedRequests } from "./abandoned-requests.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
 import { FailureStreak, type InconclusiveResponses } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
@@ -17,11 +18,20 @@ const clientsMin = 3;
 const fewClientsMs = 300_000;
 /** A streak that has not become a problem is forgotten after this long without a failure. */
 const forgetMs = 120_000;
+/** Probes confirm the failures of visitors up to this long before they began, because a probe may wait for a minute. */
+const probeDelayMsMax = 65_000;
+/**
+ * The successful requests per failure that the stylesheets and images of an error page can explain: for `clientsMin`
+ * clients, and for fewer, who may be scanners.
+ */
+const assetsMax = { severalClients: 20, fewClients: 4 };
 
 export interface RouteProblem {
 	/** If false, the problem is only a warning. */
 	readonly isDown: boolean;
 	readonly text: string;
+	/** Whether most of the failures are visitors who gave up waiting. */
+	readonly isHang?: boolean;
 	/** The start of the incident, in RFC 3339. */
 	readonly since: string;
 	/**
@@ -38,18 +48,31 @@ interface Verdict extends Omit<RouteProblem, "since"> {
 	readonly sinceMs: number;
 }
 
+/** The facts from HAProxy's log. */
+interface LoggedFailures {
+	readonly clients: FailedClients;
+	readonly abandoned: Pick<AbandonedRequests, "hasSeveralPaths">;
+	readonly isFrontPage: (path: string) => boolean;
+}
+
+type FailingEverywhere = Extract<ProbeFindings, { state: "fails" }>;
+
 /**
- * Decides from the visitors' requests and the probes whether a route as a whole is failing (docs/operate/traffic.md).
+ * Decides whether a route as a whole is failing (docs/operate/traffic.md). Only the visitors' requests can show that it
+ * is down, and the probes confirm that.
  */
 export class RouteFailure {
-	readonly #clients: FailedClients;
+	readonly #logged: LoggedFailures;
 	readonly #recent = new RecentVisits();
 	#streak: FailureStreak | undefined;
 	#probeWorks = false;
+	/** When a visitor last got an error, and when one was last left without a response. */
+	#errorAtMs = -Infinity;
+	#unansweredAtMs = -Infinity;
 	#verdict: (Verdict & RouteProblem) | undefined;
 
-	constructor(clients: FailedClients) {
-		this.#clients = clients;
+	constructor(logged: LoggedFailures) {
+		this.#logged = logged;
 	}
 
 	/** The current problem, or undefined while the route works. The same object is returned until the problem changes. */
@@ -69,6 +92,8 @@ export class RouteFailure {
 
 	addPeriod(visits: Visits, nowMs: number): void {
 		this.#recent.add(visits);
+		if (visits.failed > visits.gaveUp) this.#errorAtMs = nowMs;
+		if (visits.unanswered > 0) this.#unansweredAtMs = nowMs;
 
 		if (this.#streak === undefined) this.#streak = FailureStreak.begin(visits);
 		else this.#streak.add(visits);
@@ -128,69 +153,91 @@ export class RouteFailure {
 		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes) : this.#verdict;
 
 		// Probes bypass forward auth, so their success says nothing about it.
-		if (streak?.hasLasted && isForwardAuthFailure(streak)) {
-			const probeWorks = false;
-			return this.#diagnoseStreak(streak, probeWorks);
-		}
+		if (streak?.hasLasted && isForwardAuthFailure(streak)) return this.#diagnoseStreak(streak, "off");
 
 		if (probes.state === "unknown") {
 			const hasRecovered = this.#verdict?.evidence === "counts" && streak === undefined;
 			return hasRecovered ? undefined : this.#verdict;
 		}
 
-		const streakVerdict = streak?.hasLasted ? this.#diagnoseStreak(streak, probes.state === "works") : undefined;
+		const streakVerdict = streak?.hasLasted ? this.#diagnoseStreak(streak, probes.state) : undefined;
 		const failing = "failing" in probes ? probes.failing : undefined;
 		if (streakVerdict?.isDown || failing === undefined || !hasLasted(failing)) return streakVerdict;
 
 		return { evidence: "instance", isDown: false, ...failing };
 	}
 
-	/** Reports the route as down, unless the visitors' requests show that it works. */
-	#judgeFailingProbes({ text, sinceMs }: FailingProbes): Verdict {
-		const { succeeded, lost, lastMs } = this.#recent.since(sinceMs);
+	/** Reports the route as down if its visitors fail as the probes do, and otherwise warns. */
+	#judgeFailingProbes(probes: FailingEverywhere): Verdict {
+		const { text, sinceMs } = probes;
 
-		// It takes clearer numbers to change a verdict than to reach the first one, so that the verdict does not flap.
-		const previous = this.#verdict?.evidence === "probes" ? this.#verdict : undefined;
-		let mostSucceed = succeeded > lost;
-		if (previous?.isDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
-		else if (previous !== undefined) mostSucceed ||= lost < 3;
-
-		// If the front page fails for several clients, the route is down even if most requests succeed, because those may
-		// just be the stylesheets and images of an error page. Such files cannot explain more than twenty successes per
-		// failure, though.
-		const clients = this.#clients.count(
-			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
-			(each) => each.isFrontPage,
-		);
-		const failsAtFrontPage = clients >= clientsMin && 20 * lost >= succeeded;
-		if (!mostSucceed || failsAtFrontPage) {
+		if (this.#doVisitorsFail(probes)) {
 			// If a warning turns into an outage, the outage starts with the latest requests, and not with the first failed
 			// probe.
-			const downSinceMs = previous?.isDown === false ? Math.max(sinceMs, lastMs) : sinceMs;
+			const wasWarning = this.#verdict?.isDown === false;
+			const downSinceMs = wasWarning ? Math.max(sinceMs, this.#recent.since(sinceMs).lastMs) : sinceMs;
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
 		}
 
-		const advice = "but most requests succeed; if that path is not meant to work, set ROUTE_PROBE to a different one";
-		return { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
+		const streak = this.#streak;
+		const hang = streak?.hasLasted && streak.isHang ? this.#diagnoseStreak(streak, "responds") : undefined;
+		const advice = "but few or no visitors fail; if that path is not meant to work, set ROUTE_PROBE to a different one";
+		return hang ?? { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
 	}
 
-	#diagnoseStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
-		const { startMs, lastMs, failed, succeeded } = streak;
-		const affectsSeveralClients = this.#clients.count(startMs) >= clientsMin;
-		const almostAllFail = failed >= 9 * succeeded;
+	/** Returns whether the visitors' requests show the outage that the probes suggest. */
+	#doVisitorsFail({ sinceMs, isHanging }: FailingEverywhere): boolean {
+		const wasDown = this.#verdict?.isDown === true;
+		const wasWarning = this.#verdict?.evidence === "probes" && !wasDown;
 
+		// A probe that gets its error immediately says nothing about visitors who wait.
+		const { succeeded, lastMs, ...failures } = this.#recent.since(sinceMs);
+		const lost = isHanging ? failures.lost : failures.errors;
+		const failedAtMs = Math.max(this.#errorAtMs, isHanging ? this.#unansweredAtMs : -Infinity);
+		if (!wasDown && failedAtMs < sinceMs - probeDelayMsMax) return false;
+
+		// It takes clearer numbers to change a verdict than to reach the first one, so that the verdict does not flap.
+		let mostSucceed = succeeded > lost;
+		if (wasDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
+		else if (wasWarning && succeeded > 0) mostSucceed ||= lost < 3;
+		if (!mostSucceed) return true;
+
+		// If the front page fails, the requests that succeed may just be its redirect and the files of its error page.
+		const { clients, isFrontPage } = this.#logged;
+		const frontPageClients = clients.count(
+			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
+			(each) => (isHanging || !each.gaveUp) && (each.isFrontPage || isFrontPage(each.path)),
+		);
+		const assets = frontPageClients >= clientsMin ? assetsMax.severalClients : assetsMax.fewClients;
+		return frontPageClients > 0 && assets * lost >= succeeded;
+	}
+
+	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off"): Verdict | undefined {
+		const { startMs, lastMs, failed, succeeded, isHang } = streak;
+		const { clients, abandoned } = this.#logged;
+		const affectsSeveralClients = clients.count(startMs) >= clientsMin;
+		// One client can give up as often as it likes, so that alone is never an outage.
+		const almostAllFail = !isHang && failed >= 9 * succeeded;
+
+		// Any timely response to a probe shows that the site does not hang as a whole.
 		const cause = describeBalancerCause(streak);
-		const isDown = (cause !== undefined || !probeWorks) && (affectsSeveralClients || almostAllFail);
+		const worksInPart = cause === undefined && (probe === "works" || (probe === "responds" && isHang));
+		const isDown = !worksInPart && (affectsSeveralClients || almostAllFail);
 
 		// Keep the previous verdict unless a warning has become an outage. Its text then keeps the original numbers, so it
 		// is logged only once. An outage never turns back into a warning here; it only ends with the streak.
 		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
 		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
-		if (!isDown && !affectsSeveralClients && lastMs - startMs < fewClientsMs) return undefined;
 
-		const remark = cause ?? (probeWorks ? "although the probe works" : undefined);
-		const text = [`most requests fail: ${streak.summary}`, remark].filter(Boolean).join(", ");
-		return { evidence: "counts", isDown, text, sinceMs: startMs };
+		// A whole office may share an address. Unlike a forgotten tab, it waits for the front page or for several pages.
+		const hasFrontPage = clients.count(startMs, (each) => each.gaveUp && each.isFrontPage) > 0;
+		const isWidespread = affectsSeveralClients || (isHang && (hasFrontPage || abandoned.hasSeveralPaths(startMs)));
+		if (!isDown && !isWidespread && lastMs - startMs < fewClientsMs) return undefined;
+
+		const symptom = isHang ? "the site hangs, and most visitors give up waiting" : "most requests fail";
+		const remark = cause ?? (probe === "works" ? "although the probe works" : undefined);
+		const text = [`${symptom}: ${streak.summary}`, remark].filter(Boolean).join(", ");
+		return { evidence: "counts", isDown, isHang, text, sinceMs: startMs };
 	}
 }
 

@@ -4,10 +4,12 @@ import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../
 import { withoutQuery } from "../options/probe.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
+import { AbandonedRequests } from "./abandoned-requests.ts";
 import { FailedClients } from "./failed-clients.ts";
 import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
 import type { Prober } from "./probes/prober.ts";
 import { isProbed, probedPath } from "./probes/request.ts";
+import { withoutParameters } from "./probes/result.ts";
 import { type ProbedInstance, RouteProbes } from "./probes/route-probes.ts";
 import { type CurrentRoute, probeTarget } from "./probes/target.ts";
 import { RouteFailure, type RouteProblem } from "./route-failure.ts";
@@ -45,8 +47,11 @@ interface Dependencies {
  */
 const emptyLogSummary = () => ({
 	abandoned: 0,
+	/** The part of `abandoned` that counts as failures. */
+	gaveUp: 0,
 	"hold-expired": 0,
 	"login-failed": 0,
+	"login-abandoned": 0,
 	firstMs: Infinity,
 	lastMs: -Infinity,
 });
@@ -58,7 +63,12 @@ const emptyLogSummary = () => ({
 export class RouteHealth {
 	readonly clients = new FailedClients();
 	readonly probes: RouteProbes;
-	readonly #failure = new RouteFailure(this.clients);
+	readonly #abandoned = new AbandonedRequests();
+	readonly #failure = new RouteFailure({
+		clients: this.clients,
+		abandoned: this.#abandoned,
+		isFrontPage: (path) => this.#isFrontPage(path),
+	});
 	readonly #meter: RouteMeter;
 	readonly #clock: Clock;
 	readonly #currentRoute: CurrentRoute;
@@ -108,20 +118,34 @@ export class RouteHealth {
 	}
 
 	/** Records a failed request from HAProxy's log, and schedules a probe of the instances that may have caused it. */
-	requestFailed({ client, path, server, durationMs }: FailedRequest, symptom: Symptom, nowMs: number): void {
+	requestFailed(request: FailedRequest, symptom: Symptom, nowMs: number): void {
+		const { client, path, server, durationMs } = request;
 		const suffix = instanceSuffix(server, this.#served.backend.servers);
 		const instance = this.#meter.instances.get(suffix);
 		const isFrontPage = this.#isFrontPage(path);
 
 		if (symptom === "failed-late" && instance !== undefined) instance.lateFailures++;
 		if (symptom !== "failed" && symptom !== "failed-late") this.#logged[symptom]++;
+
+		if (symptom === "abandoned") {
+			if (instance === undefined) return;
+			if (!this.#hasGivenUp(request, instance, nowMs)) {
+				this.probes.suspect(instance.id, "known symptom");
+				return;
+			}
+			this.#logged.gaveUp++;
+			this.#meter.addGiveUp(instance);
+		}
+
 		if (instance === undefined) this.#logged.firstMs = Math.min(this.#logged.firstMs, nowMs - durationMs);
 		this.#logged.lastMs = nowMs;
 
 		const isClientsFirstFailure = this.clients.add({
 			client,
 			suffix: instance ? suffix : "",
+			path,
 			isFrontPage,
+			gaveUp: symptom === "abandoned" || symptom === "login-abandoned",
 			atMs: nowMs,
 		});
 		const suspicion = isClientsFirstFailure || isFrontPage ? "new symptom" : "known symptom";
@@ -129,11 +153,21 @@ export class RouteHealth {
 		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
 	}
 
+	/** Returns whether an abandoned request is a failure. It always is, unless a probe can get a timely response. */
+	#hasGivenUp({ path, durationMs }: FailedRequest, { id, tally }: MeteredInstance, nowMs: number): boolean {
+		const request = { path, durationMs, isFrontPage: this.#isFrontPage(path), slowestMs: tally.total.counts.SlowestMs };
+		const isEvident = this.#abandoned.add(request, nowMs);
+
+		return isEvident || this.#served.route.options.probe === false || this.probes.get(id)?.isHanging === true;
+	}
+
+	/** Returns whether a path is the route's own, the one that is probed, or the one to which that redirects. */
 	#isFrontPage(path: string): boolean {
 		const { route } = this.#served;
-		const normalize = (text: string) => text.toLowerCase().replace(/\/$/, "");
+		const normalize = (text: string) => withoutParameters(text).toLowerCase().replace(/\/$/, "");
+		const redirectTargets = this.probes.all.flatMap(({ probes }) => probes.last?.RedirectedTo ?? []);
 
-		return [route.address.path, withoutQuery(probedPath(route, route.options))]
+		return [route.address.path, withoutQuery(probedPath(route, route.options)), ...redirectTargets]
 			.map(normalize)
 			.includes(normalize(path));
 	}
@@ -170,18 +204,11 @@ export class RouteHealth {
 
 	#countVisits({ startMs, total, byId }: Period, nowMs: number): Visits {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
-		const {
-			abandoned,
-			"hold-expired": expiredHolds,
-			"login-failed": forwardAuthFailures,
-			firstMs,
-			lastMs,
-		} = this.#logged;
+		const { abandoned, "hold-expired": expiredHolds, "login-abandoned": leftAtLogin, firstMs, lastMs } = this.#logged;
 
-		// Requests that clients gave up on only count as failures if probes are off. They are then the only way to
-		// distinguish a hanging site from long polls.
-		const abandonedFailures = this.#served.route.options.probe === false ? abandoned : 0;
-		const failed = failedRequests(instances) + expiredHolds + forwardAuthFailures + abandonedFailures;
+		const forwardAuthFailures = this.#logged["login-failed"] + leftAtLogin;
+		const failed = failedRequests(instances) + this.#logged.gaveUp + expiredHolds + forwardAuthFailures;
+		const waits = { gaveUp: this.#logged.gaveUp + leftAtLogin, unanswered: instances.Waiting + abandoned };
 
 		// A forward auth service also works if it rejects a client or redirects it to the login page. Such requests end
 		// without reaching an instance. They count as successes while the service is under suspicion, so that its recovery
@@ -198,7 +225,7 @@ export class RouteHealth {
 		const failedAtMs = lastMs >= startMs ? lastMs : nowMs;
 		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedAtMs };
 		const { Requests: started, ClientErrors: clientErrors } = instances;
-		return { ...times, started, succeeded, clientErrors, failed, forwardAuthFailures, expiredHolds };
+		return { ...times, ...waits, started, succeeded, clientErrors, failed, forwardAuthFailures, expiredHolds };
 	}
 
 	decide(ejected: Ejected | undefined): void {

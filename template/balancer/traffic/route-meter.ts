@@ -33,6 +33,7 @@ export class RouteMeter {
 	/** The instances, keyed by `serverSuffix`. */
 	instances: ReadonlyMap<string, MeteredInstance> = new Map();
 	#route: Route | undefined;
+	#gaveUpSinceReading = 0;
 
 	/** Updates the instances from the route, and returns the ones that are new. */
 	follow(route: Route): readonly MeteredInstance[] {
@@ -68,6 +69,13 @@ export class RouteMeter {
 		return new Map([...this.instances].filter(([suffix]) => suffixes.has(suffix)));
 	}
 
+	/** Counts a visitor who gave up waiting for an instance. */
+	addGiveUp(instance: MeteredInstance): void {
+		instance.tally.gaveUp++;
+		this.total.gaveUp++;
+		this.#gaveUpSinceReading++;
+	}
+
 	/** Adds the increases from one reading of the route's backend to the tallies. */
 	addReading(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
 		const increases = new Map<string, TrafficIncrease>();
@@ -90,12 +98,12 @@ export class RouteMeter {
 		// The row without a server is that of the backend as a whole.
 		const backendIncrease = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
-		this.total.add(
-			withFailures(
-				{ ...backendIncrease, counts: routeCounts(route, backendIncrease.counts, servers.counts) },
-				lateFailures,
-			),
-		);
+		const counts = routeCounts(route, backendIncrease.counts, servers.counts);
+
+		// The backend counts a visitor who gave up as a response with the status 400.
+		const ClientErrors = Math.max(0, counts.ClientErrors - this.#gaveUpSinceReading);
+		this.#gaveUpSinceReading = 0;
+		this.total.add(withFailures({ ...backendIncrease, counts: { ...counts, ClientErrors } }, lateFailures));
 	}
 }
 

@@ -9,6 +9,7 @@ import type { CurrentRoute } from "./probes/target.ts";
 import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 import type { Symptom } from "./symptom.ts";
+import type { PeriodCounts } from "./tally.ts";
 
 /** Besides the regular readings of HAProxy's counters, suspicious log lines trigger early ones, at most this often. */
 const earlyReadingMs = 100;
@@ -113,14 +114,17 @@ export class RouteWatch {
 	 * Called after each regular reading. Returns the counts since the previous one, in total and by instance name.
 	 * `seconds` is infinite for the first period, whose start is unknown.
 	 */
-	endPeriod(seconds: number, nowMs: number): { total: TrafficCounts; instances: ReadonlyMap<string, TrafficCounts> } {
+	endPeriod(seconds: number, nowMs: number): { total: PeriodCounts; instances: ReadonlyMap<string, PeriodCounts> } {
 		const total = this.meter.total.endPeriod(seconds);
 		const byId = new Map<string, TrafficCounts>();
-		const instances = new Map<string, TrafficCounts>();
+		const instances = new Map<string, PeriodCounts>();
 		for (const { id, name, tally } of this.meter.instances.values()) {
 			const counts = tally.endPeriod(seconds);
 			byId.set(id, counts);
-			instances.set(name, addCounts(instances.get(name) ?? noCounts, counts));
+
+			const sameName = instances.get(name);
+			const GaveUp = (sameName?.GaveUp ?? 0) + (counts.GaveUp ?? 0);
+			instances.set(name, { ...addCounts(sameName ?? noCounts, counts), GaveUp });
 		}
 
 		this.#usualPeak = Math.max(total.Open, this.#usualPeak + peakDecay * (total.Open - this.#usualPeak));

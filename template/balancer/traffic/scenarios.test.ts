@@ -12,7 +12,18 @@ function app(other: Reply, byPrefix: Readonly<Record<string, Reply>> = {}): Appl
 
 /** Returns an application whose first replica differs from the others. */
 function firstIs(first: Application, others: Application): Application {
-	return (path, replica) => (replica === 0 ? first : others)(path, replica);
+	return (path, replica, isProbe) => (replica === 0 ? first : others)(path, replica, isProbe);
+}
+
+/** Returns an application that treats probes as anonymous, and all visitors as logged in. */
+function withLogin(anonymous: Application, loggedIn: Application): Application {
+	return (path, replica, isProbe) => (isProbe ? anonymous : loggedIn)(path, replica, isProbe);
+}
+
+/** Returns an application whose front page redirects to `/login`. */
+function redirecting(login: Reply, other = ok): Application {
+	return (path) =>
+		path === "/" ? { status: 302, location: "/login" } : app(other, { "/login": login })(path, 0, false);
 }
 
 /** Clients take turns. In each turn, one of them requests all of these paths. */
@@ -31,6 +42,10 @@ interface Scenario {
 	readonly broken: readonly [Application, Verdict];
 	readonly replicas?: number;
 	readonly options?: RouteOptions;
+	/** How long the visitors wait for a response; a minute by default. */
+	readonly patienceMs?: number;
+	/** The time within which the verdict must be reached; 30 seconds by default. */
+	readonly seconds?: number;
 }
 
 const api = app(notFound, { "/v1": ok });
@@ -151,13 +166,66 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 		healthy: app(error, { "/health": ok }),
 		broken: [app(error), "down"],
 	},
+	"a database that hangs for all who are logged in": {
+		visitors: [[5, 2_000, "/"]],
+		patienceMs: 10_000,
+		healthy: app(ok),
+		broken: [withLogin(app(ok), app(hang)), "warning"],
+	},
+	"the same for an office with one address and patient browsers": {
+		visitors: [[1, 4_000, "/issues", "/pulls", "/code"]],
+		seconds: 80,
+		healthy: app({ status: 200, ms: 8_000 }),
+		broken: [withLogin(redirecting(ok), app(hang)), "warning"],
+	},
+	"an API whose only endpoint hangs": {
+		visitors: [[5, 1_000, "/v1"]],
+		patienceMs: 5_000,
+		healthy: api,
+		broken: [app(notFound, { "/v1": hang }), "warning"],
+	},
+	"impatient visitors": {
+		visitors: [[5, 1_000, "/search"]],
+		patienceMs: 1_500,
+		healthy: app(ok, { "/search": { status: 200, ms: 2_000 } }),
+		broken: [app(hang), "down"],
+	},
+	"long polls that only the client ends": {
+		visitors: [[10, 3_000, "/poll"]],
+		patienceMs: 30_000,
+		replicas: 2,
+		seconds: 90,
+		healthy: app(ok, { "/poll": hang }),
+		broken: [app(hang), "down"],
+	},
+	"a login page behind a redirect": {
+		visitors: [[9, 1_000, "/", "/login", "/favicon.ico"]],
+		healthy: redirecting(ok),
+		broken: [redirecting(error), "down"],
+	},
+	"the same with a single visitor": {
+		visitors: [[1, 10_000, "/", "/login", "/favicon.ico"]],
+		healthy: redirecting(ok),
+		broken: [redirecting(error), "down"],
+	},
+	"a slow login": {
+		visitors: [[4, 5_000, "/", "/login"]],
+		healthy: redirecting({ status: 200, ms: 8_000 }),
+		broken: [redirecting(hang, hang), "down"],
+	},
+	"a login that redirects until it gets a cookie": {
+		visitors: [[3, 10_000, "/report"]],
+		replicas: 2,
+		healthy: withLogin(redirecting({ status: 302, location: "/" }), app({ status: 200, ms: 9_000 })),
+		broken: [app(error), "down"],
+	},
 };
 
 /** Starts the visitors and returns a function that stops them. */
-function startVisitors(site: SimulatedSite, groups: readonly Visitors[]): () => void {
+function startVisitors(site: SimulatedSite, groups: readonly Visitors[], patienceMs?: number): () => void {
 	const stops = groups.map(([clients, everyMs, ...paths], group) =>
 		site.every(everyMs, (round) => {
-			for (const path of paths) site.visit(`${group}.${round % clients}`, path);
+			for (const path of paths) site.visit(`${group}.${round % clients}`, path, patienceMs);
 		}),
 	);
 	return () => {
@@ -169,24 +237,24 @@ const ejections = (site: SimulatedSite) => site.events.filter(({ Kind }) => Kind
 
 describe.each(Object.entries(scenarios))(
 	"%s",
-	(_, { visitors, healthy, broken: [broken, verdict], replicas = 1, options }) => {
-		it(`is all right, becomes "${verdict}" within 30 s, and ends only with a success`, async () => {
+	(_, { visitors, healthy, broken: [broken, verdict], replicas = 1, options, patienceMs, seconds = 30 }) => {
+		it(`is all right, becomes "${verdict}" within ${seconds} s, and ends only with a success`, async () => {
 			const site = new SimulatedSite(healthy, replicas, options);
-			const stop = startVisitors(site, visitors);
+			const stop = startVisitors(site, visitors, patienceMs);
 
 			await site.run(119);
 			expect([site.verdicts, ejections(site)]).toEqual([[], 0]);
 
 			site.application = broken;
 			const untilVisitMs = Math.min(...visitors.map(([, everyMs]) => everyMs - (119_000 % everyMs)));
-			await site.run(untilVisitMs / 1_000 + (verdict === "ejected" ? 10 : 30));
+			await site.run(untilVisitMs / 1_000 + (verdict === "ejected" ? 10 : seconds));
 			expect(site.verdict).toBe(verdict);
 
 			if (verdict !== "ejected") {
 				stop();
 				await site.run(600);
 				expect(site.verdicts.map((each) => each.verdict)).toEqual([verdict]);
-				startVisitors(site, visitors);
+				startVisitors(site, visitors, patienceMs);
 			}
 
 			site.application = healthy;
@@ -289,7 +357,91 @@ describe("a route", () => {
 	});
 });
 
+describe("a probe that fails because the application needs a login header", () => {
+	const needsHeader = (loggedIn: Application) => withLogin(app(error), loggedIn);
+
+	it.each([8_000, 45_000])("is only a warning after a request that succeeds in %d ms", async (ms) => {
+		const site = new SimulatedSite(needsHeader(app({ status: 200, ms })), 1);
+		site.visit("ada", "/report");
+		await site.run(600);
+
+		expect(site.verdicts.map(({ verdict }) => verdict)).toEqual(["warning"]);
+		expect(site.problem?.text).toContain("ROUTE_PROBE");
+
+		site.application = app(error);
+		startVisitors(site, [[1, 5_000, "/report"]]);
+		await site.run(30);
+		expect(site.verdict).toBe("down");
+	});
+
+	it("does not hide a hang", async () => {
+		const site = new SimulatedSite(needsHeader(app(hang)), 1);
+		startVisitors(site, [[5, 2_000, "/"]], 10_000);
+		await site.run(40);
+
+		expect(site.problem).toMatchObject({ isHang: true, text: expect.stringMatching(/^the site hangs/) });
+	});
+});
+
+describe("a redirect loop", () => {
+	it("is a failure where the page has worked before", async () => {
+		const site = new SimulatedSite(app(ok, { "/old": error }), 1);
+		startVisitors(site, [scanner]);
+		await site.run(10);
+
+		site.application = redirecting({ status: 302, location: "/" }, error);
+		await site.run(90);
+		expect(site.problem).toMatchObject({ isDown: true, text: expect.stringContaining("GET / redirects in a loop") });
+	});
+});
+
+describe("a visitor who leaves", () => {
+	it("counts as an error after waiting, but not after a long poll", async () => {
+		const site = new SimulatedSite(withLogin(app(ok), app(hang, { "/poll": { status: 200, ms: 15_000 } })), 1);
+		site.visit("ada", "/poll");
+		await site.run(20);
+
+		site.visit("ada", "/poll", 8_000);
+		site.visit("ada", "/events", 50_000);
+		site.visit("ada", "/", 1_500);
+		await site.run(60);
+		expect(site.traffic.Errors).toBe(0);
+
+		site.visit("ada", "/", 8_000);
+		await site.run(15);
+		expect(site.traffic.Errors).toBe(1);
+	});
+
+	const slowPage = { "/slow": { status: 200, ms: 50_000 } };
+	describe.each<[string, Application, RouteOptions]>([
+		["a site", app(ok, slowPage), {}],
+		["a site with sticky sessions", app(ok, slowPage), { sticky: true }],
+		["an API", app(notFound, { ...slowPage, "/fast": ok }), {}],
+		["a site whose probe fails", withLogin(app(error), app(ok, slowPage)), {}],
+		["a site without probes", app(ok, slowPage), { probe: false }],
+	])("on purpose, at %s,", (_, application, options) => {
+		it.each([200, 6_000])("neither ejects a replica nor takes the route down after %d ms", async (patienceMs) => {
+			const [inStep, alone] = [new SimulatedSite(application, 2, options), new SimulatedSite(application, 2, options)];
+			startVisitors(inStep, [[1, 250, "/slow", "/fast"]], patienceMs);
+			startVisitors(alone, [[1, 500, "/slow"]], patienceMs);
+
+			for (const site of [inStep, alone]) {
+				await site.run(60);
+				expect([site.verdicts.filter(({ verdict }) => verdict === "down"), ejections(site)]).toEqual([[], 0]);
+			}
+		});
+	});
+});
+
 describe("an instance", () => {
+	it.each([1, 20])("is ejected if it hangs for %d clients, although its probe works", async (clients) => {
+		const site = new SimulatedSite(firstIs(withLogin(app(ok), app(hang)), app({ status: 200, ms: 200 })), 2);
+		startVisitors(site, [[clients, 110, "/item"]], 10_000);
+		await site.run(10);
+
+		expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+	});
+
 	it.each([0.05, 1, 60])(
 		"is ejected within three failures at %d requests a second, and has no relapse",
 		async (rate) => {

@@ -4,9 +4,11 @@ export type Symptom =
 	| "failed"
 	/** The instance has failed, but the counters show a success: a gRPC error, or a truncated response. */
 	| "failed-late"
-	/** The client gave up before the response arrived. */
+	/** The client waited for the response, and left before it arrived. `AbandonedRequests` decides if that is a failure. */
 	| "abandoned"
 	/** The request waited for an instance (`ROUTE_HOLD`), but none became available. */
 	| "hold-expired"
 	/** The forward auth service has failed or did not respond. */
-	| "login-failed";
+	| "login-failed"
+	/** The client left while it was waiting for the forward auth service. */
+	| "login-abandoned";

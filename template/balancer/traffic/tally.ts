@@ -14,6 +14,12 @@ export function addIncreases(a: TrafficIncrease, b: TrafficIncrease): TrafficInc
 	};
 }
 
+/** The counts between two regular readings. */
+export interface PeriodCounts extends TrafficCounts {
+	/** Requests whose visitors gave up waiting. HAProxy's counters do not show them. */
+	readonly GaveUp?: number;
+}
+
 /** Accumulates the traffic of a route or an instance since the balancer first saw it, across HAProxy reloads. */
 export class Tally {
 	total = noIncrease;
@@ -22,7 +28,13 @@ export class Tally {
 	 * until they change.
 	 */
 	report = noTraffic;
+	/**
+	 * The number of visitors who gave up waiting. It is kept apart from `total`, because a visitor can raise it at will,
+	 * and `total` decides about ejections and deployments.
+	 */
+	gaveUp = 0;
 	#periodStart = noCounts;
+	#gaveUpBeforePeriod = 0;
 
 	add(increase: TrafficIncrease): void {
 		// Gauges are current values and not sums, so the new ones replace the previous ones.
@@ -31,25 +43,27 @@ export class Tally {
 	}
 
 	/** Updates the report, and returns the counts of the period. */
-	endPeriod(seconds: number): TrafficCounts {
+	endPeriod(seconds: number): PeriodCounts {
 		const { counts } = this.total;
 		const period = countsSince(this.#periodStart, counts);
+		const GaveUp = this.gaveUp - this.#gaveUpBeforePeriod;
 		this.#periodStart = counts;
+		this.#gaveUpBeforePeriod = this.gaveUp;
 
 		// Rates are rounded to one decimal place.
 		const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
 		const report = {
 			Requests: counts.Requests,
-			Errors: failedRequests(counts),
+			Errors: failedRequests(counts) + this.gaveUp,
 			RequestsPerSecond: rate(period.Requests),
-			ErrorsPerSecond: rate(failedRequests(period)),
+			ErrorsPerSecond: rate(failedRequests(period) + GaveUp),
 			...(counts.ClientErrors > 0 && { ClientErrors: counts.ClientErrors }),
 			...(counts.Open > 0 && { Open: counts.Open }),
 			...(MeanMs !== undefined && { MeanMs }),
 		};
 
 		if (!isDeepStrictEqual(report, this.report)) this.report = report;
-		return period;
+		return { ...period, GaveUp };
 	}
 }

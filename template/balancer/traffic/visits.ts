@@ -7,6 +7,10 @@ export interface Visits {
 	/** The part of `succeeded` that has a 4xx status. */
 	readonly clientErrors: number;
 	readonly failed: number;
+	/** The part of `failed` whose visitors gave up waiting. */
+	readonly gaveUp: number;
+	/** The requests that are still waiting at the end, or whose clients have left. They may be long polls. */
+	readonly unanswered: number;
 	/**
 	 * The parts of `failed` that never reached an instance, because forward auth failed or because no instance became
 	 * available in time.
@@ -41,16 +45,18 @@ export class RecentVisits {
 	}
 
 	/**
-	 * Sums the periods that began at or after `sinceMs`. `lost` counts the requests that have failed or have no response
-	 * yet, and `lastMs` is the start of the newest period.
+	 * Sums the periods that began at or after `sinceMs`. `errors` counts the requests that got an error, and `lost` also
+	 * those without a response. `lastMs` is the start of the newest period.
 	 */
-	since(sinceMs: number): { readonly succeeded: number; readonly lost: number; readonly lastMs: number } {
+	since(sinceMs: number): Readonly<Record<"succeeded" | "errors" | "lost" | "lastMs", number>> {
 		const periods = this.#periods.filter(({ startMs }) => startMs >= sinceMs);
-		const sum = (name: "started" | "succeeded" | "failed") => periods.reduce((total, each) => total + each[name], 0);
+		const sum = (name: "started" | "succeeded" | "failed" | "gaveUp") =>
+			periods.reduce((total, each) => total + each[name], 0);
 
 		const succeeded = sum("succeeded");
 		return {
 			succeeded,
+			errors: sum("failed") - sum("gaveUp"),
 			lost: Math.max(sum("failed"), sum("started") - succeeded),
 			lastMs: periods[0]?.startMs ?? sinceMs,
 		};

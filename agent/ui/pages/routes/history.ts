@@ -2,7 +2,7 @@ import type { TrafficHistory, TrafficReport, TrafficSeries } from "../../../../l
 import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 
 /** The values of a chart at one time step. Requests and errors are rates per second. */
-export type Point = Record<keyof TrafficSeries, number>;
+export type Point = Record<Exclude<keyof TrafficSeries, "GaveUp">, number>;
 
 /** The history of a route, summed over all balancers. */
 export type Chart = NonNullable<ReturnType<typeof buildChart>>;
@@ -64,12 +64,12 @@ function addStep(
 	let openMax = 0;
 
 	for (let offsetMs = 0; offsetMs < lengthMs; offsetMs += StepMs) {
-		const value = (column: keyof Point) => series?.[column][(fromMs + offsetMs - StartMs) / StepMs] ?? 0;
-		const rate = (column: keyof Point) => (1_000 * value(column)) / lengthMs;
+		const value = (column: keyof TrafficSeries) => series?.[column]?.[(fromMs + offsetMs - StartMs) / StepMs] ?? 0;
+		const rate = (column: keyof TrafficSeries) => (1_000 * value(column)) / lengthMs;
 
 		point.Requests += rate("Requests");
 		point.ClientErrors += rate("ClientErrors");
-		point.Errors += rate("Errors");
+		point.Errors += rate("Errors") + rate("GaveUp");
 		// Update the running mean, weighted by the number of requests.
 		point.MeanMs += ((value("MeanMs") - point.MeanMs) * rate("Requests")) / (point.Requests || 1);
 		openMax = Math.max(openMax, value("Open"));

@@ -17,8 +17,9 @@ export type ProbeState = Pick<
 
 /**
  * A probe `responds` if it got any response that is not a failure, including a 4xx. It `works` if it got a 2xx or 3xx.
+ * A redirect loop is no better than a failure here, because the same loop may be the other instance's failure.
  */
-const responds = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
+const responds = ({ last, failures }: ProbeState) => last !== undefined && failures === 0 && !last.IsLoop;
 const works = ({ last }: ProbeState) => last?.State === "works";
 
 /**

@@ -7,7 +7,7 @@ const textsMax = 2;
 
 interface InstanceWithProbes {
 	readonly name: string;
-	readonly probes: Pick<InstanceProbes, "last" | "failures" | "hasFailedTwice" | "sinceMs">;
+	readonly probes: Pick<InstanceProbes, "last" | "failures" | "hasFailedTwice" | "isHanging" | "sinceMs">;
 }
 
 export interface FailingProbes {
@@ -23,8 +23,8 @@ export type ProbeFindings =
 	 * left.
 	 */
 	| { readonly state: "off" | "unknown" }
-	/** Two probes in a row have failed on every instance. */
-	| ({ readonly state: "fails" } & FailingProbes)
+	/** Two probes in a row have failed on every instance. `isHanging` means that they had to wait, too. */
+	| ({ readonly state: "fails"; readonly isHanging: boolean } & FailingProbes)
 	/**
 	 * At least one instance responds. The state is `works` if any probe got a 2xx or 3xx response, and `responds`
 	 * otherwise. `failing` describes the instances whose probes fail, but that still receive requests.
@@ -39,7 +39,8 @@ export function probeFindings<Instance extends InstanceWithProbes>(
 	const failing = instances.filter(({ probes }) => probes.hasFailedTwice);
 	if (failing.length > 0 && failing.length === instances.length) {
 		const sinceMs = Math.max(...failing.map(({ probes }) => probes.sinceMs));
-		return { state: "fails", text: describeFailures(failing).text, sinceMs };
+		const isHanging = failing.some(({ probes }) => probes.isHanging);
+		return { state: "fails", isHanging, text: describeFailures(failing).text, sinceMs };
 	}
 
 	const responding = instances.filter(({ probes }) => probes.last !== undefined && probes.failures === 0);

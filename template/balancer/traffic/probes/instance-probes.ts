@@ -51,6 +51,7 @@ export class InstanceProbes {
 	/** The probe in progress, and the suspicion that has come up since it started. */
 	#running: { suspicion: Suspicion | undefined; readonly slowTimer: Timer } | undefined;
 	#isStopped = false;
+	#hasWorked = false;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -58,6 +59,12 @@ export class InstanceProbes {
 
 	get hasFailedTwice(): boolean {
 		return this.failures >= 2;
+	}
+
+	/** Whether the last probe failed without a response, or only after it had to wait. */
+	get isHanging(): boolean {
+		const { last } = this;
+		return last?.State === "fails" && (last.Status === undefined || last.DurationMs >= slowMs);
 	}
 
 	/** Schedules a probe. Repeated suspicions back off, up to the limit for their kind. */
@@ -101,18 +108,22 @@ export class InstanceProbes {
 		this.#next = undefined;
 		this.#running = { suspicion: undefined, slowTimer };
 
-		const result = await send(this.hasFailedTwice ? "problem" : "suspicion");
+		const received = await send(this.hasFailedTwice ? "problem" : "suspicion");
 		const { suspicion } = this.#running;
 		slowTimer.cancel();
 		this.#running = undefined;
 		if (this.#isStopped) return;
 
-		if (result === undefined) {
+		if (received === undefined) {
 			// No probe could be sent, because the instance is unavailable. If it was failing, try again later, because only a
 			// successful probe can clear its problem.
 			if (this.failures > 0) this.#schedule(clock.monotonicMs() + pauseMsMax["new symptom"]);
 			return;
 		}
+
+		// A redirect loop is a failure only where the page has worked before.
+		const result: ProbeResult = received.IsLoop && this.#hasWorked ? { ...received, State: "fails" } : received;
+		this.#hasWorked ||= result.State === "works";
 
 		const hasChanged = this.last === undefined ? result.State === "fails" : result.State !== this.last.State;
 		this.#record(result, startMs);

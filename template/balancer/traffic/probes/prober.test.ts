@@ -23,7 +23,11 @@ function start(route: Route = routeWith(1, {})) {
 
 function targetOf(host: string) {
 	const route = routeWith(1, {}, 1, host);
-	return { key: host, request: () => probeRequest(route, route.claims[0] ?? expect.unreachable(), {}) };
+	return {
+		key: host,
+		request: () => probeRequest(route, route.claims[0] ?? expect.unreachable(), {}),
+		redirect: () => undefined,
+	};
 }
 
 it("sends one probe for each token, and at most two a second to an instance", async () => {

@@ -1,6 +1,13 @@
 import type { Clock } from "../../../../lib/env/index.ts";
 import type { ProbeRequest } from "./request.ts";
-import { errorOutcome, type ProbeResult, responseOutcome, timeoutOutcome } from "./result.ts";
+import {
+	errorOutcome,
+	loopOutcome,
+	type Outcome,
+	type ProbeResult,
+	responseOutcome,
+	timeoutOutcome,
+} from "./result.ts";
 import type { SendProbe } from "./send.ts";
 
 /**
@@ -12,6 +19,10 @@ import type { SendProbe } from "./send.ts";
 const slots = { suspicion: 32, problem: 16, deployment: 16 };
 const slotMsMin = 500;
 
+const redirectStatuses = [301, 302, 303, 307, 308];
+/** A probe that is redirected more often than this is in a loop. */
+const redirectsMax = 5;
+
 export type ProbeReason = keyof typeof slots;
 
 /** One instance of one route. */
@@ -22,6 +33,8 @@ export interface ProbeTarget {
 	 * queued.
 	 */
 	request(): ProbeRequest | undefined;
+	/** Builds the request that follows a redirect. Returns undefined if the redirect leaves the route. */
+	redirect(from: ProbeRequest, location: string): ProbeRequest | undefined;
 }
 
 interface QueuedProbe {
@@ -81,15 +94,16 @@ export class Prober {
 
 				queue.waiting.delete(key);
 				const request = entry.target.request();
-				entry.resolve(request && this.#run(key, request, queue));
+				entry.resolve(request && this.#run(entry.target, request, queue));
 			}
 		}
 	}
 
-	async #run(key: string, request: ProbeRequest, queue: Queue): Promise<ProbeResult | undefined> {
+	async #run(target: ProbeTarget, request: ProbeRequest, queue: Queue): Promise<ProbeResult | undefined> {
+		const { key } = target;
 		queue.freeSlots--;
 		this.#busyTargets.add(key);
-		const result = await this.#sendWithTimeout(request);
+		const result = await this.#sendWithTimeout(target, request);
 
 		// Anyone with read access to the API can request deployment probes. So that they cannot flood an instance, the
 		// target stays blocked until the slot is free.
@@ -105,24 +119,41 @@ export class Prober {
 		return result;
 	}
 
-	async #sendWithTimeout(request: ProbeRequest): Promise<ProbeResult | undefined> {
+	async #sendWithTimeout(target: ProbeTarget, request: ProbeRequest): Promise<ProbeResult | undefined> {
 		const startMs = this.#clock.monotonicMs();
 		const running = new AbortController();
 		const timer = this.#clock.after(request.timeoutMs, () => running.abort(timedOut));
 		this.#running.add(running);
 
-		const outcome = await this.#send(request, running.signal).then(
-			(response) => responseOutcome(request, response),
-			(error: unknown) => {
-				if (!running.signal.aborted) return errorOutcome(request, error);
-				// A probe that was canceled for any other reason has no result.
-				return running.signal.reason === timedOut ? timeoutOutcome(request) : undefined;
-			},
-		);
+		const outcome = await this.#followRedirects(target, request, running.signal);
 
 		timer.cancel();
 		this.#running.delete(running);
 		return outcome && { ...outcome, DurationMs: Math.round(this.#clock.monotonicMs() - startMs) };
+	}
+
+	/** Sends the first request and those to which it is redirected, and returns the outcome of the last one. */
+	async #followRedirects(target: ProbeTarget, first: ProbeRequest, signal: AbortSignal): Promise<Outcome | undefined> {
+		let request = first;
+
+		try {
+			for (let redirects = 0; ; redirects++) {
+				const response = await this.#send(request, signal);
+				const { status = 0, location } = response;
+
+				const isRedirect = redirectStatuses.includes(status) && location !== undefined;
+				const next = isRedirect ? target.redirect(request, location) : undefined;
+				if (next === undefined) return responseOutcome(request, response);
+				if (redirects === redirectsMax) return loopOutcome(first, status);
+
+				request = { ...next, redirectedFrom: first.displayPath };
+				signal.throwIfAborted();
+			}
+		} catch (error) {
+			if (!signal.aborted) return errorOutcome(request, error);
+			// A probe that was canceled for any other reason has no result.
+			return signal.reason === timedOut ? timeoutOutcome(request) : undefined;
+		}
 	}
 }
 

@@ -26,6 +26,8 @@ export interface ProbeRequest {
 	readonly timeoutMs: number;
 	/** The path as a visitor would type it, for messages. */
 	readonly displayPath: string;
+	/** The `displayPath` of the probe's first request, if this one follows a redirect. */
+	readonly redirectedFrom?: string;
 }
 
 /** Returns whether an instance receives HTTP requests for the route and allows probes. */
@@ -37,14 +39,18 @@ export function isProbed({ address }: Route, { problem, redirectTo }: Claim, opt
 
 /**
  * Builds the probe request for an instance. Returns undefined if the instance is not probed, or if it is critical,
- * because its address may then belong to another container.
+ * because its address may then belong to another container. `visitorPath` may include a query string.
  */
-export function probeRequest(route: Route, claim: Claim, options: RouteOptions): ProbeRequest | undefined {
+export function probeRequest(
+	route: Route,
+	claim: Claim,
+	options: RouteOptions,
+	visitorPath = probedPath(route, options),
+): ProbeRequest | undefined {
 	const { instance } = claim;
 	const [endpoint] = selectInstances([withLinkAddress(instance)]).instances;
 	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
 
-	const visitorPath = probedPath(route, options);
 	const queryString = visitorPath.slice(withoutQuery(visitorPath).length);
 	const { path, prefix } = rewritePath(visitorPath, route.address.path, options);
 
@@ -73,11 +79,15 @@ export function probedPath({ address }: Route, options: RouteOptions): string {
 	return options.probe || options.exact || address.wholePath || address.path || "/";
 }
 
+/** Returns the host that a probe requests. */
+export const visitorHost = ({ address }: Route) => address.host.replace("*", "disco-probe");
+
 /**
  * Returns the headers that an instance would receive with a visitor's request, including those that haproxy.ctmpl adds.
  */
-function visitorHeaders({ address }: Route): Map<string, string> {
-	const host = address.host.replace("*", "disco-probe");
+function visitorHeaders(route: Route): Map<string, string> {
+	const { address } = route;
+	const host = visitorHost(route);
 
 	return new Map([
 		["host", host],

@@ -5,15 +5,19 @@ import type { ProbeResponse } from "./send.ts";
 
 export interface ProbeResult extends InstanceProbe {
 	/**
-	 * - `works`: the response has a 2xx or 3xx status.
-	 * - `responds`: the application is alive, but the response, such as a 404, does not show whether it works.
+	 * - `works`: the last response has a 2xx or 3xx status.
+	 * - `responds`: the application is alive, but the response, such as a 404 or a redirect loop, does not show whether
+	 *   it works.
 	 * - `fails`: the response has a 5xx status, or there is none.
 	 */
 	readonly State: "works" | "responds" | "fails";
 	readonly DurationMs: number;
 }
 
-type Outcome = Omit<ProbeResult, "DurationMs">;
+export type Outcome = Omit<ProbeResult, "DurationMs">;
+
+/** Limits the part of a message that the application chooses. */
+const pathLengthMax = 100;
 
 const reasonsByErrorCode: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connection refused",
@@ -29,34 +33,57 @@ const linkFailures: Readonly<Record<number, string>> = {
 	902: "the connection was closed without a response",
 };
 
-/** Classifies the response to a probe. */
-export function responseOutcome({ displayPath, linkName }: ProbeRequest, response: ProbeResponse): Outcome {
+/** Classifies the last response to a probe. */
+export function responseOutcome(request: ProbeRequest, response: ProbeResponse): Outcome {
+	const { linkName } = request;
 	const linkFailure = linkName === undefined ? undefined : linkFailures[response.status ?? 0];
-	if (linkFailure !== undefined) return { State: "fails", Text: `GET ${displayPath} fails: ${linkFailure}` };
+	if (linkFailure !== undefined) return { State: "fails", ...describe(request, `fails: ${linkFailure}`) };
 
 	const { isGrpc } = response;
 	// The mTLS link uses 425 for its own purpose, so it sends an application's 425 as 925.
 	const status = linkName !== undefined && response.status === 925 ? 425 : response.status;
-	if (status === undefined) return { State: "responds", Text: `GET ${displayPath} is refused with a stream reset` };
+	if (status === undefined) return { State: "responds", ...describe(request, "is refused with a stream reset") };
 
-	const described = { Status: status, Text: `GET ${displayPath} returns ${status}` };
+	const described = { Status: status, ...describe(request, `returns ${status}`) };
 	// A 501 is not a failure. It means that the server does not implement GET at all, which is plausible for a webhook
 	// receiver.
 	if (status >= 500 && status !== 501) return { State: "fails", ...described };
 	if (status >= 400) return { State: "responds", ...described };
 
 	// A gRPC server rejects a GET with HTTP status 200, whether or not its calls work.
-	if (isGrpc) return { State: "responds", Status: status, Text: `GET ${displayPath} returns a gRPC status` };
+	if (isGrpc) return { State: "responds", Status: status, ...describe(request, "returns a gRPC status") };
 	return { State: "works", ...described };
 }
 
-export function timeoutOutcome({ displayPath, timeoutMs }: ProbeRequest): Outcome {
-	return { State: "fails", Text: `GET ${displayPath} gets no response within ${timeoutMs / 1_000} s` };
+/**
+ * A loop does not show whether the instance works, because some logins redirect until the client sends a cookie. It is
+ * worse than `works`, so it counts in a comparison with an earlier probe that got a page.
+ */
+export function loopOutcome(first: ProbeRequest, status: number): Outcome {
+	return { State: "responds", Status: status, IsLoop: true, ...describe(first, "redirects in a loop") };
 }
 
-export function errorOutcome({ displayPath }: ProbeRequest, error: unknown): Outcome {
-	return { State: "fails", Text: `GET ${displayPath} fails: ${describeError(error)}` };
+export function timeoutOutcome(request: ProbeRequest): Outcome {
+	return { State: "fails", ...describe(request, `gets no response within ${request.timeoutMs / 1_000} s`) };
 }
+
+export function errorOutcome(request: ProbeRequest, error: unknown): Outcome {
+	return { State: "fails", ...describe(request, `fails: ${describeError(error)}`) };
+}
+
+/** Says what happened to a request, and how the probe got there. */
+function describe(
+	{ displayPath, redirectedFrom }: ProbeRequest,
+	event: string,
+): Pick<Outcome, "Text" | "RedirectedTo"> {
+	if (redirectedFrom === undefined) return { Text: `GET ${displayPath} ${event}` };
+
+	const RedirectedTo = withoutParameters(displayPath).slice(0, pathLengthMax);
+	return { Text: `GET ${redirectedFrom} redirects to ${RedirectedTo}, which ${event}`, RedirectedTo };
+}
+
+/** Removes a path's `;` parameters, in which Java applications put the session ID. */
+export const withoutParameters = (path: string) => path.replaceAll(/;[^/]*/g, "");
 
 function describeError(error: unknown): string {
 	const code = errorCode(error) ?? "";

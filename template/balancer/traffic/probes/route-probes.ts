@@ -54,7 +54,11 @@ export class RouteProbes {
 	}
 
 	#create(id: string, key: string): InstanceProbes {
-		const target = { key, request: () => this.#instances.get(id)?.target.request() };
+		const target: ProbeTarget = {
+			key,
+			request: () => this.#instances.get(id)?.target.request(),
+			redirect: (from, location) => this.#instances.get(id)?.target.redirect(from, location),
+		};
 
 		return new InstanceProbes({
 			clock: this.#clock,

@@ -31,7 +31,7 @@ async function probe(server: Server, protocol: ProbeRequest["protocol"]): Promis
 	};
 	const prober = new Prober(new FakeClock(), (given, signal) => sendProbe(given, signal, { own: "", peers: "" }));
 
-	const result = await prober.probe({ key: "", request: () => request }, "suspicion");
+	const result = await prober.probe({ key: "", request: () => request, redirect: () => undefined }, "suspicion");
 	return `${result?.State}: ${result?.Text}`;
 }
 

@@ -15,6 +15,8 @@ export interface ProbeResponse {
 	/** Undefined if an HTTP/2 server has reset only this stream, which some gRPC servers do for a GET. */
 	readonly status: number | undefined;
 	readonly isGrpc: boolean;
+	/** The `Location` header. */
+	readonly location?: string | undefined;
 }
 
 /** Rejects if the connection fails, and when the signal is aborted. */
@@ -89,7 +91,9 @@ function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<Prob
 	markAsNewConnection(socket);
 	return new Promise((resolve, reject) => {
 		httpRequest({ createConnection: () => socket, path, headers: Object.fromEntries(capitalized), ...parser })
-			.on("response", (response) => resolve({ status: response.statusCode, isGrpc: "grpc-status" in response.headers }))
+			.on("response", ({ statusCode, headers: received }) =>
+				resolve({ status: statusCode, isGrpc: "grpc-status" in received, location: received.location }),
+			)
 			.on("error", reject)
 			.on("close", () => reject(new Error("the connection was closed without a response")))
 			.end();
@@ -108,7 +112,7 @@ async function getHttp2(socket: Socket, { protocol, path, headers }: ProbeReques
 			.request({ ":path": path, ":authority": host, ...otherHeaders })
 			.on("response", (received) => {
 				const isGrpc = "grpc-status" in received || /^application\/grpc/.test(received["content-type"] ?? "");
-				resolve({ status: received[":status"], isGrpc });
+				resolve({ status: received[":status"], isGrpc, location: received.location });
 			})
 			.on("error", (error) => {
 				const isStreamReset = errorCode(error) === "ERR_HTTP2_STREAM_ERROR" && !session.destroyed;

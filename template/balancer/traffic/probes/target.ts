@@ -3,6 +3,7 @@ import { serverSuffix } from "../../proxy/backends.ts";
 import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
 import type { ProbeTarget } from "./prober.ts";
+import { redirectWithinRoute } from "./redirect.ts";
 import { probeRequest } from "./request.ts";
 
 /** Returns the current route for a key. */
@@ -21,12 +22,26 @@ export function probeTarget(
 ): ProbeTarget {
 	const isSame = ({ instance: other }: Claim) => other.ID === instance.ID && other.Node === instance.Node;
 
+	function findInstance() {
+		const route = currentRoute(key);
+		const claim = route?.claims.find(isSame);
+		return route && claim && { route, claim, options: selectOptions(route, claim) };
+	}
+
 	return {
 		key: `${key} ${serverSuffix(instance)}`,
 		request() {
-			const route = currentRoute(key);
-			const claim = route?.claims.find(isSame);
-			return route && claim && probeRequest(route, claim, selectOptions(route, claim));
+			const found = findInstance();
+			return found && probeRequest(found.route, found.claim, found.options);
+		},
+		redirect(from, location) {
+			const found = findInstance();
+			if (found === undefined) return undefined;
+
+			// Only the path comes from the redirect, so the request cannot go to any other address.
+			const { route, claim, options } = found;
+			const path = redirectWithinRoute(location, from, route, options, currentRoute);
+			return path === undefined ? undefined : probeRequest(route, claim, options, path);
 		},
 	};
 }

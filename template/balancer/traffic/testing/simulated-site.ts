@@ -22,10 +22,11 @@ export interface Reply {
 	readonly ms?: number;
 	readonly isStream?: true;
 	readonly isGrpcFailure?: true;
+	readonly location?: string;
 }
 
-/** Simulates the application behind the route. `replica` counts from 0. */
-export type Application = (path: string, replica: number) => Reply;
+/** Simulates the application behind the route. `replica` counts from 0. A probe is never logged in. */
+export type Application = (path: string, replica: number, isProbe: boolean) => Reply;
 
 /** One row of HAProxy's counters, for a server or for the whole backend. */
 type Row = { -readonly [Name in keyof Counters]: Counters[Name] };
@@ -78,6 +79,10 @@ export class SimulatedSite {
 		return this.#watch.health.problem;
 	}
 
+	get traffic() {
+		return this.#watch.meter.total.report;
+	}
+
 	get verdict(): "all right" | "warning" | "down" | "ejected" {
 		if (this.problem !== undefined) return this.problem.isDown ? "down" : "warning";
 		return [...(this.#watch.ejected?.values() ?? [])].some(Boolean) ? "ejected" : "all right";
@@ -105,8 +110,8 @@ export class SimulatedSite {
 		this.#watch.follow(this.#served());
 	}
 
-	/** Simulates one request from a visitor. */
-	visit(client: string, path: string): void {
+	/** Simulates one request from a visitor, who leaves after `patienceMs` without a response. */
+	visit(client: string, path: string, patienceMs = clientTimeoutMs): void {
 		const backend = this.#row(undefined);
 		const loginStatus = this.login(client);
 		backend.requests++;
@@ -122,13 +127,13 @@ export class SimulatedSite {
 		const end = (durationMs: number, symptom: Symptom | undefined) => {
 			if (symptom !== undefined) this.#log({ client, path, server: name, durationMs }, symptom);
 		};
-		const durationMs = Math.min(this.application(path, port - 1).ms ?? 10, clientTimeoutMs);
+		const durationMs = Math.min(this.application(path, port - 1, false).ms ?? 10, patienceMs);
 
 		this.clock.after(durationMs, () => {
 			// The application is called again, so that open requests fail too if it has broken in the meantime.
-			const reply = this.application(path, port - 1);
-			if (durationMs < clientTimeoutMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
-			else this.clock.after(clientTimeoutMs - durationMs, () => end(clientTimeoutMs, abandon(rows)));
+			const reply = this.application(path, port - 1, false);
+			if (durationMs < patienceMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
+			else this.clock.after(patienceMs - durationMs, () => end(patienceMs, abandon(rows, patienceMs)));
 		});
 	}
 
@@ -170,12 +175,12 @@ export class SimulatedSite {
 	}
 
 	readonly #sendProbe: SendProbe = ({ path, port }, signal) => {
-		const { status, ms = 10, isGrpcFailure = false } = this.application(path, port - 1);
+		const { status, ms = 10, isGrpcFailure = false, location } = this.application(path, port - 1, true);
 		this.probes++;
 
 		return new Promise((resolve, reject) => {
 			signal.addEventListener("abort", () => reject(signal.reason));
-			if (Number.isFinite(ms)) this.clock.after(ms, () => resolve({ status, isGrpc: isGrpcFailure }));
+			if (Number.isFinite(ms)) this.clock.after(ms, () => resolve({ status, isGrpc: isGrpcFailure, location }));
 		});
 	};
 
@@ -191,12 +196,12 @@ export class SimulatedSite {
 	}
 }
 
-function abandon(rows: readonly Row[]): Symptom {
+function abandon(rows: readonly Row[], waitedMs: number): Symptom | undefined {
 	for (const row of rows) {
 		row.open--;
 		row.clientAborts++;
 	}
-	return "abandoned";
+	return waitedMs < 1_000 ? undefined : "abandoned";
 }
 
 function respond(rows: readonly Row[], { status, isStream, isGrpcFailure }: Reply, ms: number): Symptom | undefined {
