@@ -85,6 +85,8 @@ export interface Problem {
 	readonly Reason?: string;
 	/** For services and routes: how many instances receive requests, and how many there are in total. */
 	readonly Instances?: ReadyCount;
+	/** For routes: set if most visitors give up waiting. */
+	readonly IsHanging?: true;
 	/**
 	 * Set if this problem only adds detail to another one in the list, such as the failing check of a service that is
 	 * down. A short list can omit it.
@@ -101,7 +103,7 @@ interface ReadyCount {
 export interface Verdict {
 	/** `unknown` means that no problem was found, but something could not be read. */
 	readonly Status: "ok" | "unknown" | "warning" | "failure";
-	/** One sentence about the two worst kinds of problems, without a full stop. */
+	/** One sentence about the worst kinds of problems, without a full stop. */
 	readonly Headline: string;
 	/** Failures come first. The number of problems per code is capped. */
 	readonly Problems: readonly Problem[];

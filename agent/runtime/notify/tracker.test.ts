@@ -51,6 +51,13 @@ it("a cluster reports a problem once after 30 seconds, and its end once", () => 
 	expect(run(300)).toEqual(["m2: ended a"]);
 });
 
+it("puts a lost machine before the problems that were noticed earlier", () => {
+	const { run } = cluster("m1");
+	const lost = problem("m2", "member-failed", "node");
+
+	expect([...run(5, [a]), ...run(60, [a, lost])]).toEqual(["m1: began m2, began a"]);
+});
+
 it("reports a problem that keeps returning for a moment", () => {
 	const { run } = cluster("m1", "m2");
 	const crash = () => [...run(15), ...run(5, [a])];

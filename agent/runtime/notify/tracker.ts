@@ -1,4 +1,5 @@
 import type { Verdict } from "../../../lib/api/index.ts";
+import { compareProblems } from "../../../lib/api/verdict/finding.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
@@ -227,7 +228,7 @@ export class Tracker {
 			return buildChange(entry.isFlapping ? "flapping" : "began", entry.problem);
 		});
 
-		return changes.sort((a, b) => Number(b.Severity === "failure") - Number(a.Severity === "failure"));
+		return changes.sort(compareProblems);
 	}
 
 	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
 import { emptyDoctorFacts, extractSelfFacts, isOnEtcd, type SelfBody } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
+import { routesAfterLoss } from "../../../lib/api/verdict/lost-machines.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
 import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
@@ -184,7 +185,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			...verdict,
 			Problems: isRemote ? verdict.Problems : withFirstSeen(verdict.Problems, isComplete),
 			...(withRoutes && {
-				Routes: facts.routes,
+				Routes: routesAfterLoss(facts),
 				Balancers: balancers.map(({ Host, RoutesLeftOut = 0, Node, StartedAt }) => ({
 					Host,
 					RoutesLeftOut,

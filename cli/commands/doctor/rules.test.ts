@@ -306,7 +306,15 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			{ ID: "3", Name: "s3", Address: "", Removed, Services: ["api", "mailer", "scheduler"], Instances: 3 },
 		],
 		routes: [
-			{ Address: "blog.test", Service: "blog", State: "degraded", Ready: 1, Total: 1, Problems: ["no certificate"] },
+			{
+				Address: "blog.test",
+				Service: "blog",
+				State: "degraded",
+				Ready: 1,
+				Total: 1,
+				Problems: ["no certificate"],
+				Instances: [],
+			},
 		] as never,
 		summaries: [
 			summary("api", 8, 3, 'Get "http://u:SECRET@h/": dial tcp 10.0.0.1:80: connect: connection refused'),
@@ -317,7 +325,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 		] as never,
 	});
 
-	expect(text).toMatch(/^CRITICAL {2}A server is lost, and 2 services are down.\n\nLOST {2}s3 {2}failed/);
+	expect(text).toMatch(/^CRITICAL {2}Machine s3 is lost, and 2 services are down.\n\nLOST {2}s3 {2}failed/);
 	expect(text).toContain(
 		"4 min ago, with 3 instances on it.\n      The cluster stops if another server fails. Start s3",
 	);

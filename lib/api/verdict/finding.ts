@@ -11,6 +11,16 @@ type FindingDetails = Omit<Finding, "Code" | "Severity" | "Text" | "Advice">;
 /** The maximum number of problems per code in a verdict. Additional problems are only counted. */
 export const problemsPerCodeMax = 1_000;
 
+/** The codes of problems that say that a machine is lost. */
+export const lostMachineCodes: readonly ProblemCode[] = ["server-lost", "server-failed", "member-failed"];
+
+/** Sorts failures before warnings. Within each, a lost machine comes first, because it causes other problems. */
+export function compareProblems(a: Pick<Problem, "Code" | "Severity">, b: Pick<Problem, "Code" | "Severity">): number {
+	const rank = ({ Code, Severity }: typeof a) =>
+		(Severity === "failure" ? 0 : 2) + (Code === "no-leader" || lostMachineCodes.includes(Code) ? 0 : 1);
+	return rank(a) - rank(b);
+}
+
 /** Creates a finding with the severity `failure`. */
 export function failure(code: ProblemCode, text: string, advice: string, details: FindingDetails = {}): Finding {
 	return { Code: code, Severity: "failure", Text: text, Advice: advice, ...details };

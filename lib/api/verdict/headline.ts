@@ -1,4 +1,5 @@
 import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
+import { lostMachineCodes } from "./finding.ts";
 
 /**
  * A kind of problem, and the phrases that describe it in a headline. The plural phrase follows a count ("2 disks are
@@ -6,6 +7,9 @@ import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdic
  * fallback for all unlisted codes with that severity.
  */
 type ProblemKind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], singular: string, plural?: string];
+
+/** The kind of a degraded route whose visitors give up waiting. It has no code of its own. */
+const hangKind: ProblemKind = [[], "a site hangs", "sites hang"];
 
 /** Ordered from worst to least severe. */
 const kinds: readonly ProblemKind[] = [
@@ -23,6 +27,7 @@ const kinds: readonly ProblemKind[] = [
 	[["service-down"], "a service is down", "services are down"],
 	[["route-down", "route-refused"], "a route is down", "routes are down"],
 	["failure", "a problem needs attention", "problems need attention"],
+	hangKind,
 	[["crash-loop"], "a container keeps crashing", "containers keep crashing"],
 	[["container-crashed"], "a container has crashed", "containers have crashed"],
 	[["service-degraded"], "a service is degraded", "services are degraded"],
@@ -38,14 +43,24 @@ function findKind(code: ProblemCode, severity: Problem["Severity"]): ProblemKind
 	return byCode ?? kinds.find(([codes]) => codes === severity);
 }
 
-/**
- * Builds a sentence that describes the two worst kinds of problems. `leftOut` counts, by code, the additional problems
- * that are not listed in `problems`.
- */
-export function buildHeadline(
-	problems: readonly Problem[],
-	{ leftOut, isAllChecked }: { readonly leftOut: Verdict["Counts"]; readonly isAllChecked: boolean },
-): string {
+/** The clauses that name the lost machines, and the sites that went down with them. */
+export interface Loss {
+	readonly machines: string;
+	readonly sites: string | undefined;
+}
+
+interface Context {
+	/** Counts, by code, the additional problems that are not listed. */
+	readonly leftOut: Verdict["Counts"];
+	readonly isAllChecked: boolean;
+	readonly loss: Loss | undefined;
+}
+
+const isLossKind = ([codes]: ProblemKind) => lostMachineCodes.some((code) => codes.includes(code));
+const kindsWorseThanLoss = kinds.slice(0, kinds.findIndex(isLossKind));
+
+/** Builds a sentence that describes the two worst kinds of problems. It begins with `loss`, if there is one. */
+export function buildHeadline(problems: readonly Problem[], { leftOut, isAllChecked, loss }: Context): string {
 	if (problems.length === 0)
 		return isAllChecked ? "Everything is healthy" : "No problem was found, but not everything could be checked";
 
@@ -56,18 +71,24 @@ export function buildHeadline(
 
 	const counts = new Map<ProblemKind | undefined, number>();
 	const addToCount = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const { Code, Severity } of mainProblems) addToCount(findKind(Code, Severity), 1);
+	for (const { Code, Severity, IsHanging } of mainProblems)
+		addToCount(IsHanging && Code === "route-degraded" ? hangKind : findKind(Code, Severity), 1);
 	for (const [code, leftOutCount] of Object.entries(leftOut))
 		addToCount(findKind(code as ProblemCode, "warning"), leftOutCount);
 
-	const sentence = kinds
-		.filter((kind) => counts.has(kind))
-		.slice(0, 2)
-		.map((kind) => {
-			const [, singular, plural] = kind;
-			return counts.get(kind) === 1 || plural === undefined ? singular : `${counts.get(kind)} ${plural}`;
-		})
-		.join(", and ");
+	const present = kinds.filter((kind) => counts.has(kind));
+	const describe = (kind: ProblemKind) => {
+		const [, singular, plural] = kind;
+		return counts.get(kind) === 1 || plural === undefined ? singular : `${counts.get(kind)} ${plural}`;
+	};
 
+	let clauses = present.slice(0, 2).map(describe);
+	if (loss !== undefined) {
+		// The sites take the place of all lesser problems, most of which have the same cause.
+		const others = present.filter((kind) => (loss.sites ? kindsWorseThanLoss.includes(kind) : !isLossKind(kind)));
+		clauses = [loss.machines, ...others.slice(0, 1).map(describe), ...(loss.sites ? [loss.sites] : [])];
+	}
+
+	const sentence = [clauses.slice(0, -1).join(", "), clauses.at(-1)].filter(Boolean).join(", and ");
 	return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}`;
 }

@@ -109,6 +109,11 @@ it.each(toolProblemCodes)("passes on %s of a tool, even while it starts", (Code)
 	]);
 });
 
+it("says in the headline that a site hangs", () => {
+	const { Headline, Problems } = judged(route({ State: "degraded", Cause: "requests-failing", IsHanging: true }));
+	expect([Headline, Problems]).toMatchObject(["A site hangs", [{ Code: "route-degraded", IsHanging: true }]]);
+});
+
 it("counts all services that are down, and lists a thousand", () => {
 	const summaries = Array.from({ length: 2_500 }, (_, at) =>
 		service(`s${at}`, { InstancesCritical: at < 2_400 ? 2 : 0 }),

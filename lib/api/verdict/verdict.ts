@@ -1,7 +1,8 @@
 import { type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 import type { Facts, NoFacts } from "./facts.ts";
-import { about, type Finding, failure, problemsPerCodeMax } from "./finding.ts";
-import { buildHeadline } from "./headline.ts";
+import { about, compareProblems, type Finding, failure, problemsPerCodeMax } from "./finding.ts";
+import { buildHeadline, type Loss } from "./headline.ts";
+import { describeLoss, describeSitesDown, findLostMachines, routesAfterLoss, withSitesDown } from "./lost-machines.ts";
 import { buildOverview } from "./overview.ts";
 import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
@@ -56,12 +57,20 @@ export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const earlyServices = findEarlyServices(facts);
 	const isFalseAlarm = ({ Code, Subject }: Finding) =>
 		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && serviceHealthCodes.includes(Code);
-	const findings = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found];
+
+	const lost = findLostMachines(facts);
+	const tracedFacts = { ...facts, routes: routesAfterLoss(facts) };
+	const findings = [...rules.flatMap((rule) => rule(tracedFacts, nowMs)), ...health.found];
 	const problems = findings
 		.filter((finding) => !isFalseAlarm(finding))
+		.map((finding) => withSitesDown(finding, lost, facts))
 		.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since }));
 
-	const verdict = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked });
+	// In a cluster that serves routes, the headline names the lost machines and their sites.
+	const isLossNamed = lost.length > 0 && facts.routes.length > 0;
+	const loss = isLossNamed ? { machines: describeLoss(lost), sites: describeSitesDown(lost, facts) } : undefined;
+
+	const verdict = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked, loss });
 	const canReadAgent = facts.node !== "";
 	return canReadAgent ? { ...verdict, Overview: buildOverview(facts, health.serviceCounts, nowMs) } : verdict;
 }
@@ -83,16 +92,17 @@ export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Ver
 	return summarize([problem], { leftOut: {}, unchecked: [] });
 }
 
-/**
- * Builds a verdict from a list of problems. `leftOut` counts, by code, the additional problems that are not in the
- * list.
- */
-function summarize(
-	all: readonly Problem[],
-	{ leftOut, unchecked }: { readonly leftOut: Verdict["Counts"]; readonly unchecked: readonly string[] },
-): Verdict {
+interface Context {
+	/** Counts, by code, the additional problems that are not in the list. */
+	readonly leftOut: Verdict["Counts"];
+	readonly unchecked: readonly string[];
+	readonly loss?: Loss | undefined;
+}
+
+/** Builds a verdict from a list of problems. */
+function summarize(all: readonly Problem[], { leftOut, unchecked, loss }: Context): Verdict {
 	const isFailure = ({ Severity }: Problem) => Severity === "failure";
-	const sorted = [...all.filter(isFailure), ...all.filter((problem) => !isFailure(problem))];
+	const sorted = all.toSorted(compareProblems);
 
 	const isOnlyMissingData = all.every(({ Code }) => unknownCodes.some((code) => code === Code));
 	const statusWithoutFailures = isOnlyMissingData ? "unknown" : "warning";
@@ -100,7 +110,7 @@ function summarize(
 
 	return {
 		Status: all.length === 0 ? "ok" : statusWithProblems,
-		Headline: buildHeadline(all, { leftOut, isAllChecked: unchecked.length === 0 }),
+		Headline: buildHeadline(all, { leftOut, isAllChecked: unchecked.length === 0, loss }),
 		Problems: firstOfEachCode(sorted, problemsPerCodeMax),
 		Counts: countByCode(all, leftOut),
 		Unchecked: unchecked,

@@ -105,7 +105,7 @@ export function Attention() {
 }
 
 function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
-	const { Code, Subject, Instances } = problem;
+	const { Code, Subject, Instances, IsHanging } = problem;
 	// Prefer the reason from the service list. It has the check's full output, from which the page can extract the
 	// message.
 	const service =
@@ -119,7 +119,7 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 		key: `${Code} ${Subject.Name} ${earlierDuplicates.length}`,
 		problem,
 		state: stateOfProblem(problem),
-		health: service?.health ?? capitalize(Code.replaceAll("-", " ")),
+		health: service?.health ?? (IsHanging ? "Hangs" : capitalize(Code.replaceAll("-", " "))),
 		reason: service?.reason || problem.Reason,
 	};
 }

@@ -132,8 +132,10 @@ function Routes() {
 	);
 }
 
-/** Shows how many of a route's instances are ready, or that the balancers have rejected the route. */
-function ReadyCount({ State, Ready, Total }: MergedRoute) {
+/** Shows how many of a route's instances are ready, that the balancers have rejected the route, or that it hangs. */
+function ReadyCount({ State, Ready, Total, IsHanging }: MergedRoute) {
+	if (IsHanging) return <StateText state="critical" text="Hangs" />;
+
 	const text = State === "refused" ? "Refused" : `${Ready} of ${Total}`;
 	return Ready > 0 && Ready === Total ? text : <StateText state={Ready === 0 ? "critical" : "warning"} text={text} />;
 }

@@ -54,7 +54,7 @@ function describeRouteProblem(mergedRoute: MergedRoute, isServed: boolean): Find
 
 /** Builds the structured fields of a route's problem. */
 function buildRouteDetails(route: MergedRoute, reason: string) {
-	const { Address, Service, Ready, Total, Cause, Since } = route;
+	const { Address, Service, Ready, Total, Cause, Since, IsHanging } = route;
 
 	// `disco status` shows only the address and `Reason`. Several projects can use the same address, so `Reason` has to
 	// say which project is meant.
@@ -69,6 +69,7 @@ function buildRouteDetails(route: MergedRoute, reason: string) {
 		Reason: reason + ownerNote + hint,
 		Instances: { Ready, Total },
 		...(Since && { Since }),
+		...(IsHanging && { IsHanging }),
 	};
 }
 

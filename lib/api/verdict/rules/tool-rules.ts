@@ -2,6 +2,7 @@ import { isCrashCode, type Tool } from "../../consumers.ts";
 import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
+import { findLostMachines } from "../lost-machines.ts";
 
 /** For this long after its start, a tool that is not ready is reported as starting, not as broken. */
 const startMsMax = 10_000;
@@ -31,9 +32,10 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 
 /** Rules about the status that tools (balancers, registrators and template runners) announce to their agents. */
 export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
-	({ tools, balancers }, nowMs) => {
-		const otherTools = tools.filter((tool) => !isBalancer(tool));
-		return [...balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, nowMs));
+	(facts, nowMs) => {
+		const otherTools = facts.tools.filter((tool) => !isBalancer(tool));
+		const lostMachines = new Set(findLostMachines(facts));
+		return [...facts.balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, lostMachines, nowMs));
 	},
 ];
 
@@ -45,10 +47,13 @@ export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
 /**
  * Returns the problems that a tool announces. If there are none, reports whether it is not ready or has outdated files.
  */
-function findToolProblems(tool: Tool, nowMs: number): readonly Finding[] {
+function findToolProblems(tool: Tool, lostMachines: ReadonlySet<string>, nowMs: number): readonly Finding[] {
 	const { Problems = [] } = tool;
 	if (Problems.length === 0) return findReadinessProblems(tool, nowMs);
-	return Problems.map((problem) => describeAnnouncedProblem(tool, problem));
+
+	// The link to a lost machine cannot work, and its advice about firewalls would mislead.
+	const unexplained = Problems.filter(({ Peer }) => Peer === undefined || !lostMachines.has(Peer));
+	return unexplained.map((problem) => describeAnnouncedProblem(tool, problem));
 }
 
 type AnnouncedProblem = NonNullable<Tool["Problems"]>[number];
