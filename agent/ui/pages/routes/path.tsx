@@ -118,6 +118,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 							instance={instance}
 							service={Service}
 							failure={failure}
+							isHanging={route.IsHanging === true}
 						/>
 					))}
 				</ul>
@@ -164,15 +165,18 @@ interface InstanceRowProps {
 	readonly service: string;
 	/** The text to show if the instance's check is failing. */
 	readonly failure: string;
+	/** Whether the route's visitors give up waiting. */
+	readonly isHanging: boolean;
 }
 
 /** The row for one instance, with its traffic, or with the reason why it receives none. */
-function InstanceRow({ instance, service, failure }: InstanceRowProps) {
+function InstanceRow({ instance, service, failure, isHanging }: InstanceRowProps) {
 	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
 	// A draining instance was taken out of service on purpose, unless the balancer ejected it for failing requests.
 	const state = isServing(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	// An instance can pass its checks and still fail its requests.
-	const failsMostRequests = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
+	const failsMostRequests =
+		state === "passing" && (isHanging || 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond);
 
 	return (
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
