@@ -44,9 +44,19 @@ interface HopResult {
 
 /**
  * Reports 2xx as passing, 429 as warning, and any other status or error as critical. Follows redirects unless the check
- * disables them.
+ * disables them. If the request to a redirect's target fails, the output names that target.
  */
-export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
+export const httpCheck: TlsProbe = (plan, signal, agentTls) => runCheck(plan, signal, agentTls, false);
+
+/** Like `httpCheck`, but its output does not mention redirects (`-compat`). */
+export const compatHttpCheck: TlsProbe = (plan, signal, agentTls) => runCheck(plan, signal, agentTls, true);
+
+async function runCheck(
+	plan: ProbePlan,
+	signal: AbortSignal,
+	agentTls: AgentTls | undefined,
+	compat: boolean,
+): Promise<Outcome> {
 	const http = plan.http;
 	if (http === undefined) return { status: "critical", output: "the check has no URL" };
 
@@ -54,29 +64,34 @@ export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 	const { signal: timeoutSignal, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
 	/** The URL of the last request, for the error message. */
 	let lastUrl: URL | undefined;
+	/** The target of a redirect, while its response is awaited. */
+	let redirectUrl: URL | undefined;
 
 	try {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			lastUrl = hop.url;
 			const result = await send(hop, http, { signal: timeoutSignal, ...connectOptions(plan) }, agentTls);
+			redirectUrl = undefined;
+
 			const next = http.disableRedirects ? undefined : redirectRequest(hop, result.response);
 			if (next === undefined) return await readOutcome(plan, method, result);
 
 			result.response.resume();
 			if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
 			hop = next;
+			redirectUrl = next.url;
 		}
 	} catch (error) {
 		const redactedUrl = hideAddressSecrets(http.url);
-		return {
-			status: "critical",
-			output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, timeoutSignal, error)}`,
-		};
+		// The target's credentials and query are left out, because they may be secret.
+		const redirect = redirectUrl && !compat ? `redirected to ${redirectUrl.origin}${redirectUrl.pathname}: ` : "";
+		const reason = formatRequestError(lastUrl, timeoutSignal, error);
+		return { status: "critical", output: `${capitalizeMethod(method)} "${redactedUrl}": ${redirect}${reason}` };
 	} finally {
 		end();
 	}
-};
+}
 
 /** Turns `GET` into `Get`, which is how Go's client spells the method in its errors. */
 function capitalizeMethod(method: string): string {

@@ -7,7 +7,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ProbePlan } from "./plan.ts";
-import { probes } from "./probes.ts";
+import { compatProbes, probes } from "./probes.ts";
 import { createTailBuffer } from "./tail-buffer.ts";
 import { splitHostPort } from "./target.ts";
 import { probePlan } from "./testing/probe-plan.ts";
@@ -25,6 +25,7 @@ describe("HTTP check", () => {
 			else if (path === "/away") response.writeHead(302, { Location: "/status/204" }).end();
 			else if (path === "/again") response.writeHead(307, { Location: "/echo" }).end();
 			else if (path === "/round") response.writeHead(302, { Location: "/round" }).end();
+			else if (path.startsWith("/to/")) response.writeHead(301, { Location: decodeURIComponent(path.slice(4)) }).end();
 			else if (path === "/lf") request.socket.end("HTTP/1.1 200 OK\nServer: script\n\nok\n");
 			else if (path === "/folded") request.socket.end("HTTP/1.0 200\r\nA: b\r\n c\r\n\r\n");
 			else if (path === "/miscounted") request.socket.end("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok, and more\n");
@@ -85,6 +86,23 @@ describe("HTTP check", () => {
 		const again = await run("http", http("/again", { method: "PUT", body: "hi", header: { "X-Probe": ["p"] } }));
 		expect(again?.output).toContain("PUT Consul Health Check p hi");
 		expect((await run("http", http("/round")))?.output).toContain("stopped after 10 redirects");
+	});
+
+	it("names a redirect whose target refuses the connection, without its secrets, except with -compat", async () => {
+		const closed = createTcpServer();
+		await once(closed.listen(0, "127.0.0.1"), "listening");
+		const address = `127.0.0.1:${(closed.address() as AddressInfo).port}`;
+		await once(closed.close(), "close");
+
+		const path = `/to/${encodeURIComponent(`https://ada:secret@${address}/login?state=secret`)}`;
+		const plan = probePlan({ kind: "http", ...http(path) });
+		const [request, refused] = [`Get "${base}${path}"`, `dial tcp ${address}: connect: connection refused`];
+
+		expect(await probes["http"]?.(plan, never)).toEqual({
+			status: "critical",
+			output: `${request}: redirected to https://${address}/login: ${refused}`,
+		});
+		expect((await compatProbes["http"]?.(plan, never))?.output).toBe(`${request}: ${refused}`);
 	});
 
 	it("keeps the end of a long response", async () => {

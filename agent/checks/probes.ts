@@ -1,7 +1,7 @@
 import { dockerCheck } from "./docker-check.ts";
 import { grpcCheck } from "./grpc-check.ts";
 import { h2pingCheck } from "./h2ping-check.ts";
-import { httpCheck } from "./http-check.ts";
+import { compatHttpCheck, httpCheck } from "./http-check.ts";
 import { osServiceCheck } from "./os-service-check.ts";
 import type { AgentTls, Probe, TlsProbe } from "./plan.ts";
 import { scriptCheck } from "./script-check.ts";
@@ -20,11 +20,14 @@ export const probes: Readonly<Record<string, Probe>> = {
 	os_service: osServiceCheck,
 };
 
+/** The probes for `-compat`. */
+export const compatProbes: typeof probes = { ...probes, http: compatHttpCheck };
+
 /**
  * Returns `probes` with the agent's own certificate and CA added to the kinds that use TLS
  * (`enable_agent_tls_for_checks`). Calls `getTls` on every attempt, because the files may change.
  */
-export function probesWithAgentTls(getTls: () => AgentTls): Readonly<Record<string, Probe>> {
+export function probesWithAgentTls(getTls: () => AgentTls, compat = false): Readonly<Record<string, Probe>> {
 	const withAgentTls =
 		(probe: TlsProbe): Probe =>
 		(plan, signal) => {
@@ -38,7 +41,7 @@ export function probesWithAgentTls(getTls: () => AgentTls): Readonly<Record<stri
 
 	return {
 		...probes,
-		http: withAgentTls(httpCheck),
+		http: withAgentTls(compat ? compatHttpCheck : httpCheck),
 		tcp: withAgentTls(tcpCheck),
 		grpc: withAgentTls(grpcCheck),
 		h2ping: withAgentTls(h2pingCheck),

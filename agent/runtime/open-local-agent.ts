@@ -1,7 +1,7 @@
 import { uptime } from "node:os";
 import { nodeDisk } from "../../lib/node/index.ts";
 import { readEdgeStart } from "../../lib/process/edge-start.ts";
-import { createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
+import { compatProbes, createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
 import {
 	type CheckRunner,
 	createDiskStore,
@@ -113,10 +113,13 @@ export async function openLocalAgent(
 }
 
 function openChecks({ config, active, clock, random, logger, opened }: AgentContext, report: ReportCheck): CheckRunner {
+	const plainProbes = config.compat ? compatProbes : probes;
+	const getTls = () => active.current().httpTls.files;
+
 	const checks = createCheckSchedule({
 		clock,
 		random,
-		probes: config.agentTlsForChecks ? probesWithAgentTls(() => active.current().httpTls.files) : probes,
+		probes: config.agentTlsForChecks ? probesWithAgentTls(getTls, config.compat) : plainProbes,
 		report,
 		eagerStart: !config.compat,
 		logger: logger.named("agent.checks"),
