@@ -117,7 +117,7 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 async function linkIn(dir: string, runDir: string) {
 	const files = new LinkFiles(dir, runDir);
 	await files.write(await files.read(silentLogger));
-	return { tls: files.tls, bind: "203.0.113.11:8303", known: ["m2.link"], members: ["m2.link"] };
+	return { tls: files.tls, bind: "203.0.113.11:8303", known: ["m1.link", "m2.link"], members: ["m2.link"] };
 }
 
 function insideOf({ routes }: RouteTable) {

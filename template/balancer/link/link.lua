@@ -3,3 +3,15 @@
 core.register_action("mask_status", { "tcp-res" }, function(txn)
 	txn.http:res_set_status(925)
 end)
+
+-- Returns 425 when an application has closed a reused connection without a response, so that the sender retries. HAProxy
+-- would close the link's connection and leave the retry to the visitor, who does not retry on a new connection. Only
+-- version 3.2 says whether a connection is reused.
+core.register_action("hand_back", { "tcp-res" }, function(txn)
+	local is_reused = txn.f.bc_reused ~= nil and txn.f:bc_reused() == true
+	local has_sender_left = not txn.req:may_recv()
+	if has_sender_left or not is_reused then return end
+
+	txn:set_var("proc.handed_back", txn.f:date())
+	txn:done({ status = 425 })
+end)

@@ -45,20 +45,28 @@ export function withLinkAddress(instance: RouteInstance): RouteInstance {
 }
 
 /**
+ * Makes a server open a new connection for each request that has the variable `txn.pool` (unsafe-methods.ctmpl). The
+ * link's servers lack this option, so they reuse their connections for these requests too.
+ */
+const ownPoolOption = "pool-conn-name var(txn.pool)";
+
+/**
  * Returns the HAProxy options for an instance's server, and a suffix for the server's name. The suffix changes with the
  * options, because a running server cannot change its options and must be replaced under a new name.
  */
 export function linkServerOptions(
 	instance: RouteInstance,
 	protocol: LinkProtocol,
+	hasLink: boolean,
 ): { nameSuffix: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
-	if (link === undefined) return { nameSuffix: "" };
+	const directOptions = hasLink && protocol === "http" ? ownPoolOption : protocolOptions(protocol);
+	if (link === undefined) return { nameSuffix: "", ...(directOptions === ownPoolOption && { options: directOptions }) };
 
 	// Set the cookie for sticky sessions explicitly. HAProxy would derive it from the server's address, which is the same
 	// for all instances behind one link.
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
-	if (link.way !== "linked") return { nameSuffix: "", options: `${cookie}${protocolOptions(protocol)}`.trim() };
+	if (link.way !== "linked") return { nameSuffix: "", options: `${cookie}${directOptions}`.trim() };
 
 	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;

@@ -6,6 +6,8 @@ export interface OptionContext {
 	readonly users: ReadonlyMap<string, UserList>;
 	/** The backend names of the forward auth services, by service. */
 	readonly authBackends: ReadonlyMap<string, string>;
+	/** Whether the mTLS link to other balancers is enabled. */
+	readonly hasLink?: boolean;
 }
 
 export const emptyContext: OptionContext = { users: new Map(), authBackends: new Map() };

@@ -58,7 +58,7 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 
 	return {
 		name: `${plainBackendName(number)}${accessChecksum}${otherChecksum}`,
-		servers: claimServers(serving, route, ejected),
+		servers: claimServers(serving, route, context, ejected),
 		...(ejected && { ejected }),
 		serverLine: serverLines[options.protocol ?? "http"],
 	};
@@ -87,7 +87,7 @@ export function previousBackend(name: string, route: Route, context: OptionConte
 
 	return {
 		name,
-		servers: claimServers(serving, route),
+		servers: claimServers(serving, route, context),
 		serverLine: serverLines[serving[0]?.options.protocol ?? "http"],
 	};
 }
@@ -120,7 +120,12 @@ function isServing({ problem, redirectTo }: Claim): boolean {
  * Returns the servers for these claims. Instances that must not get new requests stay in the list, with weight 0 or in
  * maintenance.
  */
-function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected): readonly Server[] {
+function claimServers(
+	claims: readonly Claim[],
+	route: Route,
+	context: OptionContext,
+	ejected?: Ejected,
+): readonly Server[] {
 	const mayGetRequests = inUsePredicate(route);
 	const isOnStandby = deployStandbyPredicate(claims);
 
@@ -132,7 +137,7 @@ function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected)
 	});
 
 	const protocol = linkProtocol(claims[0] ?? route);
-	const servers = withEjections(buildServers(instances, protocol), ejected);
+	const servers = withEjections(buildServers(instances, protocol, context), ejected);
 	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
 }
 
@@ -165,12 +170,16 @@ function grpcServers(servers: readonly Server[]): readonly Server[] {
 }
 
 /** Returns the HAProxy servers for these instances. Each name ends with a checksum that identifies the instance. */
-export function buildServers(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {
+export function buildServers(
+	instances: readonly RouteInstance[],
+	protocol: LinkProtocol,
+	{ hasLink = false }: OptionContext,
+): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [`${instance.Node}\0${instance.ID}`, instance]));
 	const servers = selectInstances(instances.map(withLinkAddress)).instances.map(
 		({ key, label, address, port, weight, draining }) => {
 			const instance = byKey.get(key) as RouteInstance;
-			const { nameSuffix, ...options } = linkServerOptions(instance, protocol);
+			const { nameSuffix, ...options } = linkServerOptions(instance, protocol, hasLink);
 			const name = `${label}${nameSuffix}.${keyChecksum(key)}`;
 			const drainingState = instance.IsReplaced ? "maint" : "drain";
 			const server: Server = { name, address, port, weight, state: draining ? drainingState : "ready", ...options };

@@ -87,7 +87,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltInProxy>> = {
 			"hold.lua": hold,
 			"link.lua": linkLua,
 			"unanswered.lua": unanswered,
-			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
+			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\n\r\n",
 		},
 		check: (program, file) => [program, "-c", "-f", file],
 		blocks: (paths) => ({

@@ -42,7 +42,7 @@ export function buildSnapshot(
 	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, plainBackendName(number)]));
-	const context = { users, authBackends };
+	const context = { users, authBackends, hasLink: link !== undefined };
 
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
 	const held = new Set<number>();
@@ -61,7 +61,7 @@ export function buildSnapshot(
 	for (const [service, number] of table.authServices) {
 		const backend = {
 			name: plainBackendName(number),
-			servers: buildServers(instancesOf(service), "http"),
+			servers: buildServers(instancesOf(service), "http", context),
 			serverLine: "",
 		};
 		backends.set(number, { route: undefined, backend });

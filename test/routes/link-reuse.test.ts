@@ -1,0 +1,210 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { freePort } from "../agent/support.ts";
+import { Browser } from "../support/crowd/browser.ts";
+import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
+import { type LinkedMachine, useMachines } from "./machines.ts";
+import { startShop } from "./order-shop.ts";
+import { register } from "./support.ts";
+
+// Visitors enter at m1. Each connection that m2's link accepts is a TLS handshake.
+
+const { m1, m2, network, agent } = useMachines();
+const host = `${network}.2`;
+
+/** A route that has not used the link lately closes the connections of this many waiting requests after each attempt. */
+const closingMax = 32;
+/** This covers the link's own probes, and connections that HAProxy's threads do not share. */
+const slack = 30;
+
+/** Returns one of HAProxy's counters for a frontend or a backend. */
+async function readCounter({ dir }: LinkedMachine, proxy: string, name: string): Promise<number> {
+	const socket = { path: join(dir, "run/haproxy.sock") };
+	const lines = await nodeHaproxyClient.ask(socket, `show stat ${proxy} 3 -1 typed`, 10_000);
+	return Number(new RegExp(`[.]${name}[.].*:(\\d+)$`, "m").exec(lines)?.[1]);
+}
+const countHandshakes = () => readCounter(m2, "link", "conn_tot");
+const countUndelivered = () => readCounter(m2, "link_http", "econ");
+
+/** Returns an application for the crowd, which accepts connections after `listen`. It adds its POSTs to `orders`. */
+async function createApplication(name: string, orders: string[]) {
+	const server = createServer({ keepAliveTimeout: 120_000 }, (request, response) => {
+		if (request.method === "POST") orders.push(String(request.headers["x-order"]));
+		request.resume().on("end", () => response.writeHead(200, { "x-instance": name }).end(name));
+	});
+	onTestFinished(() => server.close().closeAllConnections());
+
+	const Port = await freePort(host);
+	return {
+		Address: host,
+		Port,
+		server,
+		listen: () => once(server.listen({ port: Port, host, backlog: 4096 }), "listening"),
+	};
+}
+
+function visit(url: string, orders: readonly string[], options: Partial<CrowdOptions> = {}) {
+	const deliveries = async () => orders.join("\n");
+	return startCrowd({ sites: [m1.balancer.site(url)], perSecond: 400, openMax: 8, deliveries, ...options });
+}
+
+test.each([
+	["only on the other machine", [m2]],
+	["on both machines", [m1, m2]],
+])("visitors with a connection for each request share the link's, if the instances are %s", async (_, machines) => {
+	const [name, orders] = [`fresh-${machines.length}`, []];
+	const route = `http://${name}.test`;
+	for (const machine of machines) {
+		const application = await createApplication(machine.node.Node, orders);
+		await application.listen();
+		await machine.run(name, application, { route });
+	}
+	await m1.balancer.report(route, name, ({ Instances }) => Instances.length === machines.length);
+	await m1.balancer.until(route, 200);
+
+	const before = await countHandshakes();
+	const crowd = await visit(route, orders, { kinds: ["fresh", "freshPost"] });
+	await expect.poll(() => crowd.report().visits).toBeGreaterThan(400);
+
+	const { failures, doubled, instances } = await crowd.stop();
+	expect([failures, doubled, instances.length]).toEqual([{}, 0, machines.length]);
+	expect((await countHandshakes()) - before).toBeLessThan(8 + slack);
+});
+
+test.each([
+	{ name: "absent", first: m2, refusals: 0 },
+	{ name: "starting", first: m2, refusals: 3 },
+	{ name: "moving", first: m1, refusals: 3 },
+])("a POST that is held for the $name instance needs at most one handshake", async ({ name, first, refusals }) => {
+	const [held, orders] = [250, [] as string[]];
+	const labels = { route: `http://${name}.test` };
+	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
+	await previous.listen();
+	await first.run(`${name}/${name}-1`, previous, labels);
+	await m1.balancer.until(labels.route, 200);
+
+	// The moving instance stays registered while it stops, so its balancer does not know where the requests will go.
+	previous.server.close().closeAllConnections();
+	if (first === m2) {
+		await first.remove(`${name}-1`);
+		await m1.balancer.report(labels.route, name, ({ Instances }) => Instances.length === 0);
+	}
+
+	const requestsBefore = await readCounter(m1, "web", "req_tot");
+	const browser = new Browser(m1.balancer.site(labels.route), "fresh");
+	const sent = Array.from({ length: held }, (_, number) => `${name}-${number}`);
+	const outcomes = Promise.all(sent.map((order) => browser.visit(60_000, order)));
+	await expect.poll(() => readCounter(m1, "web", "req_tot")).toBeGreaterThanOrEqual(requestsBefore + held);
+
+	const [handshakesBefore, undeliveredBefore] = [await countHandshakes(), await countUndelivered()];
+	if (refusals === 0) await next.listen();
+	if (first === m1) await first.remove(`${name}-1`);
+	await m2.run(`${name}/${name}-2`, next, labels);
+	await expect.poll(countUndelivered).toBeGreaterThanOrEqual(undeliveredBefore + refusals * held);
+	if (refusals > 0) await next.listen();
+
+	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
+	expect(orders.toSorted()).toEqual(sent.toSorted());
+	expect((await countHandshakes()) - handshakesBefore).toBeLessThan(held + (refusals + 2) * closingMax + slack);
+});
+
+test("no request is lost or doubled while both ends reload", async () => {
+	const [route, orders] = ["http://steady.test", []];
+	const application = await createApplication("steady", orders);
+	await application.listen();
+	await m2.run("steady", application, { route });
+	await m1.balancer.until(route, 200);
+
+	const crowd = await visit(route, orders, { kinds: ["fresh", "kept", "freshPost", "post"], perSecond: 200 });
+	for (const seconds of [11, 12, 13]) {
+		// A route with new options reloads both balancers.
+		const labels = { route: `http://other-${seconds}.test`, route_timeout: `${seconds}s` };
+		await m2.run(`other-${seconds}`, application, labels);
+		await m1.balancer.until(labels.route, 200);
+
+		const { visits } = crowd.report();
+		await expect.poll(() => crowd.report().visits).toBeGreaterThan(visits + 50);
+	}
+
+	const { failures, doubled } = await crowd.stop();
+	expect([failures, doubled]).toEqual([{}, 0]);
+	for (const { balancer } of [m1, m2]) await balancer.oldWorkersEnded();
+});
+
+test.each(["a local container", "a host outside Docker"])(
+	"a visitor's first request and each POST get a new connection to %s, also while the route uses the link",
+	async (kind) => {
+		const name = kind === "a local container" ? "local" : "outside";
+		const route = `http://${name}.test`;
+		const [near, far] = [await startShop(host), await startShop(host)];
+		onTestFinished(() => void [near.close(), far.close()]);
+		await m2.run(name, far, { route });
+		await m1.balancer.until(route, 200);
+		if (name === "local") await m1.run(name, near, { route });
+		else await register(agent().client, name, near, { route });
+		await expect.poll(() => m1.balancer.ask(route).then(() => near.arrivals.length)).toBeGreaterThan(0);
+
+		// The first visitor leaves idle connections in the pool.
+		const kept = new Browser(m1.balancer.site(`${route}/kept`), "kept");
+		onTestFinished(() => kept.close());
+		for (let round = 0; round < 20; round++) {
+			await kept.visit(10_000);
+			await kept.visit(10_000, "order");
+			await m1.balancer.ask(`${route}/first`);
+		}
+
+		const mustBeNew = near.arrivals.filter(({ method, path }) => method === "POST" || path === "/first");
+		expect(mustBeNew.length).toBeGreaterThan(10);
+		expect(mustBeNew.filter(({ isReused }) => isReused)).toEqual([]);
+	},
+);
+
+test("a route with only local instances keeps reusing its connections between visitors' first requests", async () => {
+	const [route, shop] = ["http://home.test", await startShop(host)];
+	onTestFinished(() => shop.close());
+	await m1.run("home", shop, { route });
+	await m1.balancer.until(route, 200);
+
+	const kept = new Browser(m1.balancer.site(`${route}/kept`), "kept");
+	onTestFinished(() => kept.close());
+	for (let round = 0; round < 50; round++) {
+		await m1.balancer.ask(`${route}/first`);
+		await kept.visit(10_000);
+	}
+
+	const countReused = (path: string) => shop.arrivals.filter((each) => each.path === path && each.isReused).length;
+	expect(countReused("/first")).toBe(0);
+	expect(countReused("/kept")).toBeGreaterThan(40);
+});
+
+test("a GET that meets a closing connection on the other machine is sent again, but only once", async () => {
+	const [route, shop] = ["http://closing.test", await startShop(host)];
+	onTestFinished(() => shop.close());
+	await m2.run("closing", shop, { route });
+	await m1.balancer.until(route, 200);
+
+	// An application whose keep-alive timeout ends just as a request arrives behaves like this.
+	const used = new WeakSet();
+	let closedCount = 0;
+	shop.server.prependListener("request", ({ socket, url }) => {
+		const isClosing = url === "/late" && used.has(socket);
+		used.add(socket);
+		if (isClosing) closedCount++;
+		if (isClosing) socket.destroy();
+	});
+	while (closedCount === 0) expect((await m1.balancer.ask(`${route}/late`)).status).toBe(200);
+
+	// A request that closes every connection must not be tried on each idle one.
+	const countAttempts = async () => {
+		await Promise.all(Array.from({ length: 20 }, () => m1.balancer.ask(route)));
+		const before = shop.arrivals.length;
+		expect((await m1.balancer.ask(`${route}/die`)).status).toBe(502);
+		return shop.arrivals.length - before;
+	};
+	const isReusingAgain = () => m1.balancer.ask(route).then(() => shop.arrivals.at(-1)?.isReused);
+	await expect.poll(isReusingAgain).toBe(true);
+	expect(await countAttempts()).toBeLessThanOrEqual(2);
+});
