@@ -5,6 +5,7 @@
  *   npm run bench -- machines [throughput] [starts] [replacements] [power]
  */
 import { readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
@@ -21,6 +22,12 @@ import { report } from "./report/table.ts";
 
 const baseImage = "haproxy:3.2-trixie";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
+/** The container goes to each of the `machines` in turn. Visitors enter at machine 0. */
+const changes = [
+	{ title: "is replaced", machines: [1], startSeconds: 0 },
+	{ title: "is replaced by one that listens after 5 s", machines: [1], startSeconds: 5 },
+	{ title: "is moved to another machine", machines: [0, 1, 2], startSeconds: 0 },
+] as const;
 
 if (!isInsideEngine()) {
 	insidePrivateEngine(["bench/machines.ts", ...process.argv.slice(2)]);
@@ -70,6 +77,7 @@ async function create(
 	name: string,
 	config = application,
 	more: readonly string[] = [],
+	startSeconds = 0,
 ): Promise<string> {
 	const options = [
 		`-eSERVICE_8000_NAME=${name}`,
@@ -78,11 +86,12 @@ async function create(
 		`-v${config}:/app.cfg`,
 		...more,
 	];
-	return (await at(machine).docker("create", ...options, baseImage, "haproxy", "-db", "-f", "/app.cfg")).trim();
+	const command = `sleep ${startSeconds}; exec haproxy -db -f /app.cfg`;
+	return (await at(machine).docker("create", ...options, baseImage, "sh", "-c", command)).trim();
 }
 
-async function run(machine: number, name: string): Promise<string> {
-	const id = await create(machine, name);
+async function run(machine: number, name: string, more: readonly string[] = [], startSeconds = 0): Promise<string> {
+	const id = await create(machine, name, application, more, startSeconds);
 	await Promise.all([at(machine).docker("start", id), servedByAll(name)]);
 	return id;
 }
@@ -154,14 +163,17 @@ async function throughput(): Promise<void> {
 
 	const contender = async (target: string, ...balancers: readonly (readonly [number, string])[]) => {
 		const pids = await Promise.all([...balancers, [1, container] as const].map((each) => pidsOf(...each)));
-		return { target, pids: pids.flat(), rates: [] as number[] };
+		return { target, pids: pids.flat(), rates: [] as number[], freshRates: [] as number[] };
 	};
 	const link = await contender(addressOf(0), [0, "disco"], [1, "disco"]);
 	const remote = await contender(`${addressOf(0)}:9080`, [0, "traefik"]);
 	const local = await contender(`${addressOf(1)}:9080`, [1, "traefik"]);
 
-	for (let round = 0; round < rounds; round++)
+	for (let round = 0; round < rounds; round++) {
 		for (const { target, pids, rates } of [link, remote, local]) rates.push(await requestsPerCpuSecond(target, pids));
+		for (const { target, pids, freshRates } of [link, remote])
+			freshRates.push(await requestsPerCpuSecond(target, pids, ["-HConnection: close"]));
+	}
 
 	report({
 		name: "Across machines",
@@ -169,12 +181,20 @@ async function throughput(): Promise<void> {
 		rows: [
 			["on another machine, with TLS", ...comparison("/CPU s", link.rates, remote.rates)],
 			["on the same machine, without TLS", ...comparison("/CPU s", link.rates, local.rates)],
+			[
+				"on another machine, with TLS, and each visitor opens a connection",
+				...comparison("/CPU s", link.freshRates, remote.freshRates),
+			],
 		],
 	});
 	for (const machine of [0, 1]) await at(machine).docker("rm", "-f", "traefik");
 }
 
-async function requestsPerCpuSecond(target: string, pids: readonly number[]): Promise<number> {
+async function requestsPerCpuSecond(
+	target: string,
+	pids: readonly number[],
+	more: readonly string[] = [],
+): Promise<number> {
 	const script = file(
 		"varied.lua",
 		'local n = 0\nrequest = function() n = n + 1; return wrk.format("GET", "/items/" .. n .. "?page=" .. n % 7) end',
@@ -182,7 +202,7 @@ async function requestsPerCpuSecond(target: string, pids: readonly number[]): Pr
 	const usedMs = () => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
 
 	const beforeMs = usedMs();
-	const load = ["-t1", "-c32", "-d3s", "-HHost: load.example.org", "-s", script];
+	const load = ["-t1", "-c32", "-d3s", "-HHost: load.example.org", ...more, "-s", script];
 	const output = await succeed("wrk", [...load, `http://${target}/`]);
 	if (/Non-2xx|Socket errors/.test(output)) throw new Error(`failed requests at ${target}:\n${output}`);
 	return (1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (usedMs() - beforeMs);
@@ -201,24 +221,54 @@ async function starts(): Promise<void> {
 }
 
 async function replacements(): Promise<void> {
-	for (const name of ["replaced", "moved"]) {
-		let last = { machine: 1, id: await run(1, name) };
-		const containers = [last];
-		const deliveries = async () =>
-			(await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)))).join("");
-		const crowd = await visit([siteAt(0, name)], { kinds: ["post"], deliveries });
-		for (let round = 0; round < rounds; round++) {
-			await at(last.machine).docker("stop", last.id);
-			const machine = name === "moved" ? 3 - last.machine : 1;
-			last = { machine, id: await run(machine, name) };
-			containers.push(last);
-			await sleep(2_000);
+	await run(1, "bystander");
+
+	for (const [cpus, suffix] of [
+		[availableParallelism(), ""],
+		[0.25, ", with a quarter of a core for each disco-edge"],
+	] as const) {
+		await limitCpus(cpus);
+		const bystanders = await visit([siteAt(0, "bystander")], { kinds: ["kept", "fresh"], perSecond: 10 });
+		for (const [at, change] of changes.entries()) {
+			const result = await replace(`shop${at}-${100 * cpus}`, change);
+			rows.push([`POSTs while the only container ${change.title}${suffix}`, result]);
 		}
-		const { visits, failed, doubled, details } = await crowd.stop();
+
+		const { visits, failed, details } = await bystanders.stop();
 		if (failed > 0) console.error(details);
-		const result = `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
-		rows.push([`POSTs while the only container is ${name === "moved" ? "moved to another machine" : name}`, result]);
+		rows.push([
+			`requests to another site meanwhile${suffix}`,
+			`${failed} failed, of ${visits.toLocaleString("en-US")}`,
+		]);
 	}
+
+	await limitCpus(availableParallelism());
+}
+
+function limitCpus(cpus: number) {
+	return Promise.all(cluster.all.map(({ docker }) => docker("update", `--cpus=${cpus}`, "disco")));
+}
+
+/** Replaces a site's only container once per round, each time with 1,000 POSTs waiting. Returns the table's cell. */
+async function replace(name: string, { machines, startSeconds }: (typeof changes)[number]): Promise<string> {
+	const hold = ["-eSERVICE_8000_ROUTE_HOLD=60s"];
+	let last = { machine: machines[0] as number, id: await run(machines[0], name, hold) };
+	const containers = [last];
+	const deliveries = async () =>
+		(await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)))).join("");
+
+	const crowd = await visit([siteAt(0, name)], { kinds: ["post", "freshPost"], patienceMs: 60_000, deliveries });
+	for (let round = 1; round <= rounds; round++) {
+		await Promise.all([at(last.machine).docker("stop", last.id), sleep(10_500)]);
+		const machine = machines[round % machines.length] as number;
+		last = { machine, id: await run(machine, name, hold, startSeconds) };
+		containers.push(last);
+		await sleep(2_000);
+	}
+
+	const { visits, failed, doubled, details } = await crowd.stop();
+	if (failed > 0) console.error(details);
+	return `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
 }
 
 /**
@@ -235,7 +285,7 @@ async function power(): Promise<void> {
 		return (await inDns()).length === 3;
 	};
 
-	const [unused, unlisted, returned]: [number[], number[], number[]] = [[], [], []];
+	const [unused, unlisted, returned, failures]: [number[], number[], number[], number[]] = [[], [], [], []];
 	await eventually("all machines serve", isWhole, 120_000);
 
 	for (const [lost, container] of containers.entries()) {
@@ -246,14 +296,14 @@ async function power(): Promise<void> {
 			if (failure !== undefined || durationMs > 900) lastSuspectMs = Math.max(lastSuspectMs, sentMs);
 		};
 		const others = [1, 2].map((step) => siteAt((lost + step) % 3, "power"));
-		const crowd = await visit(others, { kinds: ["kept"], onVisit });
+		const crowd = await visit(others, { kinds: ["kept", "fresh"], onVisit });
 
 		await cluster.setCable(lost, "down");
 		const cutMs = performance.now();
 		await at(lost).docker("kill", "disco", container);
 		await eventually("it has left DNS", async () => !(await inDns()).includes(addressOf(lost)), 120_000);
 		unlisted.push(performance.now() - cutMs);
-		await crowd.stop();
+		failures.push((await crowd.stop()).failed);
 		unused.push(Math.max(cutMs, lastSuspectMs) - cutMs);
 		await cluster.setCable(lost, "up");
 		const startedMs = performance.now();
@@ -269,7 +319,8 @@ async function power(): Promise<void> {
 		);
 	rows.push(
 		["a machine loses power: until the others send nothing to it", seconds(unused)],
-		["the same, until it has left DNS", seconds(unlisted)],
+		["the requests that fail meanwhile, at 100 a second", figure("", failures)],
+		["until it has left DNS", seconds(unlisted)],
 		["it starts again: until it votes, serves and is in DNS", seconds(returned)],
 	);
 }
