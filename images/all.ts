@@ -1,3 +1,4 @@
+import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import {
 	agentAddress,
@@ -5,6 +6,7 @@ import {
 	type Environment,
 	isAgentListening,
 	lookUpUser,
+	nodeProcesses,
 	waitingForDocker,
 	waitingForPorts,
 } from "./child.ts";
@@ -25,6 +27,7 @@ const owner = "all-in-one";
 export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: Environment): Image {
 	const serverArgs = ["-server", "-bootstrap", "-data-dir=/data", `-node=${env["DISCO_NODE"] ?? "docker"}`];
 	const agent = childProgram(
+		nodeProcesses,
 		"agent",
 		["disco", "agent", ...serverArgs, "-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...args],
 		{
@@ -43,10 +46,10 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 		`-labels=${env["DISCO_LABELS"] ?? ""}`,
 	];
 	const tools = [
-		childProgram("registrator", ["disco-registrator", ...registratorArgs, `consul://${agentAddress}`], {
+		childProgram(nodeProcesses, "registrator", ["disco-registrator", ...registratorArgs, `consul://${agentAddress}`], {
 			env: { ...sharedVariables(env), ...waitingForDocker },
 		}),
-		childProgram("balancer", ["by-name.sh", "balancer", "-by-name", "-data-dir=/data/balancer"], {
+		childProgram(nodeProcesses, "balancer", ["by-name.sh", "balancer", "-by-name", "-data-dir=/data/balancer"], {
 			env: { ...env, ...waitingForPorts },
 			user: lookUpUser("disco"),
 		}),
@@ -56,6 +59,6 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 		agent,
 		tools: tools.map((tool) => whenReady(tool, isAgentListening, nodeClock)),
 		healthSocket: "/run/disco/health.sock",
-		probes: [probeAgent, () => probeHaproxy("/run/disco/haproxy.sock")],
+		probes: [probeAgent, () => probeHaproxy(nodeHaproxyClient, "/run/disco/haproxy.sock")],
 	};
 }

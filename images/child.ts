@@ -1,7 +1,10 @@
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import type { EventEmitter } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, type NetConnectOpts } from "node:net";
+import type { Clock, Timer } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import { nodeClock } from "../lib/node/index.ts";
 import { signalGroup } from "../lib/process/group.ts";
 import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { lowPortsLauncher, mayUseLowPorts } from "./low-ports.ts";
@@ -41,6 +44,33 @@ export interface ChildOptions {
 	readonly stdio?: StdioOptions;
 }
 
+/** The part of `ChildProcess` that process 1 uses. It emits `error`, `exit` and `message`. */
+export interface Child extends EventEmitter {
+	readonly pid?: number | undefined;
+	readonly connected: boolean;
+	send(message: object, onSent: (error: Error | null) => void): void;
+	kill(signal: NodeJS.Signals): void;
+}
+
+/** The operations on child processes that process 1 needs. */
+export interface Processes {
+	readonly clock: Clock;
+	start(command: readonly string[], options: ChildOptions): Child;
+	/** Kills the processes that a child has left behind. */
+	killGroup(child: Child): void;
+	/** Error: `USER_UNKNOWN`. */
+	lookUpUser(name: string): User;
+}
+
+export const nodeProcesses: Processes = {
+	clock: nodeClock,
+	start: startChild,
+	killGroup({ pid }) {
+		if (pid !== undefined) signalGroup(pid, "SIGKILL");
+	},
+	lookUpUser,
+};
+
 /** Starts `/opt/disco/NAME.js`, or a shell script in that directory, in its own process group. */
 export function startChild(
 	[file, ...args]: readonly string[],
@@ -61,20 +91,20 @@ export function startChild(
 }
 
 /** Waits for a child to exit, and resolves with the reason. `requestExit` is called when `stop` is aborted. */
-export function waitForExit(child: ChildProcess, stop: AbortSignal, requestExit: () => void): Promise<string> {
+export function waitForExit(child: Child, clock: Clock, stop: AbortSignal, requestExit: () => void): Promise<string> {
 	return new Promise((resolve, reject) => {
-		let timer: NodeJS.Timeout | undefined;
+		let timer: Timer | undefined;
 		const onStop = () => {
 			requestExit();
-			timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
+			timer = clock.after(stopTimeoutMs, () => child.kill("SIGKILL"));
 		};
 
 		if (stop.aborted) onStop();
 		else stop.addEventListener("abort", onStop);
 
-		child.on("error", reject).once("exit", (code, signal) => {
+		child.on("error", reject).once("exit", (code: number | null, signal: string | null) => {
 			stop.removeEventListener("abort", onStop);
-			clearTimeout(timer);
+			timer?.cancel();
 			resolve(signal ?? `exit code ${code}`);
 		});
 	});
@@ -84,17 +114,22 @@ export function waitForExit(child: ChildProcess, stop: AbortSignal, requestExit:
  * Returns a program that runs in its own process. It is stopped with SIGTERM, or with SIGINT during a handover to
  * another container, so that it can tell the two apart.
  */
-export function childProgram(name: string, command: readonly string[], options: ChildOptions): Program {
+export function childProgram(
+	processes: Processes,
+	name: string,
+	command: readonly string[],
+	options: ChildOptions,
+): Program {
 	return {
 		name,
 		async run(stop) {
-			const child = startChild(command, options);
-			const reason = await waitForExit(child, stop, () =>
+			const child = processes.start(command, options);
+			const reason = await waitForExit(child, processes.clock, stop, () =>
 				child.kill(stop.reason === handoverReason ? "SIGINT" : "SIGTERM"),
 			);
 
 			// Kill the whole group, because an HAProxy whose parent was killed would keep its ports and serve old routes.
-			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
+			processes.killGroup(child);
 			return reason;
 		},
 	};

@@ -1,4 +1,3 @@
-import type { ChildProcess } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { ContainerService, LocalContainers } from "../lib/catalog/container-instances.ts";
@@ -43,7 +42,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 	}
 
 	/** Sends the lists to a balancer as it requests them, until it exits. */
-	connect(balancer: ChildProcess, send: (message: ToBalancer) => void): void {
+	connect(balancer: EventEmitter, send: (message: ToBalancer) => void): void {
 		let lastSent: LocalContainers | undefined;
 		let isBalancerWaiting = false;
 		const sendIfRequested = () => {

@@ -1,18 +1,22 @@
-import { renameSync, writeFileSync } from "node:fs";
 import type { LocalContainers } from "../lib/catalog/container-instances.ts";
 import { errorMessage } from "../lib/errors.ts";
+import type { Files } from "./files.ts";
 
 /**
  * Returns a function that saves the list of containers to a file, which `disco routes` reads. Routing does not depend
  * on this file, so it is written without fsync. Of several consecutive failures, only the first is logged.
  */
-export function containersFileWriter(path: string, log: (line: string) => void): (containers: LocalContainers) => void {
+export function containersFileWriter(
+	files: Files,
+	path: string,
+	log: (line: string) => void,
+): (containers: LocalContainers) => void {
 	let isFailing = false;
 
 	return (containers) => {
 		try {
-			writeFileSync(`${path}.tmp`, JSON.stringify(containers), { mode: 0o600 });
-			renameSync(`${path}.tmp`, path);
+			files.write(`${path}.tmp`, JSON.stringify(containers));
+			files.rename(`${path}.tmp`, path);
 			isFailing = false;
 		} catch (error) {
 			if (!isFailing) log(`failed to write ${path}: ${errorMessage(error)}`);

@@ -1,5 +1,3 @@
-import type { ChildProcess } from "node:child_process";
-import { existsSync } from "node:fs";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { LogLevel } from "../lib/log/index.ts";
 import {
@@ -10,11 +8,18 @@ import {
 	type HaproxyCommand,
 	type ToBalancer,
 } from "../lib/process/edge-start.ts";
-import { signalGroup } from "../lib/process/group.ts";
-import { type Environment, lowMemoryNodeFlags, startChild, waitForExit, waitingForPorts } from "./child.ts";
+import {
+	type Child,
+	type Environment,
+	lowMemoryNodeFlags,
+	type Processes,
+	waitForExit,
+	waitingForPorts,
+} from "./child.ts";
 import type { ContainerFeed } from "./container-feed.ts";
 import { clusterFile } from "./edge-agent.ts";
 import { formatRoutesLog, isQuiet } from "./edge-log.ts";
+import type { Files } from "./files.ts";
 import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
@@ -22,6 +27,8 @@ import { handoverReason, type Program } from "./supervisor.ts";
 export const balancerDir = "/data/balancer";
 
 interface Settings {
+	readonly files: Files;
+	readonly processes: Processes;
 	readonly env: Environment;
 	readonly level: LogLevel;
 	/** Returns the situation in which the balancer would start now: fresh, resuming, or upgrading. */
@@ -37,9 +44,9 @@ interface Settings {
 }
 
 /** Returns the balancer's command line. Error: `EDGE_NOT_ADMITTED`. */
-export function balancerCommand(dir: string): readonly string[] {
+export function balancerCommand(files: Files, dir: string): readonly string[] {
 	const [token, key] = [clusterFile("balancer.token"), clusterFile("routes.key")];
-	if (!existsSync(token) || !existsSync(key)) {
+	if (!files.exists(token) || !files.exists(key)) {
 		throw new DiscoError(
 			"EDGE_NOT_ADMITTED",
 			"this machine did not receive a token for its balancer; join again with an empty volume and a join token that was created without -no-balancer. The cluster must have been created with disco-edge init, and all its servers must be newer than 0.2.0",
@@ -59,7 +66,7 @@ export function edgeBalancer(settings: Settings): Program {
 
 /** Runs the balancer once, and resolves with the reason why it exited. */
 async function runBalancer(settings: Settings, stop: AbortSignal): Promise<string> {
-	const { haproxies, containers, fence, log } = settings;
+	const { processes, haproxies, containers, fence, log } = settings;
 	const start = await settings.start();
 	if (stop.aborted) return "stopped";
 
@@ -100,9 +107,9 @@ async function runBalancer(settings: Settings, stop: AbortSignal): Promise<strin
 	});
 
 	const requestExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
-	const reason = await waitForExit(child, stop, requestExit);
+	const reason = await waitForExit(child, processes.clock, stop, requestExit);
 	child.removeAllListeners("message");
-	if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
+	processes.killGroup(child);
 
 	// Let HAProxy finish starting. Otherwise the next balancer would not find it, and would wait for its ports.
 	await starting;
@@ -115,8 +122,8 @@ async function runBalancer(settings: Settings, stop: AbortSignal): Promise<strin
  * Starts the balancer as root, because it has to check whether ports 80 and 443 are free. Its options cannot change, so
  * it has no reload signal.
  */
-function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess {
-	return startChild([...balancerCommand(balancerDir), "-reload-signal="], {
+function startBalancer({ files, processes, env, level }: Settings, start: EdgeStart): Child {
+	return processes.start([...balancerCommand(files, balancerDir), "-reload-signal="], {
 		env: {
 			CONSUL_TEMPLATE_LOG_LEVEL: level,
 			...env,

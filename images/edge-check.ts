@@ -1,10 +1,12 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { DiscoError } from "../lib/errors.ts";
+import { nodeClock } from "../lib/node/index.ts";
 import { type ChildOptions, lookUpUser, startChild, waitForExit } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerDir } from "./edge-balancer.ts";
 import { connectEdgeDocker } from "./edge-docker.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
+import { nodeFiles } from "./files.ts";
 import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 
 const timeoutMs = 30_000;
@@ -42,7 +44,7 @@ export async function checkEdge(
 		const dryRunArgs = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
 		const problems = await Promise.all([
 			runCheck("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: lookUpUser("disco") }),
-			runCheck("balancer", [...balancerCommand(scratchDir), ...dryRunArgs], {
+			runCheck("balancer", [...balancerCommand(nodeFiles, scratchDir), ...dryRunArgs], {
 				env: { ...env, DISCO_METRICS_SOCKETS: undefined },
 			}),
 		]);
@@ -58,7 +60,7 @@ export async function checkEdge(
 async function runCheck(name: string, command: readonly string[], options: ChildOptions): Promise<string | undefined> {
 	const child = startChild(command, { ...options, stdio: ["ignore", "ignore", "inherit"] });
 	const timeout = AbortSignal.timeout(timeoutMs);
-	await waitForExit(child, timeout, () => child.kill("SIGKILL"));
+	await waitForExit(child, nodeClock, timeout, () => child.kill("SIGKILL"));
 	if (timeout.aborted) return `the ${name} did not finish checking its options within ${timeoutMs / 1000} s`;
 	return child.exitCode === 0 ? undefined : `the ${name} rejected its options`;
 }

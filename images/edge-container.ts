@@ -1,30 +1,18 @@
-import { closeSync, existsSync, readFileSync, readlinkSync, renameSync } from "node:fs";
-import { pause } from "../lib/env/index.ts";
+import { type Clock, pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
-import { nodeClock } from "../lib/node/index.ts";
 import { checkHandoverFile, type EdgeStart, unwatchedChecksFile } from "../lib/process/edge-start.ts";
-import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
-import { acceptsConnections, type Environment, isAgentListening } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentDir } from "./edge-agent.ts";
-import { checkEdge } from "./edge-check.ts";
-import { parseEdgeSettings, storeMode } from "./edge-settings.ts";
-import { containerId } from "./handover/history.ts";
+import { storeMode } from "./edge-settings.ts";
+import type { EdgeSystem } from "./edge-system.ts";
 import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
-import { nodeHaproxySystem } from "./haproxy/system.ts";
-import { exitedProgramsProbe, probeAgent, probeHaproxy, serveHealth } from "./health.ts";
+import { exitedProgramsProbe, probeHaproxy } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
 const handoverDir = "/data/handover";
-/**
- * The socket for Docker's health check; the Dockerfile uses the same path. It is in /dev because each container has its
- * own /dev, which is writable even with --read-only.
- */
-const healthSocket = "/dev/disco-health.sock";
 /** A new container abandons the upgrade if its HAProxy is not listening after this time. */
 const upgradeTimeoutMs = 60_000;
 /**
@@ -42,68 +30,73 @@ const waitingProbes: readonly Probe[] = [async () => "another container is still
  * class runs the programs whenever it is this container's turn.
  */
 export class EdgeContainer {
-	readonly #args: readonly string[];
-	readonly #env: Environment;
+	readonly #system: EdgeSystem;
 	readonly #log: (line: string) => void;
-	readonly #id = containerId(readFileSync("/proc/self/mountinfo", "utf8"));
-	readonly #haproxies = new HaproxyProcesses(`${handoverDir}/master-${this.#id}`, {
-		client: nodeHaproxyClient,
-		system: nodeHaproxySystem,
-		log: (line) => this.#log(line),
-	});
+	readonly #haproxies: HaproxyProcesses;
+	readonly #turns: Turns;
 	readonly #restart = new AbortController();
 	#probes = waitingProbes;
 
-	constructor(args: readonly string[], env: Environment, log: (line: string) => void) {
-		this.#args = args;
-		this.#env = env;
+	/** `stop` is aborted by `docker stop`. */
+	constructor(system: EdgeSystem, log: (line: string) => void, stop: AbortSignal) {
+		const { containerId: id, network, clock, files, sockets } = system;
+		this.#system = system;
 		this.#log = log;
+
+		this.#haproxies = new HaproxyProcesses(`${handoverDir}/master-${id}`, {
+			client: system.haproxyClient,
+			system: system.haproxy,
+			log,
+		});
+
+		this.#turns = new Turns({
+			id,
+			network,
+			dir: handoverDir,
+			haproxies: this.#haproxies,
+			check: (previousId) => this.#checkOptions(previousId),
+			serve: (turn) => this.#serve(turn),
+			clock,
+			files,
+			sockets,
+			log,
+			stop: AbortSignal.any([stop, this.#restart.signal]),
+		});
+	}
+
+	/** The probes of Docker's health check. A container that has been replaced is idle, and has none. */
+	get probes(): readonly Probe[] {
+		return this.#turns.isIdle ? [] : this.#probes;
 	}
 
 	/**
 	 * Resolves after `stop`, once the requests in progress have finished. Errors: `USAGE`, `OPTION_INVALID`,
 	 * `HANDOVER_FAILED`.
 	 */
-	async run(stop: AbortSignal): Promise<void> {
-		const turns = new Turns({
-			id: this.#id,
-			network: readlinkSync("/proc/self/ns/net"),
-			dir: handoverDir,
-			haproxies: this.#haproxies,
-			check: (previousId) => this.#checkOptions(previousId),
-			serve: (turn) => this.#serve(turn),
-			clock: nodeClock,
-			log: this.#log,
-			stop: AbortSignal.any([stop, this.#restart.signal]),
-		});
-
-		// A container that has been replaced is idle, and reports itself as healthy.
-		serveHealth(healthSocket, () => (turns.isIdle ? [] : this.#probes), this.#log);
-		await turns.run().finally(() => this.#haproxies.drain());
+	async run(): Promise<void> {
+		await this.#turns.run().finally(() => this.#haproxies.drain());
 	}
 
 	async #checkOptions(previousId?: string): Promise<void> {
-		await checkEdge(
-			parseEdgeSettings(this.#args, this.#env),
-			`${handoverDir}/check-${this.#id}`,
-			previousId,
-			this.#log,
-		);
+		const { containerId, readSettings, checkSettings } = this.#system;
+		await checkSettings(readSettings(), `${handoverDir}/check-${containerId}`, previousId, this.#log);
 	}
 
 	/** Runs the programs until the turn ends. Fails with `HANDOVER_FAILED` if an upgrade does not succeed. */
 	async #serve(turn: Turn): Promise<void> {
+		const system = this.#system;
+		const { clock, files, haproxyClient } = system;
 		const log = this.#log;
 		await this.#awaitOlderRelease(turn.stop);
 		if (turn.stop.aborted) return;
 
-		const settings = parseEdgeSettings(this.#args, this.#env);
+		const settings = system.readSettings();
 		const role = settings.mode === "single" ? "on a single machine" : "in a cluster";
 		log(`version ${version} ${role}; the data is in the volume at /data`);
 
 		let hasListened = false;
 		const currentStartMode = async (): Promise<EdgeStart> => {
-			const isHaproxyServing = this.#haproxies.isListening || (await acceptsConnections({ path: haproxySocket }));
+			const isHaproxyServing = this.#haproxies.isListening || (await system.haproxy.accepts(haproxySocket));
 			if (!isHaproxyServing) return "fresh";
 			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
@@ -112,8 +105,12 @@ export class EdgeContainer {
 		// Called once this container is responsible for serving: immediately, or in an upgrade when its HAProxy is
 		// listening. The mode is not stored earlier, because the old container needs the previous mode if this one fails.
 		const becomeActive = () => {
-			this.#probes = [exitedProgramsProbe(failures), probeAgent, () => probeHaproxy(haproxySocket)];
-			return storeMode(settings.mode);
+			this.#probes = [
+				exitedProgramsProbe(failures),
+				system.agent.probe,
+				() => probeHaproxy(haproxyClient, haproxySocket),
+			];
+			return storeMode(files, settings.mode);
 		};
 
 		const abandonUpgrade = new AbortController();
@@ -128,13 +125,13 @@ export class EdgeContainer {
 		if ((await currentStartMode()) !== "upgrade") await becomeActive();
 		// The agent cannot rely on its own start mode, because HAProxy may be serving again before it reads the file.
 		const handedChecks = `${agentDir}/${checkHandoverFile}`;
-		if ((await currentStartMode()) === "fresh" && existsSync(handedChecks))
-			renameSync(handedChecks, `${agentDir}/${unwatchedChecksFile}`);
+		if ((await currentStartMode()) === "fresh" && files.exists(handedChecks))
+			files.rename(handedChecks, `${agentDir}/${unwatchedChecksFile}`);
 
 		const fence = new Fence({
-			clock: nodeClock,
+			clock,
 			isCluster: settings.mode !== "single",
-			sendCommand: (command, timeoutMs) => nodeHaproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
+			sendCommand: (command, timeoutMs) => haproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});
@@ -142,6 +139,7 @@ export class EdgeContainer {
 		const haproxies = this.#haproxies;
 		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
 		const programs = edgePrograms(settings, {
+			system,
 			start: currentStartMode,
 			fence,
 			haproxies,
@@ -151,8 +149,8 @@ export class EdgeContainer {
 		});
 
 		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
-		const supervision = supervise(programs, { clock: nodeClock, log, stop, failures });
-		const failure = await watchUpgrade(currentStartMode, failures, stop);
+		const supervision = supervise(programs, { clock, log, stop, failures });
+		const failure = await watchUpgrade(currentStartMode, failures, clock, stop);
 		// Stop the programs as in a handover, without deregistering anything, because the old container resumes.
 		if (failure !== undefined) abandonUpgrade.abort(handoverReason);
 
@@ -166,7 +164,7 @@ export class EdgeContainer {
 	#exitForRestart(reason: DiscoError): void {
 		this.#log(reason.message);
 		process.exitCode = 1;
-		nodeClock.after(restartTimeoutMs, () => process.exit());
+		this.#system.clock.after(restartTimeoutMs, () => this.#system.exit(1));
 		this.#restart.abort();
 	}
 
@@ -182,12 +180,14 @@ export class EdgeContainer {
 	 * agent locks its directory, so this polls that lock.
 	 */
 	async #awaitOlderRelease(stop: AbortSignal): Promise<void> {
-		for (let attempt = 0; existsSync(agentDir) && !stop.aborted; attempt++) {
-			const lock = await tryFlock(agentDir);
-			if (typeof lock === "number") closeSync(lock);
+		const { clock, files, agent } = this.#system;
+
+		for (let attempt = 0; files.exists(agentDir) && !stop.aborted; attempt++) {
+			const lock = await files.tryLock(agentDir);
+			if (lock !== "taken") lock?.release();
 
 			// If file locks are unavailable, the agent's own lock file and its open port show that it is running.
-			const isRunning = lock === undefined && existsSync(`${agentDir}/lock`) && (await isAgentListening());
+			const isRunning = lock === undefined && files.exists(`${agentDir}/lock`) && (await agent.isListening());
 			if (lock !== "taken" && !isRunning) return;
 
 			// The agent of a killed container may outlive its process 1 for a moment, so poll a few times before concluding
@@ -198,7 +198,7 @@ export class EdgeContainer {
 					"the volume is in use by disco-edge 0.3.0, which cannot hand over; waiting until you stop that container. Stopping it interrupts the sites for a few seconds",
 				);
 			}
-			await pause(lockPollMs, nodeClock, stop);
+			await pause(lockPollMs, clock, stop);
 		}
 	}
 }
@@ -210,9 +210,10 @@ export class EdgeContainer {
 async function watchUpgrade(
 	currentStartMode: () => Promise<EdgeStart>,
 	failures: ReadonlyMap<string, string>,
+	clock: Clock,
 	stop: AbortSignal,
 ): Promise<string | undefined> {
-	const endMs = nodeClock.monotonicMs() + upgradeTimeoutMs;
+	const endMs = clock.monotonicMs() + upgradeTimeoutMs;
 
 	// Returns undefined while the upgrade is still in progress.
 	const pollOutcome = async () => {
@@ -220,9 +221,9 @@ async function watchUpgrade(
 		const failedProgram = ["agent", "balancer"].find((each) => failures.has(each));
 		if (failedProgram !== undefined) return { failure: `the ${failedProgram} exited (${failures.get(failedProgram)})` };
 
-		return nodeClock.monotonicMs() > endMs
+		return clock.monotonicMs() > endMs
 			? { failure: `HAProxy did not start within ${upgradeTimeoutMs / 1000} s` }
 			: undefined;
 	};
-	return (await waitFor(pollOutcome, nodeClock, stop))?.failure;
+	return (await waitFor(pollOutcome, clock, stop))?.failure;
 }

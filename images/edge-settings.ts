@@ -1,7 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { readForContainers } from "../lib/node/for-containers.ts";
-import { writeFileAtomic } from "../lib/node/index.ts";
 import { edgeQuietVariable } from "../lib/process/edge-start.ts";
 import { parseDialects } from "../registrator/mapping/labels/index.ts";
 import type { Environment } from "./child.ts";
@@ -11,6 +9,7 @@ import { edgeLogLevel, isQuiet } from "./edge-log.ts";
 import { edgeMonitoring } from "./edge-monitoring.ts";
 import { type EdgeMode, edgePlan } from "./edge-plan.ts";
 import { readLastAddress } from "./edge-registrator.ts";
+import { type Files, nodeFiles } from "./files.ts";
 import { sharedVariables } from "./variables.ts";
 
 const modeFile = "/data/edge-mode";
@@ -28,7 +27,7 @@ export function parseEdgeSettings(args: readonly string[], containerEnv: Environ
 	const isNew = !hasIdentity();
 	const { mode, agentArgs, joinToken } = edgePlan(
 		args,
-		isNew ? undefined : readStoredMode(),
+		isNew ? undefined : readStoredMode(nodeFiles),
 		networkInterfaces(),
 		isNew ? undefined : readLastAddress(),
 	);
@@ -54,11 +53,11 @@ export function parseEdgeSettings(args: readonly string[], containerEnv: Environ
 	return { containerEnv, env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
 }
 
-function readStoredMode(): EdgeMode | undefined {
-	const text = existsSync(modeFile) ? readFileSync(modeFile, "utf8").trim() : "";
+function readStoredMode(files: Files): EdgeMode | undefined {
+	const text = files.readOrEmpty(modeFile).trim();
 	return (["single", "init", "join"] as const).find((mode) => mode === text);
 }
 
-export async function storeMode(mode: EdgeMode): Promise<void> {
-	if (mode !== readStoredMode()) await writeFileAtomic(modeFile, `${mode}\n`, { mode: 0o600 });
+export async function storeMode(files: Files, mode: EdgeMode): Promise<void> {
+	if (mode !== readStoredMode(files)) await files.writeAtomic(modeFile, `${mode}\n`);
 }

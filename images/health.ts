@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { errorCode, errorMessage } from "../lib/errors.ts";
-import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
+import type { HaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { agentAddress } from "./child.ts";
 import { HeldChecks } from "./held-checks.ts";
@@ -57,9 +57,9 @@ export function probeAgent(): Promise<string | undefined> {
  * Checks HAProxy through its admin socket rather than its ports, because another program may be listening on those.
  * HAProxy replies on the socket only after it has opened all of its ports.
  */
-export async function probeHaproxy(path: string): Promise<string | undefined> {
+export async function probeHaproxy(client: HaproxyClient, path: string): Promise<string | undefined> {
 	try {
-		await nodeHaproxyClient.ask({ path }, "show info", timeoutMs);
+		await client.ask({ path }, "show info", timeoutMs);
 		return undefined;
 	} catch (error) {
 		if (errorCode(error) === "HAPROXY_TIMEOUT") return "HAProxy is not responding";

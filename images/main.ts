@@ -9,6 +9,7 @@ import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { allPrograms } from "./all.ts";
 import { EdgeContainer } from "./edge-container.ts";
 import { edgeUsage } from "./edge-plan.ts";
+import { nodeEdgeSystem } from "./edge-system.ts";
 import { exitedProgramsProbe, serveHealth } from "./health.ts";
 import { supervise } from "./supervisor.ts";
 
@@ -19,6 +20,12 @@ for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...sa
  * that. The kernel then kills all other processes in the container.
  */
 const stopTimeoutMs = 8_000;
+
+/**
+ * The socket for Docker's health check of disco-edge; the Dockerfile uses the same path. It is in /dev because each
+ * container has its own /dev, which is writable even with --read-only.
+ */
+const edgeHealthSocket = "/dev/disco-health.sock";
 
 const [image, ...args] = process.argv.slice(2);
 /** `disco-edge tools` writes an archive of the programs instead of running them. */
@@ -42,7 +49,7 @@ async function run(): Promise<void> {
 	const wantsHelp = args.some((arg) => /^--?h(elp)?$/.test(arg));
 	if (image === "edge" && wantsHelp) return void process.stdout.write(edgeUsage);
 	if (isTools) return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
-	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
+	if (image === "edge") return runEdge();
 
 	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), stopTimeoutMs));
 	const programs = allPrograms(args, process.env);
@@ -50,6 +57,12 @@ async function run(): Promise<void> {
 	const health = serveHealth(programs.healthSocket, () => [exitedProgramsProbe(failures), ...programs.probes], log);
 	await supervise(programs, { clock: nodeClock, log, stop: stop.signal, failures });
 	health.close();
+}
+
+async function runEdge(): Promise<void> {
+	const container = new EdgeContainer(nodeEdgeSystem(args, process.env), log, stop.signal);
+	serveHealth(edgeHealthSocket, () => container.probes, log);
+	await container.run();
 }
 
 run().then(

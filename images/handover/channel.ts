@@ -1,7 +1,4 @@
-import { once } from "node:events";
-import { rmSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
-import { createInterface } from "node:readline";
+import type { LineConnection, LineSockets } from "./line-sockets.ts";
 
 /**
  * The messages between the container that holds the volume (the holder) and the others (docs/internals/handover.md).
@@ -21,24 +18,22 @@ type MessageType = "holder" | "successor" | "release" | "listening" | "stopped";
  * message arrives or the connection closes.
  */
 export class Peer {
-	readonly #socket: Socket;
+	readonly #connection: LineConnection;
 	readonly #received = new Map<string, readonly string[]>();
 
-	constructor(socket: Socket, onChange: () => void) {
-		this.#socket = socket;
-		// An error means that the other container has exited, which callers see through `isOpen`.
-		socket.on("error", onChange).on("close", onChange);
-		createInterface({ input: socket })
-			.on("error", onChange)
-			.on("line", (line) => {
-				const [type = "", ...args] = line.split(" ");
-				this.#received.set(type, args);
-				onChange();
-			});
+	constructor(connection: LineConnection, onChange: () => void) {
+		this.#connection = connection;
+
+		const onLine = (line: string) => {
+			const [type = "", ...args] = line.split(" ");
+			this.#received.set(type, args);
+			onChange();
+		};
+		connection.read(onLine, onChange);
 	}
 
 	get isOpen(): boolean {
-		return !this.#socket.destroyed;
+		return this.#connection.isOpen();
 	}
 
 	/** Returns the arguments of a message, or undefined if the other container has not sent it. */
@@ -47,34 +42,39 @@ export class Peer {
 	}
 
 	send(type: MessageType, ...args: readonly string[]): void {
-		if (this.#socket.writable) this.#socket.write(`${[type, ...args].join(" ")}\n`);
+		this.#connection.send([type, ...args].join(" "));
 	}
 
 	close(): void {
-		this.#socket.destroy();
+		this.#connection.close();
 	}
 }
 
 /** Connects to the holder. The connection closes by itself if no container is listening. */
-export function connectToHolder(path: string, onChange: () => void): Peer {
-	return new Peer(connect(path), onChange);
+export function connectToHolder(sockets: LineSockets, path: string, onChange: () => void): Peer {
+	return new Peer(sockets.connect(path), onChange);
 }
 
 /**
  * Accepts connections from the other containers, and calls `greet` for each. Only the holder of the volume's lock may
  * call this.
  */
-export async function acceptPeers(path: string, greet: (peer: Peer) => void, onChange: () => void) {
+export async function acceptPeers(
+	sockets: LineSockets,
+	path: string,
+	greet: (peer: Peer) => void,
+	onChange: () => void,
+) {
 	const peers = new Set<Peer>();
 
-	rmSync(path, { force: true });
-	const server = createServer((socket) => {
-		const peer = new Peer(socket, onChange);
+	const server = await sockets.listen(path, (connection) => {
+		const peer: Peer = new Peer(connection, () => {
+			if (!peer.isOpen) peers.delete(peer);
+			onChange();
+		});
 		peers.add(peer);
-		socket.once("close", () => peers.delete(peer));
 		greet(peer);
 	});
-	await once(server.listen(path), "listening");
 
 	return {
 		all: () => [...peers].filter(({ isOpen }) => isOpen),

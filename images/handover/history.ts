@@ -1,8 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeFileAtomic } from "../../lib/node/index.ts";
 import { parseContainerId } from "../../lib/node/own-container.ts";
+import type { Files } from "../files.ts";
 
 /**
  * Returns the container's short ID, which Docker and Podman include in the paths of its mounts. With other engines, it
@@ -22,12 +21,14 @@ export function containerId(mountInfo: string): string {
  *   takeover failed.
  */
 export class HolderHistory {
+	readonly #files: Files;
 	readonly #id: string;
 	readonly #orderFile: string;
 	readonly #lastFile: string;
 	readonly #trialFile: string;
 
-	constructor(dir: string, id: string) {
+	constructor(files: Files, dir: string, id: string) {
+		this.#files = files;
 		this.#id = id;
 		this.#orderFile = join(dir, "order");
 		this.#lastFile = join(dir, "last");
@@ -41,25 +42,24 @@ export class HolderHistory {
 	}
 
 	get lastHolder(): string {
-		return readOrEmpty(this.#lastFile);
+		return this.#files.readOrEmpty(this.#lastFile);
 	}
 
 	/** Whether another container has held the volume after this one. */
 	get isReplaced(): boolean {
-		return this.#readOrder().includes(this.#id) && readOrEmpty(this.#lastFile) !== this.#id;
+		return this.#readOrder().includes(this.#id) && this.lastHolder !== this.#id;
 	}
 
 	/** Records this container as the holder. Only the holder of the volume's lock may call this. */
 	async recordHolder(): Promise<void> {
 		const order = this.#readOrder();
-		if (readOrEmpty(this.#lastFile) !== this.#id) await writeFileAtomic(this.#lastFile, this.#id, { mode: 0o600 });
-		if (!order.includes(this.#id))
-			await writeFileAtomic(this.#orderFile, [...order, this.#id].join("\n"), { mode: 0o600 });
+		if (this.lastHolder !== this.#id) await this.#files.writeAtomic(this.#lastFile, this.#id);
+		if (!order.includes(this.#id)) await this.#files.writeAtomic(this.#orderFile, [...order, this.#id].join("\n"));
 	}
 
 	/** Whether this container has started to take over from another one, and has not served since. */
 	get isOnTrial(): boolean {
-		return existsSync(this.#trialFile);
+		return this.#files.exists(this.#trialFile);
 	}
 
 	/**
@@ -67,23 +67,19 @@ export class HolderHistory {
 	 * empty string if there was none.
 	 */
 	get failure(): string {
-		return readOrEmpty(this.#trialFile);
+		return this.#files.readOrEmpty(this.#trialFile);
 	}
 
 	/** Records that a takeover has started or, with `failure`, that it has failed. */
 	recordTrial(failure = ""): void {
-		writeFileSync(this.#trialFile, failure);
+		this.#files.write(this.#trialFile, failure);
 	}
 
 	endTrial(): void {
-		rmSync(this.#trialFile, { force: true });
+		this.#files.remove(this.#trialFile);
 	}
 
 	#readOrder(): readonly string[] {
-		return readOrEmpty(this.#orderFile).match(/\S+/g) ?? [];
+		return this.#files.readOrEmpty(this.#orderFile).match(/\S+/g) ?? [];
 	}
-}
-
-function readOrEmpty(path: string): string {
-	return existsSync(path) ? readFileSync(path, "utf8") : "";
 }

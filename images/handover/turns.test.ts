@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import { nodeFiles } from "../files.ts";
 import { containerId, HolderHistory } from "./history.ts";
+import { nodeLineSockets } from "./line-sockets.ts";
 import { type Container, Turns } from "./turns.ts";
 
 /** Returns a volume with real locks and sockets, whose containers only record what they would do. */
@@ -34,7 +36,8 @@ function volume() {
 		};
 
 		const check = async () => void events.push(`${id} checks`);
-		const parts = { id, network: "host", dir, haproxies, serve, check, clock: nodeClock, log: () => {} };
+		const system = { clock: nodeClock, files: nodeFiles, sockets: nodeLineSockets };
+		const parts = { id, network: "host", dir, haproxies, serve, check, ...system, log: () => {} };
 		const ended = new Turns({ ...parts, stop: stop.signal, ...changes }).run().catch(errorMessage);
 
 		onTestFinished(async () => {
@@ -64,7 +67,7 @@ test("only a container that passes its checks takes over, and the old listeners 
 
 test("a container stays the older one after it has served again", async () => {
 	const { dir } = volume();
-	const [first, second] = [new HolderHistory(dir, "first"), new HolderHistory(dir, "second")];
+	const [first, second] = [new HolderHistory(nodeFiles, dir, "first"), new HolderHistory(nodeFiles, dir, "second")];
 	for (const history of [first, second, first]) await history.recordHolder();
 	expect([first.isNewerThan("second"), second.isNewerThan("first")]).toEqual([false, true]);
 	expect([first.isReplaced, second.isReplaced]).toEqual([false, true]);

@@ -1,13 +1,13 @@
 import { EventEmitter, once } from "node:events";
-import { closeSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { tryFlock } from "../../lib/process/flock.ts";
+import type { Files } from "../files.ts";
 import type { HaproxyProcesses } from "../haproxy/processes.ts";
 import { handoverReason } from "../supervisor.ts";
 import { acceptPeers, connectToHolder, type Peer } from "./channel.ts";
 import { HolderHistory } from "./history.ts";
+import type { LineSockets } from "./line-sockets.ts";
 
 const pollMs = 100;
 /**
@@ -46,6 +46,8 @@ export interface Container {
 	/** Runs the programs until the turn ends. It leaves HAProxy running, under the control of `haproxies`. */
 	readonly serve: (turn: Turn) => Promise<void>;
 	readonly clock: Clock;
+	readonly files: Files;
+	readonly sockets: LineSockets;
 	readonly log: (line: string) => void;
 	readonly stop: AbortSignal;
 }
@@ -72,7 +74,7 @@ export class Turns {
 
 	constructor(container: Container) {
 		this.#container = container;
-		this.#history = new HolderHistory(container.dir, container.id);
+		this.#history = new HolderHistory(container.files, container.dir, container.id);
 		this.#holderSocket = join(container.dir, "holder.sock");
 		container.stop.addEventListener("abort", this.#emitChange);
 	}
@@ -82,8 +84,8 @@ export class Turns {
 	 * `serve`.
 	 */
 	async run(): Promise<void> {
-		const { dir, clock, stop } = this.#container;
-		mkdirSync(dir, { recursive: true, mode: 0o700 });
+		const { dir, clock, files, sockets, stop } = this.#container;
+		files.makeDir(dir);
 
 		// A container whose takeover did not complete waits longest, so that the one that served before gets the volume
 		// first.
@@ -91,7 +93,7 @@ export class Turns {
 		else if (this.#history.isReplaced) this.#deferToOthers(deferMs);
 
 		while (!this.#isDone()) {
-			const holder = connectToHolder(this.#holderSocket, this.#emitChange);
+			const holder = connectToHolder(sockets, this.#holderSocket, this.#emitChange);
 			await this.#negotiate(holder).finally(() => holder.close());
 
 			if (clock.monotonicMs() >= this.#deferUntilMs) {
@@ -170,11 +172,11 @@ export class Turns {
 
 	/** Takes the volume's lock and serves. Returns immediately if another container holds the lock. */
 	async #serveIfFree(): Promise<void> {
-		const { dir, log } = this.#container;
+		const { dir, files, log } = this.#container;
 		const history = this.#history;
 		if (history.isOnTrial) await this.#checkOptionsOnce();
 
-		const lock = await tryFlock(dir);
+		const lock = await files.tryLock(dir);
 		if (lock === "taken") return;
 		try {
 			if (history.isReplaced && !history.isOnTrial)
@@ -186,20 +188,20 @@ export class Turns {
 			history.recordTrial(errorMessage(error));
 			throw handoverError(errorMessage(error));
 		} finally {
-			if (lock !== undefined) closeSync(lock);
+			lock?.release();
 		}
 	}
 
 	/** Runs this container's turn: serves until it is stopped or another container asks it to release the volume. */
 	async #serveTurn(): Promise<void> {
-		const { id, network, haproxies, serve, log, stop } = this.#container;
+		const { id, network, haproxies, serve, sockets, log, stop } = this.#container;
 
 		let isListening = false;
 		const greet = (peer: Peer) => {
 			peer.send("holder", id, network);
 			if (isListening) peer.send("listening");
 		};
-		const peers = await acceptPeers(this.#holderSocket, greet, this.#emitChange);
+		const peers = await acceptPeers(sockets, this.#holderSocket, greet, this.#emitChange);
 
 		const hasSuccessor = () => peers.all().some((peer) => peer.received("successor"));
 		const isReleaseRequested = () => peers.all().some((peer) => peer.received("release"));
