@@ -10,16 +10,12 @@ import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
 import { exitedProgramsProbe, probeHaproxy } from "./health.ts";
+import { SelfRestarter } from "./self-restart.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
 const handoverDir = "/data/handover";
 /** A new container abandons the upgrade if its HAProxy is not listening after this time. */
 const upgradeTimeoutMs = 60_000;
-/**
- * Maximum wait for requests to finish when the container restarts itself. It is short because the ports are closed
- * meanwhile, and because Docker enforces no timeout in this case.
- */
-const restartTimeoutMs = 5_000;
 const lockPollMs = 200;
 
 /** The health probes of a container that is waiting for its turn. They always report a problem. */
@@ -34,7 +30,7 @@ export class EdgeContainer {
 	readonly #log: (line: string) => void;
 	readonly #haproxies: HaproxyProcesses;
 	readonly #turns: Turns;
-	readonly #restart = new AbortController();
+	readonly #stop: AbortSignal;
 	#probes = waitingProbes;
 
 	/** `stop` is aborted by `docker stop`. */
@@ -42,6 +38,7 @@ export class EdgeContainer {
 		const { containerId: id, network, clock, files, sockets } = system;
 		this.#system = system;
 		this.#log = log;
+		this.#stop = stop;
 
 		this.#haproxies = new HaproxyProcesses(`${handoverDir}/master-${id}`, {
 			client: system.haproxyClient,
@@ -60,7 +57,7 @@ export class EdgeContainer {
 			files,
 			sockets,
 			log,
-			stop: AbortSignal.any([stop, this.#restart.signal]),
+			stop,
 		});
 	}
 
@@ -74,7 +71,12 @@ export class EdgeContainer {
 	 * `HANDOVER_FAILED`.
 	 */
 	async run(): Promise<void> {
-		await this.#turns.run().finally(() => this.#haproxies.drain());
+		try {
+			await this.#turns.run();
+		} finally {
+			await this.#haproxies.drain();
+			this.#haproxies.removeSockets();
+		}
 	}
 
 	async #checkOptions(previousId?: string): Promise<void> {
@@ -136,19 +138,26 @@ export class EdgeContainer {
 			log,
 		});
 
+		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
 		const haproxies = this.#haproxies;
-		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
+		const restarter = new SelfRestarter({
+			clock,
+			haproxies,
+			exit: system.exit,
+			log,
+			stop: AbortSignal.any([stop, this.#stop]),
+		});
+
 		const programs = edgePrograms(settings, {
 			system,
 			start: currentStartMode,
 			fence,
 			haproxies,
-			selfRestart,
+			restarter,
 			onListening,
 			log,
 		});
 
-		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
 		const supervision = supervise(programs, { clock, log, stop, failures });
 		const failure = await watchUpgrade(currentStartMode, failures, clock, stop);
 		// Stop the programs as in a handover, without deregistering anything, because the old container resumes.
@@ -158,14 +167,6 @@ export class EdgeContainer {
 		fence.close();
 		this.#probes = waitingProbes;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
-	}
-
-	/** Stops like `docker stop`, but with a non-zero exit code, so that every restart policy restarts the container. */
-	#exitForRestart(reason: DiscoError): void {
-		this.#log(reason.message);
-		process.exitCode = 1;
-		this.#system.clock.after(restartTimeoutMs, () => this.#system.exit(1));
-		this.#restart.abort();
 	}
 
 	/** Closes the ports of an HAProxy that has been running without a balancer for too long. */

@@ -1,6 +1,5 @@
 import { localContainersFile } from "../lib/catalog/container-instances.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
-import type { SelfRestart } from "../registrator/outage/index.ts";
 import { childProgram, lowMemoryNodeFlags } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFileWriter } from "./containers-file.ts";
@@ -10,6 +9,7 @@ import type { EdgeSettings } from "./edge-settings.ts";
 import type { EdgeSystem } from "./edge-system.ts";
 import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
+import type { SelfRestarter } from "./self-restart.ts";
 import { type Program, type Programs, whenReady } from "./supervisor.ts";
 
 /**
@@ -24,7 +24,7 @@ interface Dependencies {
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
 	readonly fence: Fence;
-	readonly selfRestart: SelfRestart;
+	readonly restarter: SelfRestarter;
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
 }
@@ -35,7 +35,7 @@ interface Dependencies {
  */
 export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
-	const { system, start, fence, selfRestart, log } = deps;
+	const { system, start, fence, restarter, log } = deps;
 	const { clock, files, processes } = system;
 
 	const user = processes.lookUpUser("disco");
@@ -82,8 +82,9 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 		return hasTimedOut || ((await system.agent.hasLeader()) && (await system.agent.fetchAddress()) !== undefined);
 	};
 
+	const balancer = edgeBalancer({ ...deps, files, processes, containers, env, level });
 	return {
-		agent,
+		agent: restarter.interruptible("agent", agent),
 		tools: [
 			system.registrator({
 				isSingle: mode === "single",
@@ -92,11 +93,11 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 				level,
 				env,
 				containers,
-				selfRestart,
+				selfRestart: restarter.restart,
 				onListed,
 				log,
 			}),
-			whenReady(edgeBalancer({ ...deps, files, processes, containers, env, level }), canStartBalancer, clock),
+			restarter.interruptible("balancer", whenReady(balancer, canStartBalancer, clock)),
 			...settings.monitoring.tools(log),
 		],
 	};

@@ -126,11 +126,11 @@ export class HaproxyProcesses {
 	}
 
 	/**
-	 * Closes the listeners, and resolves when no request is in progress. The only time limit is that of `docker stop -t`.
-	 * After a handover, it also waits for TCP connections to close. Without a successor, they get only a short grace
-	 * period, because the ports stay closed while it waits.
+	 * Closes the listeners, and resolves when no request is in progress or `giveUp` is aborted. It has no time limit of
+	 * its own. After a handover, it also waits for TCP connections to close. Without a successor, they get only a short
+	 * grace period, because the ports stay closed while it waits.
 	 */
-	async drain(): Promise<void> {
+	async drain(giveUp?: AbortSignal): Promise<void> {
 		await this.stopListening();
 
 		const { client, system } = this.#dependencies;
@@ -149,10 +149,15 @@ export class HaproxyProcesses {
 		for (const { socket, exited } of this.#retired) {
 			// Wait until the process has exited, or has been idle for `quietMs`.
 			for (let lastBusyMs = clock.monotonicMs(); !exited.aborted && clock.monotonicMs() - lastBusyMs < quietMs; ) {
+				if (giveUp?.aborted) return;
 				if (await isBusy(socket)) lastBusyMs = clock.monotonicMs();
 				await pause(pollMs, clock);
 			}
-			system.remove(socket);
 		}
+	}
+
+	/** Removes the sockets of the retired processes from the volume, before the container exits. */
+	removeSockets(): void {
+		for (const { socket } of this.#retired) this.#dependencies.system.remove(socket);
 	}
 }

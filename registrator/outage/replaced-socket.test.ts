@@ -19,6 +19,7 @@ function container(policy: object, { hasController = true } = {}) {
 	const host = { policy, isDeleted: false, listeners };
 	let inodes = 2;
 	const exits: string[] = [];
+	let confirm: (() => boolean) | undefined;
 	let emit = (_: DockerEvent) => {};
 
 	const plain: Docker = {
@@ -34,7 +35,10 @@ function container(policy: object, { hasController = true } = {}) {
 		new ReplacedSocket(plain, {
 			mount: { containerId: "own", isDeleted: () => host.isDeleted, listeners: () => host.listeners },
 			lastContact,
-			selfRestart: ({ code }) => void exits.push(code),
+			selfRestart({ code }, confirmExit) {
+				exits.push(code);
+				confirm = confirmExit;
+			},
 			clock,
 			logger: silentLogger,
 		}).docker;
@@ -43,6 +47,7 @@ function container(policy: object, { hasController = true } = {}) {
 
 	return {
 		exits,
+		confirm: () => confirm?.(),
 		async connect() {
 			void follow();
 			await clock.advanceAsync(1);
@@ -135,6 +140,33 @@ test("a container that serves again after a rollback exits if Docker has restart
 	own.restartRegistrator();
 	await restartDaemon(own);
 
+	expect(own.exits).toHaveLength(1);
+});
+
+test("a restart is confirmed only while the same daemon is running, and is requested again for the next", async () => {
+	const own = container({ Name: "unless-stopped" });
+	await own.connect();
+	await restartDaemon(own);
+	expect(own.confirm()).toBe(true);
+
+	own.stopDaemon();
+	expect(own.confirm()).toBe(false);
+	own.listen();
+	own.finishStart();
+	expect(own.confirm()).toBe(false);
+
+	await own.retry(60);
+	expect([own.exits.length, own.confirm()]).toEqual([2, true]);
+});
+
+test("a restart is not confirmed after docker kill -s HUP", async () => {
+	const own = container({ Name: "unless-stopped" });
+	await own.connect();
+	await restartDaemon(own);
+	own.signal("own");
+	expect(own.confirm()).toBe(false);
+
+	await own.retry(60);
 	expect(own.exits).toHaveLength(1);
 });
 

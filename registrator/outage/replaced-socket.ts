@@ -13,8 +13,11 @@ const settleMs = 10_000;
 /** Replaces `settleMs` for an engine that has no socket to signal that it has finished starting. */
 const fallbackSettleMs = 15_000;
 
-/** Makes the container in which this process runs exit with an error. */
-export type SelfRestart = (reason: DiscoError) => void;
+/**
+ * Makes the container in which this process runs exit with an error. An implementation that takes time must call
+ * `confirm` just before it exits, and continue to run if that returns false. It may then be asked again later.
+ */
+export type SelfRestart = (reason: DiscoError, confirm: () => boolean) => void;
 
 /** What was known when Docker was last reachable. It survives a restart of the registrator within the same process. */
 export interface LastContact {
@@ -109,17 +112,24 @@ export class ReplacedSocket {
 	}
 
 	#restartIfItHelps(): void {
-		const { mount, lastContact, selfRestart } = this.#options;
-		const wouldBeRestarted = lastContact.hasRestartPolicy && !lastContact.wasSignalled;
-		if (this.#isRestarting || !wouldBeRestarted || !mount.isDeleted() || !this.#isDaemonBack()) return;
-
+		if (this.#isRestarting || !this.#wouldRestartHelp()) return;
 		this.#isRestarting = true;
-		selfRestart(
-			new DiscoError(
-				"DOCKER_SOCKET_REPLACED",
-				"Docker has restarted with a new socket; exiting so that the restart policy restarts this container with that socket mounted",
-			),
+
+		const reason = new DiscoError(
+			"DOCKER_SOCKET_REPLACED",
+			"Docker has restarted with a new socket; exiting so that the restart policy restarts this container with that socket mounted",
 		);
+		const confirm = () => {
+			this.#isRestarting = this.#wouldRestartHelp();
+			return this.#isRestarting;
+		};
+		this.#options.selfRestart(reason, confirm);
+	}
+
+	#wouldRestartHelp(): boolean {
+		const { mount, lastContact } = this.#options;
+		const wouldBeRestarted = lastContact.hasRestartPolicy && !lastContact.wasSignalled;
+		return wouldBeRestarted && mount.isDeleted() && this.#isDaemonBack();
 	}
 
 	#isDaemonBack(): boolean {
