@@ -38,8 +38,11 @@ interface Settings {
 	readonly containers: ContainerFeed;
 	/** Keeps HAProxy from sending requests to stopped containers while the balancer is down or busy. */
 	readonly fence: Fence;
-	/** Called when the new HAProxy is listening. Resolves once all previous HAProxy processes have stopped listening. */
-	readonly onListening: () => Promise<void>;
+	/**
+	 * Called when the new HAProxy is listening. Resolves with true once all previous HAProxy processes have stopped
+	 * listening, or with false if they continue because this container is about to stop.
+	 */
+	readonly onListening: () => Promise<boolean>;
 	readonly log: (line: string) => void;
 }
 
@@ -89,7 +92,9 @@ async function runBalancer(settings: Settings, stop: AbortSignal): Promise<strin
 		exited.addEventListener("abort", () => kill(exited.reason));
 		log(`serving ${ports}`);
 
-		await settings.onListening();
+		const isOnlyListener = await settings.onListening();
+		if (!isOnlyListener) return;
+
 		fence.balancerAttached(() => kill("it stopped responding"));
 		send({ kind: "haproxy-started" });
 	};

@@ -117,11 +117,15 @@ export class EdgeContainer {
 
 		const abandonUpgrade = new AbortController();
 		const onListening = async () => {
-			// HAProxy may finish starting after the upgrade was abandoned. The old container must then keep its listeners.
-			if (abandonUpgrade.signal.aborted) return;
+			// HAProxy may finish starting after the upgrade was abandoned, or after `docker stop`, which ends the turn only a
+			// second later. The old container must then keep its listeners.
+			const isStoppedDuringUpgrade = this.#stop.aborted && turn.isTrial && !hasListened;
+			if (abandonUpgrade.signal.aborted || isStoppedDuringUpgrade) return false;
+
 			hasListened = true;
 			await turn.onListening();
 			await becomeActive();
+			return true;
 		};
 
 		if ((await currentStartMode()) !== "upgrade") await becomeActive();

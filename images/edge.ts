@@ -25,7 +25,7 @@ interface Dependencies {
 	readonly haproxies: HaproxyProcesses;
 	readonly fence: Fence;
 	readonly restarter: SelfRestarter;
-	readonly onListening: () => Promise<void>;
+	readonly onListening: () => Promise<boolean>;
 	readonly log: (line: string) => void;
 }
 
