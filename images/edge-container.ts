@@ -103,6 +103,14 @@ export class EdgeContainer {
 			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
 
+		const fence = new Fence({
+			clock,
+			isCluster: settings.mode !== "single",
+			sendCommand: (command, timeoutMs) => haproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
+			stopServing: () => this.#stopUnattendedHaproxy(),
+			log,
+		});
+
 		const failures = new Map<string, string>();
 		// Called once this container is responsible for serving: immediately, or in an upgrade when its HAProxy is
 		// listening. The mode is not stored earlier, because the old container needs the previous mode if this one fails.
@@ -111,6 +119,7 @@ export class EdgeContainer {
 				exitedProgramsProbe(failures),
 				system.agent.probe,
 				() => probeHaproxy(haproxyClient, haproxySocket),
+				async () => fence.problem,
 			];
 			return storeMode(files, settings.mode);
 		};
@@ -133,14 +142,6 @@ export class EdgeContainer {
 		const handedChecks = `${agentDir}/${checkHandoverFile}`;
 		if ((await currentStartMode()) === "fresh" && files.exists(handedChecks))
 			files.rename(handedChecks, `${agentDir}/${unwatchedChecksFile}`);
-
-		const fence = new Fence({
-			clock,
-			isCluster: settings.mode !== "single",
-			sendCommand: (command, timeoutMs) => haproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
-			stopServing: () => this.#stopUnattendedHaproxy(),
-			log,
-		});
 
 		const stop = AbortSignal.any([turn.stop, abandonUpgrade.signal]);
 		const haproxies = this.#haproxies;

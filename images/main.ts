@@ -12,6 +12,7 @@ import { edgeUsage } from "./edge-plan.ts";
 import { nodeEdgeSystem } from "./edge-system.ts";
 import { exitedProgramsProbe, serveHealth } from "./health.ts";
 import { supervise } from "./supervisor.ts";
+import { surviveUncaughtErrors } from "./uncaught-errors.ts";
 
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
@@ -38,9 +39,7 @@ if (args.some((arg) => arg.includes("disco-join-"))) process.title = "disco-star
 /** A closed log pipe must not crash process 1. */
 process.stderr.on("error", () => {});
 
-// A bug in the registrator, which runs in this process, must not take down the balancer. Its next sync with Docker
-// repairs whatever it missed.
-process.on("uncaughtException", (error) => log(`unexpected error: ${error.stack ?? error.message}`));
+const uncaughtErrorsProbe = surviveUncaughtErrors(process, log);
 
 const stop = new AbortController();
 for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => stop.abort());
@@ -54,14 +53,15 @@ async function run(): Promise<void> {
 	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), stopTimeoutMs));
 	const programs = allPrograms(args, process.env);
 	const failures = new Map<string, string>();
-	const health = serveHealth(programs.healthSocket, () => [exitedProgramsProbe(failures), ...programs.probes], log);
+	const probes = [uncaughtErrorsProbe, exitedProgramsProbe(failures), ...programs.probes];
+	const health = serveHealth(programs.healthSocket, () => probes, log);
 	await supervise(programs, { clock: nodeClock, log, stop: stop.signal, failures });
 	health.close();
 }
 
 async function runEdge(): Promise<void> {
 	const container = new EdgeContainer(nodeEdgeSystem(args, process.env), log, stop.signal);
-	serveHealth(edgeHealthSocket, () => container.probes, log);
+	serveHealth(edgeHealthSocket, () => [uncaughtErrorsProbe, ...container.probes], log);
 	await container.run();
 }
 

@@ -82,10 +82,11 @@ test.each([/^show servers/, /^set server/])("retries until HAProxy replies to %s
 		[],
 		[["failed to disable HAProxy's servers for stopped containers: cut off; retrying"]],
 	]);
+	expect(fence.problem).toBe("failed to disable HAProxy's servers for stopped containers: cut off");
 
 	haproxy.silentFor = undefined;
 	await clock.advanceAsync(1_000);
-	expect([...disabled]).toEqual(["shop"]);
+	expect([[...disabled], fence.problem]).toEqual([["shop"], undefined]);
 });
 
 test("disables a server again that a reload or a lagging balancer has enabled, and stops polling later", async () => {

@@ -1,6 +1,5 @@
 import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
-import { errorMessage } from "../../lib/errors.ts";
 import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts";
 
 /** A balancer that has not confirmed a change within this time is considered hung. */
@@ -95,6 +94,11 @@ export class Fence {
 		this.#updateTimers();
 	}
 
+	/** Why the fence cannot disable servers at the moment, or undefined if it works. */
+	get problem(): string | undefined {
+		return this.#stale.problem;
+	}
+
 	close(): void {
 		this.#cancel("kill", "stop", "forget");
 		this.#stale.close();
@@ -125,7 +129,8 @@ export class Fence {
 
 		const timer = clock.after(delayMs, () => {
 			this.#timers.delete(name);
-			action().catch(this.#logFailure);
+			// A failure is a bug, and is left uncaught so that it fails the health check (uncaught-errors.ts).
+			void action();
 		});
 		this.#timers.set(name, timer);
 	}
@@ -146,7 +151,4 @@ export class Fence {
 			this.#timers.delete(name);
 		}
 	}
-
-	readonly #logFailure = (error: unknown) =>
-		this.#dependencies.log(`failed to keep HAProxy from serving outdated routes: ${errorMessage(error)}`);
 }

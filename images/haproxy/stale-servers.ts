@@ -14,7 +14,7 @@ const bytesPerMs = 500;
  * enough time.
  */
 const replyTimeout = { firstMs: 1_000, maxMs: 16_000 };
-/** A failure is logged only after this many in a row, because a reload can cut off a single connection. */
+/** A failure is reported only after this many in a row, because a reload can cut off a single connection. */
 const failuresToLog = 3;
 /** The bit of `srv_admin_state` that the command `set server ... state maint` sets. */
 const maintenanceBit = 1;
@@ -50,6 +50,8 @@ export class StaleServers {
 	readonly #releases = new Map<string, ReleasedEndpoint>();
 	/** Set while the polling loop is running. Aborting it cuts short the pause between two polls. */
 	#wake: AbortController | undefined;
+	/** Set while the polls keep failing. */
+	problem: string | undefined;
 
 	constructor(dependencies: StaleServersDependencies) {
 		this.#dependencies = dependencies;
@@ -102,16 +104,20 @@ export class StaleServers {
 			try {
 				readBytes = await this.#disableStaleServers(timeoutMs);
 				failures = 0;
+				this.problem = undefined;
 			} catch (error) {
 				if (errorCode(error) === "HAPROXY_TIMEOUT") timeoutMs = timeout.nextMs();
 				// An HAProxy that is not running has no servers to disable, so that is not a failure.
-				if (!isNotListening(error) && ++failures === failuresToLog)
-					log(`failed to disable HAProxy's servers for stopped containers: ${errorMessage(error)}; retrying`);
+				if (!isNotListening(error) && ++failures === failuresToLog) {
+					this.problem = `failed to disable HAProxy's servers for stopped containers: ${errorMessage(error)}`;
+					log(`${this.problem}; retrying`);
+				}
 			}
 
 			await pause(Math.max(pollMs, readBytes / bytesPerMs), clock, this.#wake.signal);
 		}
 		this.#wake = undefined;
+		this.problem = undefined;
 	}
 
 	/**
