@@ -175,6 +175,17 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	breakFile(false);
 	seen.push(await master.reload(signal), await status());
 
+	// A second master takes the sockets with -x. If it stops first, the first one still accepts connections on them.
+	let hasSecondExited = false;
+	system.move(paths.master, moved);
+	const takeover = { argv: argv.toSpliced(1, 0, "-x", paths.socket), env: {} };
+	const secondPid = await system.spawn(takeover, true, () => (hasSecondExited = true));
+	onTestFinished(() => void (hasSecondExited || system.signal(secondPid, "SIGKILL")));
+	await master.settled({ timeoutMs, signal, pid: secondPid });
+	system.signal(secondPid, "SIGUSR1");
+	await expect.poll(() => hasSecondExited).toBe(true);
+	seen.push(await ask("show backend"));
+
 	system.signal(pid, "SIGUSR1");
 	await expect.poll(() => system.accepts(paths.socket)).toBe(false);
 	seen.push(hasExited);

@@ -89,7 +89,7 @@ export const changes: readonly Event[] = [
 ];
 
 export const failures: readonly Event[] = [
-	({ edge }) => edge.kill("crashed"),
+	({ edge }) => edge.crashBalancer(),
 
 	function hang({ world, edge }) {
 		const forMs = world.between(200, 5_000);
@@ -107,7 +107,7 @@ export const failures: readonly Event[] = [
 
 	function crashDuringReload(scene, site) {
 		const { world, edge, containers } = scene;
-		world.host.onReload = () => void world.sleep(0, world.pick([10, 300])).then(() => edge.kill("crashed"));
+		world.host.onReload = () => void world.sleep(0, world.pick([10, 300])).then(() => edge.crashBalancer());
 		containers.start(site, changed(scene, labelsOf(scene, site)));
 	},
 ];

@@ -1,11 +1,9 @@
-import { setImmediate } from "node:timers/promises";
-import { Containers, sites } from "./containers.ts";
+import { sites } from "./containers.ts";
 import { difference } from "./convergence.ts";
-import { Edge } from "./edge.ts";
+import type { EdgeRun } from "./edge-run.ts";
 import { changes, failures, renewCertificate, type Scene } from "./events.ts";
-import { Isolation } from "./isolation.ts";
+import { createScene, runSteps, type Trace } from "./steps.ts";
 import { Visitors } from "./visitors.ts";
-import { World } from "./world.ts";
 
 const eventCount = 4;
 /** A missing reply, a wait for held requests and a retried reload add up to about this long. */
@@ -19,33 +17,10 @@ export interface Outcome {
 }
 
 /** Runs disco-edge from its start to its stop, with the events and faults of one seed. */
-export async function runSeed(seed: number, trace?: (line: string) => void): Promise<Outcome> {
-	const world = new World(seed, trace);
-	const edge = new Edge(world);
-	const report = () => world.clock.after(world.between(1, 50), () => edge.containersChanged(containers.services()));
-	const containers: Containers = new Containers(world, report);
-	const scene = { world, edge, containers };
-
-	let hasEnded = false;
-	world.start(play(scene).then(() => (hasEnded = true)));
-
-	const isolation = new Isolation(scene);
-	let steps = 0;
-	await setImmediate();
-	for (; !hasEnded && world.violation === undefined && world.clock.runNext(); steps++) {
-		await promisesSettled();
-		if (!edge.isAttached) world.disturb(0);
-		isolation.check();
-	}
-	return { violation: world.violation, steps, simulatedMs: world.nowMs };
-}
-
-/**
- * Resolves when no promise callbacks are left, provided that it is called after an `await`. This is faster than
- * `setImmediate`.
- */
-function promisesSettled(): Promise<void> {
-	return new Promise((resolve) => process.nextTick(resolve));
+export async function runSeed(seed: number, trace?: Trace): Promise<Outcome> {
+	const scene = createScene(seed, trace);
+	const steps = await runSteps(scene, play(scene));
+	return { violation: scene.world.violation, steps, simulatedMs: scene.world.nowMs };
 }
 
 async function play(scene: Scene): Promise<void> {
@@ -55,8 +30,7 @@ async function play(scene: Scene): Promise<void> {
 		if (world.chance(site.protectedUrl === undefined ? 0.8 : 0.5))
 			containers.start(site, { isProtected: world.chance(0.3), compresses: false });
 	}
-	const exited = edge.run();
-	world.start(exited);
+	const run = edge.start("edge");
 	await world.sleep(world.pick([0, 8_000, 8_000]));
 
 	// A third of the seeds have no failures, because failures waive the requirement to hold requests.
@@ -71,7 +45,7 @@ async function play(scene: Scene): Promise<void> {
 	await converge(scene, visitors);
 
 	world.faultRate = faultRate;
-	await stopDuringDownload(scene, exited);
+	await stopDuringDownload(scene, run);
 }
 
 async function runEvents(scene: Scene, events: typeof changes, visitors: Visitors): Promise<void> {
@@ -105,17 +79,12 @@ async function converge(scene: Scene, visitors: Visitors): Promise<void> {
 }
 
 /** Checks that the container exits after its last request, and not before. */
-async function stopDuringDownload({ world, edge }: Scene, exited: Promise<void>): Promise<void> {
-	const worker = world.host.workers.find(({ isListening }) => isListening);
-	const download = { backend: "download" };
-	worker?.streams.add(download);
-	world.clock.after(world.between(0, world.faultRate > 0 ? 8_000 : 1_500), () => {
-		worker?.streams.delete(download);
-		world.host.reap();
-	});
+async function stopDuringDownload({ world }: Scene, run: EdgeRun): Promise<void> {
+	// The container waits a second for a successor before it closes its ports.
+	const isDownloading = world.download(1_000 + world.between(0, world.faultRate > 0 ? 8_000 : 1_500));
 
 	world.clock.after(convergenceMs, () => world.fail("converges: the container does not exit"));
-	edge.stop();
-	await exited;
-	if (worker?.streams.has(download)) world.fail("available: the container exits during a request");
+	run.stop();
+	await run.exited;
+	if (isDownloading()) world.fail("available: the container exits during a request");
 }

@@ -61,6 +61,19 @@ export class World {
 		return new Promise((resolve) => this.clock.after(this.between(lowMs, highMs), resolve));
 	}
 
+	/** Keeps a request open in the listening worker. Returns a function that reports whether it is still open. */
+	download(forMs: number): () => boolean {
+		const worker = this.host.workers.find(({ isListening }) => isListening);
+		const stream = { backend: "download" };
+		worker?.streams.add(stream);
+
+		this.clock.after(forMs, () => {
+			worker?.streams.delete(stream);
+			this.host.reap();
+		});
+		return () => worker?.streams.has(stream) === true;
+	}
+
 	disturb(forMs: number): void {
 		this.disturbedUntilMs = Math.max(this.disturbedUntilMs, this.nowMs + forMs);
 	}

@@ -25,6 +25,10 @@ export class Host implements HaproxySystem {
 		return workers;
 	}
 
+	isListening(masterPid: number): boolean {
+		return [...this.#masters].some(({ pid, workers }) => pid === masterPid && workers.some((each) => each.isListening));
+	}
+
 	/** Called when a request has ended. */
 	reap(): void {
 		for (const master of this.#masters) master.reap();
@@ -32,7 +36,7 @@ export class Host implements HaproxySystem {
 
 	/** Executes a request without delay. The callbacks can run synchronously, so the client must add its own delay. */
 	readonly deliver = (...[address, request, { onEnd, onError }]: Parameters<Transport>): void => {
-		const socket = "path" in address ? this.#sockets.get(address.path) : undefined;
+		const socket = "path" in address ? this.#find(address.path) : undefined;
 		if (!request.startsWith("show ")) this.changeCount++;
 		if (request.startsWith("reload")) {
 			this.onReload?.();
@@ -43,8 +47,9 @@ export class Host implements HaproxySystem {
 		else onError({ code: socket === undefined ? "ENOENT" : "ECONNREFUSED" });
 	};
 
-	readonly spawn: HaproxySystem["spawn"] = async (_command, _isQuiet, onExit) => {
-		const master = new Master(this.#dependencies, (reason) => {
+	readonly spawn: HaproxySystem["spawn"] = async ({ argv }, _isQuiet, onExit) => {
+		const inherited = argv[1] === "-x" ? this.#find(argv[2] ?? "") : undefined;
+		const master = new Master(this.#dependencies, inherited, (reason) => {
 			this.#masters.delete(master);
 			onExit(reason);
 		});
@@ -57,7 +62,7 @@ export class Host implements HaproxySystem {
 	}
 
 	async accepts(path: string): Promise<boolean> {
-		return this.#sockets.get(path)?.isOpen === true;
+		return this.#find(path)?.isOpen === true;
 	}
 
 	move(path: string, to: string): void {
@@ -68,5 +73,12 @@ export class Host implements HaproxySystem {
 
 	remove(path: string): void {
 		this.#sockets.delete(path);
+	}
+
+	/** Returns the socket at a path. Of several that share the path, it prefers the newest open one. */
+	#find(path: string): Socket | undefined {
+		let socket = this.#sockets.get(path);
+		while (socket?.isOpen === false && socket.sharedWith !== undefined) socket = socket.sharedWith;
+		return socket;
 	}
 }

@@ -5,6 +5,8 @@ import { version, Worker } from "./worker.ts";
 /** A Unix socket. Its file can be renamed, and stays after it has been closed. */
 export interface Socket {
 	isOpen: boolean;
+	/** The socket of another master from which this one was taken with `-x`. Both accept connections at its path. */
+	readonly sharedWith?: Socket | undefined;
 	handle(request: string, reply: (text: string) => void): void;
 }
 
@@ -24,6 +26,7 @@ export class Master {
 	readonly pid: number;
 	readonly #dependencies: MasterDependencies;
 	readonly #onExit: (reason: string) => void;
+	readonly #inherited: Socket | undefined;
 	#workers: Worker[] = [];
 	#state: "executing" | "loading" | "loaded" | "failed" | "exited" = "executing";
 	#newestPid = 0;
@@ -31,9 +34,10 @@ export class Master {
 	#socket: Socket | undefined;
 	#workerSocket: Socket | undefined;
 
-	constructor(dependencies: MasterDependencies, onExit: (reason: string) => void) {
+	constructor(dependencies: MasterDependencies, inherited: Socket | undefined, onExit: (reason: string) => void) {
 		this.pid = dependencies.nextPid();
 		this.#dependencies = dependencies;
+		this.#inherited = inherited;
 		this.#onExit = onExit;
 		void this.#load();
 	}
@@ -85,7 +89,11 @@ export class Master {
 		this.#stopWorkers();
 		worker.listeningSinceMs = clock.monotonicMs();
 		this.#workers.push(worker);
-		this.#workerSocket = { isOpen: true, handle: (request, reply) => reply(worker.execute(request.slice(0, -1))) };
+		this.#workerSocket = {
+			isOpen: true,
+			sharedWith: this.#inherited,
+			handle: (request, reply) => reply(worker.execute(request.slice(0, -1))),
+		};
 		sockets.set(paths.socket, this.#workerSocket);
 		this.reap();
 		return true;
