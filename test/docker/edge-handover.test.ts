@@ -1,11 +1,11 @@
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { newDir } from "../routes/support.ts";
-import { eventually, outcome } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 
@@ -23,7 +23,7 @@ beforeAll(async () => {
 	await machine.answers("echo.test", "echo");
 }, 120_000);
 beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
-afterAll(() => machine.remove("echo", "disco-old"));
+afterAll(() => machine.remove("echo", "later", "disco-old"));
 
 /** Begins a request, and returns a function that completes it. */
 async function beginRequest(): Promise<() => Promise<string>> {
@@ -71,30 +71,53 @@ it("the old container continues if the new one has a wrong option, cannot start 
 	expect(await machine.docker("exec", "disco-old", "disco", "kv", "get", "kept")).toBe("yes\n");
 }, 300_000);
 
-it("the old container keeps its ports if the upgrade fails while the new HAProxy is starting", async () => {
+/** Starts a new container, and waits until its HAProxy is about to start. Returns a function that lets it start. */
+async function startWithSlowHaproxy(): Promise<() => void> {
 	const dir = newDir();
 	onTestFinished(dir.remove);
 	const slowHaproxy = `#!/bin/sh
 		if [ "$1" = -x ]; then touch /slow/waiting; until [ -e /slow/go ]; do sleep 0.1; done; fi
 		exec haproxy "$@"`;
 	writeFileSync(join(dir.path, "haproxy"), slowHaproxy, { mode: 0o755 });
-	const pidOf = async (program: string) => {
-		const processes = await machine.docker("top", "disco", "-eo", "pid,args");
-		return new RegExp(`^ *(\\d+) .*${program}`, "m").exec(processes)?.[1];
-	};
 
+	const options = [`--volume=${dir.path}:/slow`, "--env=DISCO_BALANCER_PROGRAM=/slow/haproxy"];
+	await machine.start([], [...machine.socketOptions, ...options]);
+	await eventually("HAProxy is starting", () => existsSync(join(dir.path, "waiting")), 90_000);
+	return () => writeFileSync(join(dir.path, "go"), "");
+}
+
+async function pidOf(program: string): Promise<string | undefined> {
+	const processes = await machine.docker("top", "disco", "-eo", "pid,args");
+	return new RegExp(`^ *(\\d+) .*${program}`, "m").exec(processes)?.[1];
+}
+
+const hasBalancerExited = async () => (await pidOf("disco-template.js balancer")) === undefined;
+
+it("the old container keeps its ports if the upgrade fails while the new HAProxy is starting", async () => {
 	await withoutFailedRequest(machine, site, async () => {
-		const options = [`--volume=${dir.path}:/slow`, "--env=DISCO_BALANCER_PROGRAM=/slow/haproxy"];
-		await machine.start([], [...machine.socketOptions, ...options]);
-		await eventually("HAProxy is starting", () => existsSync(join(dir.path, "waiting")), 90_000);
+		const letHaproxyStart = await startWithSlowHaproxy();
 		process.kill(Number(await pidOf("disco.js cluster")), "SIGKILL");
-		await eventually("the upgrade is abandoned", async () => (await pidOf("disco-template.js balancer")) === undefined);
+		await eventually("the upgrade is abandoned", hasBalancerExited);
 
-		writeFileSync(join(dir.path, "go"), "");
+		letHaproxyStart();
 		await waitForLog(machine, "disco", serving);
 		await waitForLog(machine, "disco", "failed to take over: the agent exited");
 		await waitForLog(machine, "disco-old", serving, 4);
 		await machine.docker("rm", "-f", "disco");
+	});
+}, 300_000);
+
+it("the old container keeps its ports if the new one is stopped while its HAProxy is starting", async () => {
+	await withoutFailedRequest(machine, site, async () => {
+		const letHaproxyStart = await startWithSlowHaproxy();
+		const stopped = machine.docker("stop", "-t", "60", "disco");
+		await eventually("the new container is stopping", hasBalancerExited);
+
+		letHaproxyStart();
+		await waitForLog(machine, "disco", serving);
+		await stopped;
+		await waitForLog(machine, "disco-old", serving, 5);
+		await machine.docker("rm", "disco");
 	});
 }, 300_000);
 
@@ -128,4 +151,40 @@ it("docker stop lets a request finish", async () => {
 	expect(await complete()).toBe("begun and ended");
 	await stopped;
 	expect(await machine.docker("inspect", "-f", "{{.State.ExitCode}}", "disco")).toBe("0\n");
+}, 300_000);
+
+it("after an uncaught error in process 1, the container keeps serving and is unhealthy", async () => {
+	const dir = newDir();
+	onTestFinished(dir.remove);
+	chmodSync(dir.path, 0o755);
+	const bug = `if (process.pid === 1) process.on("SIGWINCH", () => { throw new Error("a bug"); });`;
+	writeFileSync(join(dir.path, "bug.cjs"), bug);
+	const hasHealth = async (status: string) =>
+		(await machine.docker("inspect", "-f", "{{.State.Health.Status}}", "disco")) === `${status}\n`;
+
+	await machine.docker("rm", "-f", "disco");
+	const options = [`--volume=${dir.path}:/bug`, "--env=NODE_OPTIONS=--require=/bug/bug.cjs"];
+	await machine.start([], [...machine.socketOptions, ...options]);
+	await machine.answers("echo.test", "echo");
+	await eventually("the container is healthy", () => hasHealth("healthy"), 90_000);
+
+	await withoutFailedRequest(machine, site, async () => {
+		await machine.docker("kill", "-s", "WINCH", "disco");
+		await waitForLog(machine, "disco", "unexpected error: Error: a bug");
+		await eventually("the container is unhealthy", () => hasHealth("unhealthy"), 90_000);
+	});
+}, 300_000);
+
+it("with the socket's directory mounted, the container follows a restarted Docker without restarting", async () => {
+	const engineDir = dirname(String(process.env["DOCKER_HOST"]).replace("unix://", ""));
+	const mount = `--mount=type=bind,src=${engineDir},dst=/host/run,readonly,bind-recursive=disabled`;
+	await machine.docker("rm", "-f", "disco");
+	await machine.start([], [mount, "--env=DOCKER_HOST=unix:///host/run/docker.sock"]);
+	await machine.answers("echo.test", "echo");
+
+	await withoutFailedRequest(machine, site, async () => {
+		await succeed("bash", ["scripts/docker-engine.sh", "restart", engineDir]);
+		await machine.answers("later.test", await machine.run("later", "-e", "SERVICE_5000_ROUTE=later.test"));
+	});
+	expect(await machine.docker("inspect", "-f", "{{.RestartCount}}", "disco")).toBe("0\n");
 }, 300_000);
