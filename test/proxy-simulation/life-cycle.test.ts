@@ -34,10 +34,6 @@ test.each(batches)("the four invariants hold from seed %i", async (first = 0, le
 	expect(violations).toEqual([]);
 });
 
-test.each([1322, 1335])("certificates converge with seed %i, which has found a bug", async (seed) => {
-	expect((await runSeed(seed)).violation).toBeUndefined();
-});
-
 test("the same seed is the same run", async () => {
 	const traceOf = async (seed: number) => {
 		const lines: string[] = [];

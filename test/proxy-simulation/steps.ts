@@ -37,7 +37,7 @@ export async function runSteps(scene: Scene, play: Promise<void>, afterStep?: ()
 		await promisesSettled();
 	}
 
-	if (!hasEnded) world.fail("converges: all processes are waiting for each other");
+	if (!hasEnded && world.violation === undefined) world.fail("converges: all processes are waiting for each other");
 	return steps;
 }
 
