@@ -59,6 +59,8 @@ export const routeCauses = [
 	"reserved",
 	/** The route has no instances left, or all of them are draining. */
 	"no-instance",
+	/** `disco deploy` is replacing the route's last instance, and its requests are held. */
+	"updating",
 	/** An instance's health check is failing. */
 	"check-failing",
 	/** The balancer cannot connect to an instance. */

@@ -12,7 +12,7 @@ export type ReportedProblem = Omit<Change, "Event">;
 const textLengthMax = 300;
 /** Roughly how long a balancer needs to be sure that requests are failing. */
 const detectionMs = 20_000;
-const intentionalCodes: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
+const intentionalCodes: readonly ProblemCode[] = ["maintenance", "service-maintenance", "route-updating"];
 const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
 
 export function subjectKey({ Subject }: ReportedProblem): string {

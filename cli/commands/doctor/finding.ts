@@ -1,6 +1,6 @@
 import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
 
-export const routeCodes: readonly ProblemCode[] = ["route-down", "route-refused", "route-degraded"];
+export const routeCodes: readonly ProblemCode[] = ["route-down", "route-refused", "route-degraded", "route-updating"];
 export const serviceCodes: readonly ProblemCode[] = ["service-down", "service-degraded", "service-maintenance"];
 
 /** A problem, with its stable code, a description, and a safe next step. */

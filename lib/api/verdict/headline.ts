@@ -32,6 +32,7 @@ const kinds: readonly ProblemKind[] = [
 	[["container-crashed"], "a container has crashed", "containers have crashed"],
 	[["service-degraded"], "a service is degraded", "services are degraded"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
+	[["route-updating"], "a route is updating", "routes are updating"],
 	[["starting"], "something is still starting"],
 	[unknownCodes, "some health information is missing"],
 	["warning", "there is a warning", "warnings need attention"],

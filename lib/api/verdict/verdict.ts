@@ -54,9 +54,11 @@ export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
 
 	// A service is not reported as unhealthy if it is already serving requests, and Docker just has not noticed yet.
-	const earlyServices = findEarlyServices(facts);
+	// Nor is it reported while a deployment holds its requests.
+	const updating = facts.routes.flatMap(({ Cause, Service }) => (Cause === "updating" ? Service : []));
+	const excused = new Set([...findEarlyServices(facts), ...updating]);
 	const isFalseAlarm = ({ Code, Subject }: Finding) =>
-		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && serviceHealthCodes.includes(Code);
+		Subject?.Kind === "service" && excused.has(Subject.Name) && serviceHealthCodes.includes(Code);
 
 	const lost = findLostMachines(facts);
 	const tracedFacts = { ...facts, routes: routesAfterLoss(facts) };

@@ -47,6 +47,8 @@ interface Finding {
 const fatal = true;
 const notFatal = false;
 
+const updatingFinding: Finding = { cause: "updating", text: "disco deploy is holding its requests", isFatal: false };
+
 /** The cause that is reported for an instance with a problem, by the instance's state. */
 const instanceCauses = {
 	invalid: "invalid",
@@ -78,7 +80,7 @@ function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observati
 		return buildRouteReport(route, snapshot, observed);
 
 	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.stats(key)];
-	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
+	facts.push(snapshot.held.has(number), traffic.failure(key), bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
@@ -130,7 +132,9 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 	].flat();
 
 	// The first finding determines the route's state and cause, so the fatal ones come first.
-	const findings = withFatalFirst(unsortedFindings);
+	// A deployment that holds the requests explains all problems of the instances.
+	const isUpdating = snapshot.held.has(route.number) && observed.outage === undefined;
+	const findings = isUpdating ? [updatingFinding] : withFatalFirst(unsortedFindings);
 	const [mainFinding] = findings;
 
 	const warnings = collectWarnings(route, snapshot, primaryInstance);

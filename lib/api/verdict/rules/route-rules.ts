@@ -42,6 +42,7 @@ function describeRouteProblem(mergedRoute: MergedRoute, isServed: boolean): Find
 	// only a warning as long as the address is being served.
 	if (Cause === "reserved" && isServed)
 		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, details);
+	if (Cause === "updating") return warning("route-updating", `${route} is updating: ${reason}`, advice, details);
 	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, details);
 	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, details);
 
