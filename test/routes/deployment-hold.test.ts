@@ -81,6 +81,9 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		await expect.poll(async () => (await site.balancer.ask("http://short.test")).status).toBe(503);
 	});
 
+	// The limit is the same line for every version, and filling it is slow.
+	if (program !== routeHaproxies().at(-1)) return;
+
 	test("a full hold rejects the next request, leaves other routes alone, and ends with the deployment", async () => {
 		await register(site.agent.client, "next/next", site.shop, { route: "http://next.test" });
 		const endDeployment = await stopDuringDeployment("full", { route: "http://full.test" });

@@ -59,10 +59,7 @@ export class Compose {
 			selected.length === 0 ? undefined : readAllServices(),
 		]);
 
-		// Compose warns that only Swarm uses `update_config`, but this command does, too.
-		for (const line of withoutLogFields(stderr).split("\n"))
-			if (line && !line.includes("update_config")) warnings.add(line);
-
+		for (const line of withoutLogFields(stderr).split("\n").filter(Boolean)) warnings.add(line);
 		const project = parseProject(stdout, allServices?.stdout);
 		await this.#requireSupportedVersion(project);
 		return { project, warnings: [...warnings] };
@@ -189,7 +186,9 @@ export class Compose {
 	 */
 	async up(service: string, options: readonly string[]): Promise<void> {
 		const up = ["up", "--detach", "--no-deps", ...localImageFlags, ...options, "--", service];
-		await this.#run(["--progress=quiet", ...up]);
+		await this.#run(["--progress=quiet", ...up]).catch((error: unknown) => {
+			throw deployError(withoutLogFields(errorMessage(error)).trim());
+		});
 	}
 
 	async #requireSupportedVersion({ services }: Project): Promise<void> {
@@ -225,9 +224,12 @@ function dryRunArguments(services: readonly Service[], containers: readonly Cont
 	return ["up", "--no-start", ...dependencyFlags, ...localImageFlags, ...scaleFlags, "--", ...names];
 }
 
-/** Reduces each of Compose's `time="..." level=... msg="..."` lines to its message. */
+/**
+ * Reduces each of Compose's `time="..." level=... msg="..."` lines to its message. Drops the warning that only Swarm
+ * uses `update_config`, because this command does, too.
+ */
 function withoutLogFields(output: string): string {
 	return output.replace(/^time="[^"]*" level=\w+ msg="(.*)"$/gm, (_, message: string) =>
-		message.replaceAll('\\"', '"'),
+		message.includes("update_config only applies") ? "" : message.replaceAll('\\"', '"'),
 	);
 }
