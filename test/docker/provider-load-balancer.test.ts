@@ -106,7 +106,6 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 	await moreVisits();
 	const status = await outcome(...rebooted.command("docker", "exec", "disco", "disco", "status"));
 	expect(status.stdout).toContain(`http://${cluster.addressOf(2)}`);
-	console.log(status.stdout);
 
 	await rebooted.docker("kill", "disco", "shop", "up");
 	await moreVisits();
