@@ -102,6 +102,7 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 
 	const rebooted = cluster.at(2);
 	await follow(2, "Drain a machine");
+	await follow(2, "Drain a machine", 1);
 	await checksAre(200, 200, 503);
 	await moreVisits();
 	const status = await outcome(...rebooted.command("docker", "exec", "disco", "disco", "status"));
@@ -114,7 +115,7 @@ it("a provider's load balancer checks the machines by address, and loses no requ
 	await eventually("the agent", () => rebooted.disco("maint"), waitMs);
 	await checksAre(200, 200, 503);
 
-	await eventually("the end of the maintenance", () => follow(2, "Drain a machine", 1), waitMs);
+	await eventually("the end of the maintenance", () => follow(2, "Drain a machine", 2), waitMs);
 	await checksAre(200, 200, 200);
 	await moreVisits();
 
