@@ -2,8 +2,8 @@ import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it. With
- * `converts`, it writes to its log for 100 seconds before it listens.
+ * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it.
+ * With `converts`, it writes to its log for 100 seconds before it listens.
  */
 export type Behaviour = "good" | "slow" | "converts" | "crashes" | "hangs" | "400" | "500" | "page" | "page-hangs";
 

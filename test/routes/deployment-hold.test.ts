@@ -55,7 +55,8 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 
 		const reply = site.balancer.ask(labels.route);
 		await expect.poll(countHeld).toBe(1);
-		const readProblems = async () => (await site.agent.client.status.verdict()).Problems.filter(({ Subject }) => Subject.Kind === "route");
+		const readProblems = async () =>
+			(await site.agent.client.status.verdict()).Problems.filter(({ Subject }) => Subject.Kind === "route");
 		await expect.poll(readProblems).toMatchObject([{ Code: "route-updating", Severity: "warning" }]);
 
 		await register(site.agent.client, "other/other", site.shop, { route: "http://other.test", route_compress: "true" });

@@ -15,7 +15,9 @@ import { register } from "./support.ts";
 const { m1, m2, network, agent } = useMachines();
 const host = `${network}.2`;
 
-/** A route that has not used the link lately closes the connections of this many waiting requests after each attempt. */
+/**
+ * A route that has not used the link lately closes the connections of this many waiting requests after each attempt.
+ */
 const closingMax = 32;
 /** This covers the link's own probes, and connections that HAProxy's threads do not share. */
 const slack = 30;

@@ -3,7 +3,9 @@ import type { LogLine } from "./log-line.ts";
 
 /** A client that disconnects sooner than this has probably just clicked another link. */
 const abandonedAfterMs = 1_000;
-/** HAProxy does not log whether a request was complete. A client that has sent more than this was probably uploading. */
+/**
+ * HAProxy does not log whether a request was complete. A client that has sent more than this was probably uploading.
+ */
 const uploadBytesMin = 16_384;
 
 // These patterns match HAProxy's termination states, which are explained at `detectSymptom`.

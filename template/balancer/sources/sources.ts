@@ -1,15 +1,15 @@
 import type { ContainerService } from "../../../lib/catalog/container-instances.ts";
+import { withoutHolds } from "../../../lib/catalog/deployments.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { edgeContainersVariable } from "../../../lib/process/edge-start.ts";
+import type { RouteAddress } from "../../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { ComponentDependencies } from "../dependencies.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
 import { RoutedServices } from "./catalog.ts";
-import { withoutHolds } from "../../../lib/catalog/deployments.ts";
-import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { DeploymentGates, type ProjectGates } from "./gates.ts";
 import { HostAddresses } from "./host-addresses.ts";
 import { type LocalView, nextLocalView } from "./local-containers.ts";

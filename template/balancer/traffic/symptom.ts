@@ -4,7 +4,9 @@ export type Symptom =
 	| "failed"
 	/** The instance has failed, but the counters show a success: a gRPC error, or a truncated response. */
 	| "failed-late"
-	/** The client waited for the response, and left before it arrived. `AbandonedRequests` decides if that is a failure. */
+	/**
+	 * The client waited for the response, and left before it arrived. `AbandonedRequests` decides if that is a failure.
+	 */
 	| "abandoned"
 	/** The request waited for an instance (`ROUTE_HOLD`), but none became available. */
 	| "hold-expired"

@@ -86,7 +86,9 @@ export class Compose {
 		return new Compose(this.#cli, [...options, "--file=-"], `services:\n${lines.join("")}`);
 	}
 
-	/** Returns options that name the files which Compose finds by itself, after checking that they give the same project. */
+	/**
+	 * Returns options that name the files which Compose finds by itself, after checking that they give the same project.
+	 */
 	async #withDefaultFiles(): Promise<readonly string[]> {
 		const files = findDefaultFiles({ ...readVariables(".env"), ...this.#cli.env }, withParents(process.cwd()));
 		const options = [...files.map((file) => `--file=${file}`), ...this.#options];

@@ -45,14 +45,16 @@ export abstract class Rollout {
 	abstract rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined>;
 
 	/**
-	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only has
-	 * to remove containers, and otherwise in dependency order.
+	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only
+	 * has to remove containers, and otherwise in dependency order.
 	 */
 	get rollbackTurn(): "first" | "in order" | "last" {
 		return "in order";
 	}
 
-	/** Switches visitors back to a previous version that is still running. Takes effect when the journal is next saved. */
+	/**
+	 * Switches visitors back to a previous version that is still running. Takes effect when the journal is next saved.
+	 */
 	switchBack(): void {}
 
 	containers(): Promise<readonly Container[]> {

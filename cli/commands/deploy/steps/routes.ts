@@ -183,8 +183,8 @@ export class ProjectRoutes {
 	}
 
 	/**
-	 * Probes all routes. Returns those that are down, and those that respond worse than before or have no instances. Waits
-	 * up to `startupMs` for instances that seem to be starting.
+	 * Probes all routes. Returns those that are down, and those that respond worse than before or have no instances.
+	 * Waits up to `startupMs` for instances that seem to be starting.
 	 */
 	async findOutages(
 		context: Context,
