@@ -13,14 +13,9 @@ import type { Target } from "./steps/target.ts";
 
 /** Brings the project's containers in line with its Compose file. */
 export async function deployProject(session: Session): Promise<Report> {
-	const { project, hosts, journal, userOptions, output } = session;
+	const { project, hosts, journal, userOptions } = session;
 	const releases = await Releases.read(project, hosts, journal);
-
-	const onUnlistedHosts = releases.findOnUnlistedHosts();
-	if (onUnlistedHosts.length > 0)
-		output.warn(
-			`not updating ${onUnlistedHosts.join(", ")}, which ran in the last release, because only the hosts listed with -H are changed`,
-		);
+	releases.warnAboutUnlistedHosts(session);
 
 	if (!userOptions.isDryRun) {
 		await releases.preserveRunningImages();

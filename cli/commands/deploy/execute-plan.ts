@@ -41,7 +41,7 @@ export async function executePlan(
 	session.signal.throwIfAborted();
 
 	const replaced = changedTargets.flatMap(({ obsolete }) => obsolete);
-	const routes = new ProjectRoutes(hosts, baseline, replaced, orphans);
+	const routes = new ProjectRoutes(hosts, baseline, [...replaced, ...orphans]);
 
 	if (!hasWork) {
 		const report = printPlan(plan, hasWork, session);

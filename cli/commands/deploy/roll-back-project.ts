@@ -49,10 +49,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 
 	const origin = release.Author === "" ? "the images that were running at" : "the release from";
 	output.line(`Rolling back to ${origin} ${release.Time}.`);
-
-	const onUnlistedHosts = releases.findOnUnlistedHosts();
-	if (onUnlistedHosts.length > 0)
-		output.warn(`not rolling back ${onUnlistedHosts.join(", ")}, because only the hosts listed with -H are changed`);
+	releases.warnAboutUnlistedHosts(session);
 
 	const plan = await planRollback(release, current, session);
 	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);

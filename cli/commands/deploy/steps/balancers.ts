@@ -2,7 +2,7 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, pollTicks } from "../context.ts";
-import { deployError } from "../errors.ts";
+import { deployError, Halt } from "../errors.ts";
 import { listReadings, type Reading } from "../plan/readings.ts";
 
 /**
@@ -44,13 +44,13 @@ export async function readBalancers(
 
 /**
  * Waits until all balancers have reported, and `findLagging` names none of them. Throws if that takes too long.
- * `change` completes the sentence "the balancer has not confirmed ...".
+ * `change` completes the sentence "the balancer has not confirmed ...". With `halts`, no rollback follows.
  */
 export async function awaitBalancers(
 	agent: DeployAgent,
 	services: readonly string[],
 	context: Context,
-	{ change = "", findLagging = (_view: CompleteView): readonly string[] => [] } = {},
+	{ change = "", findLagging = (_view: CompleteView): readonly string[] => [], halts = false } = {},
 ): Promise<CompleteView> {
 	const ticks = pollTicks(context);
 	for (;;) {
@@ -60,8 +60,9 @@ export async function awaitBalancers(
 		if (view.isComplete && lagging.length === 0) return view;
 
 		if (elapsedMs <= balancerMsMax) continue;
-		if (!view.isComplete) throw silenceError(view);
-		throw deployError(`the balancer on ${lagging.join(", ")} has not confirmed ${change}`);
+		const refusal = `the balancer on ${lagging.join(", ")} has not confirmed ${change}`;
+		const message = view.isComplete ? refusal : silenceError(view).message;
+		throw halts ? new Halt(message) : deployError(message);
 	}
 }
 

@@ -3,7 +3,7 @@ import { type Container, instancesOf, isAmong, isRunning, listAddresses, service
 import { sharesMount } from "../plan/mounts.ts";
 import { isListening } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
-import { awaitHold } from "./hold.ts";
+import { awaitHold } from "./drain.ts";
 import { cachesAddresses } from "./processes.ts";
 import type { RouteFinding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";

@@ -1,10 +1,11 @@
+import { pause } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
-import { awaitBalancers, balancerMsMax, readBalancers } from "./balancers.ts";
+import { awaitBalancers } from "./balancers.ts";
 import type { NamedHost, Target } from "./target.ts";
 
 /**
@@ -14,6 +15,8 @@ import type { NamedHost, Target } from "./target.ts";
 const unroutedDrainMs = 2_000;
 /** A hook may run for this long, or for the service's `stop_grace_period` if that is longer. */
 const hookMsMin = 60_000;
+/** How long a hold waits for earlier requests. It is short, because every new request waits in the meantime. */
+const holdDrainMs = 5_000;
 
 interface DrainOptions {
 	/** How long to wait for open requests, counted from `startMs`. */
@@ -36,51 +39,59 @@ export async function setMaintenance({ host }: NamedHost, containers: readonly C
 }
 
 /**
- * Takes containers out of rotation, and waits until they have no open requests, or until the deadline. Returns
- * undefined once all balancers have stopped sending new requests, and otherwise the reason why that is not certain.
+ * Takes containers out of rotation, and waits until they have no open requests, or until the deadline. Throws `Halt` if
+ * a balancer may still be using them.
  */
 export async function drain(
 	target: NamedHost,
 	containers: readonly Container[],
 	options: DrainOptions,
 	context: Context,
-): Promise<string | undefined> {
-	const { host, onHost } = target;
-	const { deadlineMs, startMs = context.clock.monotonicMs(), onPoll } = options;
+): Promise<void> {
+	if (containers.length === 0) return;
+	context.output.showWaiting(`draining ${listNames(containers)}`);
 
+	const instances = await setMaintenance(target, containers, "drain");
+	if (instances.some(({ hasRoute }) => hasRoute)) await awaitRequests("drain", target, containers, options, context);
+	else if (instances.length > 0) await pause(unroutedDrainMs, context.clock, context.signal);
+}
+
+/**
+ * Waits until the balancers hold all new requests to these containers, and the earlier ones have their response
+ * headers. Does not wait for WebSockets and event streams, which would never end.
+ */
+export function awaitHold(target: NamedHost, containers: readonly Container[], context: Context): Promise<void> {
+	return awaitRequests("hold", target, containers, { deadlineMs: holdDrainMs }, context);
+}
+
+async function awaitRequests(
+	step: "drain" | "hold",
+	{ host, onHost }: NamedHost,
+	containers: readonly Container[],
+	{ deadlineMs, startMs, onPoll }: DrainOptions,
+	context: Context,
+): Promise<void> {
+	const instances = instancesOf(containers, await host.agent.instances()).filter(({ hasRoute }) => hasRoute);
+	const [services, ids] = [instances.map(({ service }) => service), instances.map(({ id }) => id)];
 	const names = listNames(containers) + onHost;
-	if (containers.length === 0) return undefined;
-	context.output.showWaiting(`draining ${names}`);
+	const endMs = (startMs ?? context.clock.monotonicMs()) + deadlineMs;
 
-	for await (const waitedMs of pollTicks(context)) {
-		const elapsedMs = context.clock.monotonicMs() - startMs;
+	for await (const _ of pollTicks(context)) {
+		const view = await awaitBalancers(host.agent, services, context, {
+			change: `the ${step} of ${names}`,
+			findLagging: ({ readings }) =>
+				selectReadings(readings, host.node, ids).flatMap(({ Role, InRotation, balancer }) =>
+					InRotation || (step === "hold" && Role !== "held") ? balancer : [],
+				),
+			halts: step === "drain",
+		});
 
-		// Set the maintenance on every poll, because a container loses it when it restarts.
-		const instances = await setMaintenance(target, containers, "drain");
-		if (instances.length === 0) break;
-		if (!instances.some(({ hasRoute }) => hasRoute)) {
-			if (elapsedMs >= unroutedDrainMs) break;
-			continue;
-		}
-
-		const [services, ids] = [instances.map(({ service }) => service), instances.map(({ id }) => id)];
-		const view = await readBalancers(host.agent, services);
-		const readings = view.isComplete ? selectReadings(view.readings, host.node, ids) : [];
-		const sending = readings.find(({ InRotation }) => InRotation);
-
-		if (view.isComplete && sending === undefined) {
-			if (readings.every(({ Counts }) => Counts.Open === 0)) break;
-			if (elapsedMs >= deadlineMs) {
-				context.output.line(`  requests to ${names} are still open after ${formatSeconds(deadlineMs)} of draining`);
-				break;
-			}
-		} else if (elapsedMs >= deadlineMs && waitedMs > balancerMsMax) {
-			const reason = view.isComplete ? `the balancer on ${sending?.balancer} still uses it` : view.reason;
-			return `cannot confirm that ${names} is drained, because ${reason}`;
-		}
+		const counted = step === "drain" ? "Open" : "Waiting";
+		if (selectReadings(view.readings, host.node, ids).every(({ Counts }) => Counts[counted] === 0)) return;
+		if (context.clock.monotonicMs() >= endMs)
+			return context.output.line(`  requests to ${names} are still open after ${formatSeconds(deadlineMs)}`);
 		await onPoll?.();
 	}
-	return undefined;
 }
 
 /** Turns the failure of a rollback's step into a warning, because aborting would leave the bad version in place. */

@@ -25,7 +25,6 @@ export class Job extends Rollout {
 		if (failed !== undefined)
 			throw await this.monitor.containerError(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
 
-		this.markReplaced();
 		output.line(`  ${listNames(ended)}${onHost} completed in ${formatSeconds(clock.monotonicMs() - startMs)}`);
 	}
 

@@ -179,14 +179,12 @@ export class Releases {
 		);
 	}
 
-	/**
-	 * Returns the selected services (`SERVICE@NODE`) that the last release ran on cluster nodes that were not listed with
-	 * -H.
-	 */
-	findOnUnlistedHosts(): readonly string[] {
+	/** Warns about the selected services that the last release also ran on nodes that were not listed with -H. */
+	warnAboutUnlistedHosts({ output }: Context): void {
 		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
 		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));
-		return keys.filter((key) => this.list[0]?.Images[key] !== undefined);
+		const names = keys.filter((key) => this.list[0]?.Images[key] !== undefined).join(", ");
+		if (names !== "") output.warn(`not changing ${names}, which ran in the last release, but is not listed with -H`);
 	}
 }
 

@@ -205,11 +205,4 @@ export abstract class Rollout {
 		await monitor.waitUntil("ready");
 		return monitor;
 	}
-
-	/**
-	 * Records that the obsolete containers now count as replaced. Called just before the new version receives requests.
-	 */
-	protected markReplaced(): void {
-		this.run.routes.markReplaced(this.target.obsolete);
-	}
 }

@@ -25,8 +25,6 @@ export class ProjectRoutes {
 	readonly #added: Container[] = [];
 	/** The containers that this deployment removes. */
 	readonly #obsolete: readonly Container[];
-	/** The obsolete containers whose services have not been updated yet. */
-	#notYetReplaced: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
 	#traffic: RouteTraffic | undefined;
 	readonly #hosts: readonly [Host, ...Host[]];
@@ -34,16 +32,10 @@ export class ProjectRoutes {
 	#lastTraffic: RouteTraffic | undefined;
 	#areChecksEnabled = true;
 
-	constructor(
-		hosts: readonly [Host, ...Host[]],
-		baseline: Baseline,
-		replaced: readonly Container[],
-		orphans: readonly Container[],
-	) {
+	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, obsolete: readonly Container[]) {
 		this.#hosts = hosts;
 		this.baseline = baseline;
-		this.#obsolete = [...replaced, ...orphans];
-		this.#notYetReplaced = replaced;
+		this.#obsolete = obsolete;
 	}
 
 	get traffic(): RouteTraffic | undefined {
@@ -57,11 +49,6 @@ export class ProjectRoutes {
 
 	isNew(container: Container): boolean {
 		return isAmong(this.#added, container);
-	}
-
-	/** Records that the new version of these containers is about to receive their requests. */
-	markReplaced(containers: readonly Container[]): void {
-		this.#notYetReplaced = this.#notYetReplaced.filter((container) => !isAmong(containers, container));
 	}
 
 	/** Returns the routes that the services of these containers had before the deployment. */
@@ -179,7 +166,7 @@ export class ProjectRoutes {
 	 * replacement may be compatible with the other new containers.
 	 */
 	willBeReplaced({ kind, containers }: RouteFinding): boolean {
-		return kind !== "pending" && containers.some((container) => isAmong(this.#notYetReplaced, container));
+		return kind !== "pending" && containers.some((container) => isAmong(this.#obsolete, container));
 	}
 
 	/**
@@ -246,13 +233,9 @@ export class ProjectRoutes {
 		return mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
 	}
 
-	/** A route was removed on purpose if all its containers were replaced, and no new container claims it. */
+	/** A route may disappear if the deployment removes all its containers. */
 	#isRemovedOnPurpose({ kind, member, containers }: RouteFinding): boolean {
-		return (
-			kind !== "pending" &&
-			member === undefined &&
-			containers.every((each) => isAmong(this.#obsolete, each) && !isAmong(this.#notYetReplaced, each))
-		);
+		return kind !== "pending" && member === undefined && containers.every((each) => isAmong(this.#obsolete, each));
 	}
 }
 

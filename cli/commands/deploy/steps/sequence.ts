@@ -2,7 +2,7 @@ import { groupBy } from "../../../../lib/collections/group-by.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { pollTicks, withoutAbortSignal } from "../context.ts";
 import { describeTarget } from "../describe.ts";
-import { BadVersion, Halt } from "../errors.ts";
+import { BadVersion } from "../errors.ts";
 import { isRunning, listNames } from "../plan/container.ts";
 import { isReplacement } from "../plan/plan.ts";
 import { awaitDockerHealth } from "./docker-health.ts";
@@ -166,10 +166,7 @@ export class Sequence {
 			const { target } = rollout;
 			const { obsolete } = await rollout.partition();
 			const deadlineMs = Math.max(drainMsMin, target.service.graceMs);
-			const options = { deadlineMs, startMs, onPoll: () => this.#checkAll() };
-
-			const unconfirmed = await drain(target, obsolete, options, this.#run);
-			if (unconfirmed !== undefined) throw new Halt(unconfirmed);
+			await drain(target, obsolete, { deadlineMs, startMs, onPoll: () => this.#checkAll() }, this.#run);
 		}
 		await this.#checkAll();
 	}

@@ -54,7 +54,6 @@ export class StartFirst extends Rollout {
 
 	/** Switches visitors to the new version on all hosts at the same time, and watches it. */
 	static async switchOver(rollouts: readonly StartFirst[], run: Run): Promise<void> {
-		for (const rollout of rollouts) rollout.markReplaced();
 		await startCounting(rollouts, run);
 		await run.checkContainers();
 

@@ -24,7 +24,7 @@ export class Start extends Rollout {
 		const startMs = run.clock.monotonicMs();
 
 		await this.removeStopped();
-		if (target.service.replicas === 0) return this.markReplaced();
+		if (target.service.replicas === 0) return;
 
 		const before = await this.partition();
 		await setMaintenance(target, before.current, "off");
@@ -32,7 +32,6 @@ export class Start extends Rollout {
 		await this.awaitStep(this.composeUp("--no-recreate", `--scale=${target.service.name}=${total}`));
 
 		this.track((await this.partition()).current, startMs);
-		this.markReplaced();
 	}
 
 	/**

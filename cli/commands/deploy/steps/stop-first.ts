@@ -3,6 +3,7 @@ import { keepsNewImage, mayKeepNewImage } from "../plan/keep-rule.ts";
 import type { Recreation } from "../plan/rescue.ts";
 import { isListening } from "./commands.ts";
 import {
+	awaitHold,
 	removeContainers,
 	returnToRotation,
 	runHooks,
@@ -10,7 +11,6 @@ import {
 	stopContainers,
 	warnOnFailure,
 } from "./drain.ts";
-import { awaitHold } from "./hold.ts";
 import type { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
@@ -39,7 +39,6 @@ export class StopFirst extends Rollout {
 		await this.#recreate();
 		await this.awaitStep(monitor.waitUntil("ready"));
 
-		this.markReplaced();
 		await dependents.refresh(run);
 		if (target.dependents.length > 0) await this.awaitStep(this.requireRoutes(dependents.ownsFinding, run));
 
@@ -106,11 +105,8 @@ export class StopFirst extends Rollout {
 		for (const name of journalNames(target, [...target.containers, ...monitor.containers]))
 			journal.healthy.delete(name);
 		for (const route of run.routes.addressesOf(target.containers)) journal.routes.add(route);
-		if (target.hasRoute)
-			journal.held.set(
-				this,
-				this.#containerSelectors(run).map((name) => `${name}@${target.host.node}`),
-			);
+		const names = this.#containerSelectors(run).map((name) => `${name}@${target.host.node}`);
+		journal.held.set(this, names);
 
 		// After a rename, notify the balancers that the route is moving to another service. They would otherwise keep the
 		// route for the old service, and make the new one wait.
