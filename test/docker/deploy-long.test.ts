@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
 import { applicationMount } from "../support/application.mjs";
-import { eventually, whileRunning } from "../support/programs.ts";
+import { eventually, outcome, whileRunning } from "../support/programs.ts";
 import { type DeployProject, openStream, relayDocker } from "./deploy-project.ts";
 import {
 	afterMigration,
@@ -19,7 +19,7 @@ import {
 
 // Runs disco deploy with each kind of bad version, bad input and project.
 
-const { machine, isDraining } = useDeployMachine();
+const { machine, messages, isDraining } = useDeployMachine();
 const noRoute = { SERVICE_5000_ROUTE: undefined };
 
 async function readToken(): Promise<string> {
@@ -119,6 +119,37 @@ it(
 		write("two");
 		expect(await shop.deploy()).toMatch(/stop first.*pre_stop of hook-web-1 exited with code 7/s);
 		expect(await shop.docker("exec", "hook-web-1", "cat", "/data/hook")).toBe("ran\n");
+	},
+	timeoutMs,
+);
+
+it(
+	"holds requests through a slow stop and start with open streams, and through the rollback of a hang",
+	async () => {
+		const shop = newProject("slow");
+		const fields = {
+			environment: { STOP_MS: "8000", START_MS: "20000" },
+			stop_grace_period: "20s",
+			volumes: [applicationMount, "/anonymous"],
+		};
+		shop.write({ web: shop.web("one", fields) });
+		await shop.deploy();
+		const crowd = await shop.visit(["127.0.0.1"], { kinds: ["post", "fresh"], perSecond: 5, patienceMs: 180_000 });
+		onTestFinished(async () => void (await crowd.stop()), timeoutMs);
+		const endStream = await openStream("slow.test");
+
+		shop.write({ web: shop.web("two", fields) });
+		const run = shop.start();
+		const readStatus = async () =>
+			(await outcome(...machine.command("docker", "exec", "disco", "disco", "status"))).stdout;
+		await whileRunning([run], "the status", async () => (await readStatus()).includes("A route is updating"), 90_000);
+		expect(await run.exited, run.output()).toMatchObject({ code: 0 });
+		await endStream();
+
+		shop.write({ web: shop.web("hangs", fields) });
+		expect(await shop.failToDeploy("-timeout=40s")).toMatch(/fails its probe.*Rolled back.*No route is down/s);
+		expect((await crowd.stop()).failures).toEqual({});
+		expect(messages.filter((body) => body.includes("slow.test") && !body.includes("deployment of slow"))).toEqual([]);
 	},
 	timeoutMs,
 );
@@ -293,6 +324,7 @@ it(
 			[{ web: shop.web("two", { update: { failure_action: "undo" } }) }, [], /failure_action must be one of/],
 			[{ web, worker: { image: "127.0.0.1:1/missing" } }, [], /failed to pull/],
 			[{ web, worker: { image: "missing", pull_policy: "never" } }, [], /image missing of worker is missing/],
+			[{ web: { ...web, volumes: ["./missing.mjs:/app.mjs:ro"] } }, [], /missing\.mjs, which does not exist/],
 			[{ web }, ["wbe"], /no such service: wbe/],
 			[{ web }, [own, `-H=unix://${shop.directory}/none.sock`], /cannot reach unix:/],
 			[{ web }, [own, own], /the same machine/],

@@ -53,8 +53,8 @@ export class DeployProject {
 	}
 
 	/**
-	 * Starts a crowd that posts orders and leaves connections idle. It holds no streams, because each drain would wait
-	 * for them, and a stop first would spend the route's hold on that.
+	 * Starts a crowd that posts orders and leaves connections idle. By default it holds no streams, because the drain
+	 * after a start-first update would wait 30 seconds for them.
 	 */
 	async visit(addresses: readonly string[], options: Partial<CrowdOptions> = {}) {
 		const sites = addresses.map((address) => ({ url: `http://${this.name}.test/`, address }));

@@ -44,17 +44,13 @@ export class RouteMeter {
 		this.instances = new Map(
 			route.claims.map(({ instance }) => {
 				const suffix = serverSuffix(instance);
-				const { tally = new Tally(), inRotation = false, lateFailures = 0 } = previous.get(suffix) ?? {};
-				return [
-					suffix,
-					{
-						name: shortInstanceName(instance),
-						id: `${suffix} ${instance.CreateIndex}`,
-						tally,
-						inRotation,
-						lateFailures,
-					},
-				];
+				const id = `${suffix} ${instance.CreateIndex}`;
+
+				// A container does not inherit the failures of its predecessor with the same name.
+				const known = previous.get(suffix);
+				const { tally = new Tally(), lateFailures = 0 } = known?.id === id ? known : {};
+				const inRotation = known?.inRotation ?? false;
+				return [suffix, { name: shortInstanceName(instance), id, tally, inRotation, lateFailures }];
 			}),
 		);
 
