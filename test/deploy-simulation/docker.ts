@@ -170,7 +170,8 @@ export class DockerModel {
 				return image !== undefined && this.names.set(name, image) !== undefined;
 			},
 			nowMs: async () => this.#clock.nowMs(),
-			lastLogLines: async (id: string) => (byId(id)?.image.behaviour === "converts" ? ["converting"] : []),
+			lastLogLines: async (id: string) =>
+				byId(id)?.image.behaviour === "converts" ? ["step 1", "step 2"] : Array(10).fill("waiting for the database"),
 			lacksPath: async (path: string) => this.missingPaths.includes(path),
 			download: async () => undefined,
 			processes: async (id: string) => [existing(id).image.role === "nginx" ? "nginx: master process" : "node"],

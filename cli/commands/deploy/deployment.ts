@@ -66,7 +66,7 @@ export class Deployment {
 	/** Rolls back after a failure, as far as that is safe, and reports the state in which the project is left. */
 	async #fail(error: DiscoError): Promise<Report> {
 		const { startedRollouts, isCommitted } = this.#sequence;
-		const { output, routes } = this.#run;
+		const { output } = this.#run;
 		printError(error, output);
 
 		const cause = this.#describeCause(error);
@@ -76,7 +76,6 @@ export class Deployment {
 			({ target }) => error instanceof BadVersion && target.service.name === error.service,
 		);
 		const mustPause = failedRollouts.some(({ target }) => target.service.failureAction === "pause");
-		routes.forgetNewVersion();
 		await this.#tryStep(() =>
 			mustPause ? this.#recovery.pause(failedRollouts) : this.#recovery.rollBack(this.#plan.targets, failedRollouts),
 		);
@@ -125,6 +124,8 @@ export class Deployment {
 		// A restored version needs time to start, so wait for it as long as for a new one. If nothing was restored, there
 		// is no reason to wait that long.
 		const isRestored = [...this.#recovery.results.values()].some((result) => result.isRestored);
+		const hasSwitchedBack = this.#sequence.startedRollouts.some(({ target }) => target.action === "start-first");
+		if (isRestored || hasSwitchedBack) routes.forgetNewVersion();
 		const { outages, degraded } = await routes.findOutages(this.#run, isRestored ? readyMs : 0);
 
 		// Keep one entry per route. An outage takes precedence.

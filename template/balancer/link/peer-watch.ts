@@ -83,8 +83,10 @@ export class PeerWatch {
 
 		// While our HAProxy is still starting, assume that it will load the certificate of a peer that has worked before.
 		const canUseLink = isLoaded ?? this.#options.isProven;
-		if (canUseLink) return this.#probe.check();
-		return isLoaded === undefined ? "starting" : "unloaded";
+		if (!canUseLink) return isLoaded === undefined ? "starting" : "unloaded";
+
+		const failure = await this.#probe.check();
+		return failure === "busy" ? this.#failure : failure;
 	}
 
 	get #isPastGrace(): boolean {

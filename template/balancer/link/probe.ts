@@ -21,12 +21,15 @@ const timeoutsMs = [1_500, 2_000];
  * a new connection would reveal it.
  */
 const probesPerConnection = 10;
+/** A peer that is busy for this many checks in a row, which take about 20 seconds, counts as silent. */
+const busyChecksMax = 5;
 
 /** Tests the mTLS link to the balancer on one other machine (the peer), by connecting the way HAProxy would. */
 export class LinkProbe {
 	readonly #peer: Peer;
 	readonly #agent: Agent;
 	#pingCount = 0;
+	#busyChecks = 0;
 	#isClosed = false;
 
 	constructor({ certificate: cert, privateKey: key }: LinkIdentity, peer: Peer) {
@@ -34,25 +37,43 @@ export class LinkProbe {
 		this.#agent = new Agent({ keepAlive: true, cert, key, ca: peer.certificate, servername: `ping.${peer.name}` });
 	}
 
-	/** Returns undefined if the link works. */
-	async check(): Promise<LinkFailure | undefined> {
-		let failure: LinkFailure | undefined;
+	/**
+	 * Returns undefined if the link works. Returns `busy` if the peer accepts a connection, but is too slow to respond.
+	 * Its machine is then alive, and giving it up would fail the requests of all its sites.
+	 */
+	async check(): Promise<LinkFailure | "busy" | undefined> {
+		let failure: LinkFailure | "busy" | undefined;
 		for (const timeoutMs of timeoutsMs) {
 			failure = await this.#ping(timeoutMs);
 			if (failure === undefined || this.#isClosed) break;
 		}
-		return failure;
+
+		this.#busyChecks = failure === "busy" ? this.#busyChecks + 1 : 0;
+		return this.#busyChecks > busyChecksMax ? "silent" : failure;
 	}
 
-	#ping(timeoutMs: number): Promise<LinkFailure | undefined> {
+	#ping(timeoutMs: number): Promise<LinkFailure | "busy" | undefined> {
 		const { address: host, port } = this.#peer;
 		const shouldReconnect = ++this.#pingCount % probesPerConnection === 0;
 		const headers = shouldReconnect ? { connection: "close" } : {};
 
 		return new Promise((resolve) => {
-			get({ host, port, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) }, (response) =>
+			const options = { host, port, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) };
+			const request = get(options, (response) =>
 				resolve(response.resume().statusCode === 204 ? undefined : "rejected"),
-			).on("error", (error) => resolve(classifyError(errorCode(error) ?? "")));
+			);
+
+			let hasConnected = false;
+			request.on("socket", (socket) => {
+				if (socket.connecting)
+					socket.once("connect", () => {
+						hasConnected = true;
+					});
+			});
+			request.on("error", (error) => {
+				const failure = classifyError(errorCode(error) ?? "");
+				resolve(failure === "silent" && hasConnected ? "busy" : failure);
+			});
 		});
 	}
 

@@ -249,7 +249,7 @@ export class RouteDriver {
 
 			// Requests from a container wait until its IP address has a `known` entry. Delete those entries first, so that
 			// the next container with that address waits instead of being rejected while the other entries are being deleted.
-			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
+			const obsolete = this.#obsoleteKeys(entries).filter((key) => this.#map.entries.get(key) !== "held");
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
 			for (const key of obsolete.sort((a, b) => rank(a) - rank(b)))
 				await this.#applyClosing(() => this.#map.delete(key));
@@ -261,6 +261,10 @@ export class RouteDriver {
 
 		this.#rollout = { snapshot, entries, isComplete: false };
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
+	}
+
+	#obsoleteKeys(entries: Rollout["entries"]): string[] {
+		return [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 	}
 
 	/** Makes a map change that closes an address, and records that if a reload is in progress. */
@@ -289,6 +293,10 @@ export class RouteDriver {
 				if (this.#reload !== undefined) return;
 				await this.#map.set(key, value);
 			}
+
+			// Only the `held` entries are left to delete. Their requests must find the new servers at the first attempt.
+			for (const key of this.#obsoleteKeys(rollout.entries))
+				if (this.#map.entries.get(key) === "held") await this.#map.delete(key);
 
 			rollout.isComplete = await this.#certificates.send(rollout.snapshot.certificates.certificates);
 			if (!rollout.isComplete) this.#target.wake();

@@ -190,11 +190,17 @@ export class RouteFailure {
 		const wasDown = this.#verdict?.isDown === true;
 		const wasWarning = this.#verdict?.evidence === "probes" && !wasDown;
 
+		// One client's errors on other pages must outweigh the earlier successes, because the probe may always have failed.
+		const { clients, isFrontPage } = this.#logged;
+		const failedSinceMs = sinceMs - probeDelayMsMax;
+		const hasFrontPage = clients.count(failedSinceMs, ({ path }) => isFrontPage(path)) > 0;
+		const isIsolated = !wasDown && !isHanging && !hasFrontPage && clients.count(failedSinceMs) < 2;
+
 		// A probe that gets its error immediately says nothing about visitors who wait.
-		const { succeeded, lastMs, ...failures } = this.#recent.since(sinceMs);
+		const { succeeded, lastMs, ...failures } = this.#recent.since(isIsolated ? -Infinity : sinceMs);
 		const lost = isHanging ? failures.lost : failures.errors;
 		const failedAtMs = Math.max(this.#errorAtMs, isHanging ? this.#unansweredAtMs : -Infinity);
-		if (!wasDown && failedAtMs < sinceMs - probeDelayMsMax) return false;
+		if (!wasDown && failedAtMs < failedSinceMs) return false;
 
 		// It takes clearer numbers to change a verdict than to reach the first one, so that the verdict does not flap.
 		let mostSucceed = succeeded > lost;
@@ -203,7 +209,6 @@ export class RouteFailure {
 		if (!mostSucceed) return true;
 
 		// If the front page fails, the requests that succeed may just be its redirect and the files of its error page.
-		const { clients, isFrontPage } = this.#logged;
 		const frontPageClients = clients.count(
 			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
 			(each) => (isHanging || !each.gaveUp) && (each.isFrontPage || isFrontPage(each.path)),
@@ -216,12 +221,11 @@ export class RouteFailure {
 		const { startMs, lastMs, failed, succeeded, isHang } = streak;
 		const { clients, abandoned } = this.#logged;
 		const affectsSeveralClients = clients.count(startMs) >= clientsMin;
-		// One client can give up as often as it likes, so that alone is never an outage.
-		const almostAllFail = !isHang && failed >= 9 * succeeded;
+		const almostAllFail = failed >= 9 * succeeded;
 
-		// Any timely response to a probe shows that the site does not hang as a whole.
+		// Anyone can give up on purpose, so only a probe that hangs too makes a hang an outage.
 		const cause = describeBalancerCause(streak);
-		const worksInPart = cause === undefined && (probe === "works" || (probe === "responds" && isHang));
+		const worksInPart = cause === undefined && (probe === "works" || isHang);
 		const isDown = !worksInPart && (affectsSeveralClients || almostAllFail);
 
 		// Keep the previous verdict unless a warning has become an outage. Its text then keeps the original numbers, so it

@@ -153,12 +153,12 @@ export class RouteHealth {
 		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
 	}
 
-	/** Returns whether an abandoned request is a failure. It always is, unless a probe can get a timely response. */
+	/** Returns whether an abandoned request is a failure. It always is if the probe hangs too. */
 	#hasGivenUp({ path, durationMs }: FailedRequest, { id, tally }: MeteredInstance, nowMs: number): boolean {
 		const request = { path, durationMs, isFrontPage: this.#isFrontPage(path), slowestMs: tally.total.counts.SlowestMs };
 		const isEvident = this.#abandoned.add(request, nowMs);
 
-		return isEvident || this.#served.route.options.probe === false || this.probes.get(id)?.isHanging === true;
+		return isEvident || this.probes.get(id)?.isHanging === true;
 	}
 
 	/** Returns whether a path is the route's own, the one that is probed, or the one to which that redirects. */

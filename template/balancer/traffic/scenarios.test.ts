@@ -374,6 +374,17 @@ describe("a probe that fails because the application needs a login header", () =
 		expect(site.verdict).toBe("down");
 	});
 
+	it("is only a warning after one user has met a broken page", async () => {
+		const site = new SimulatedSite(needsHeader(app(ok, { "/bug": error })), 1);
+		const stop = startVisitors(site, [[3, 1_000, "/item"]]);
+		await site.run(30);
+		stop();
+		for (let retry = 0; retry < 3; retry++) site.visit("ada", "/bug");
+		await site.run(600);
+
+		expect(site.verdicts.map(({ verdict }) => verdict)).toEqual(["warning"]);
+	});
+
 	it("does not hide a hang", async () => {
 		const site = new SimulatedSite(needsHeader(app(hang)), 1);
 		startVisitors(site, [[5, 2_000, "/"]], 10_000);
@@ -423,7 +434,7 @@ describe("a visitor who leaves", () => {
 		it.each([200, 6_000])("neither ejects a replica nor takes the route down after %d ms", async (patienceMs) => {
 			const [inStep, alone] = [new SimulatedSite(application, 2, options), new SimulatedSite(application, 2, options)];
 			startVisitors(inStep, [[1, 250, "/slow", "/fast"]], patienceMs);
-			startVisitors(alone, [[1, 500, "/slow"]], patienceMs);
+			startVisitors(alone, [[5, 500, "/slow"]], patienceMs);
 
 			for (const site of [inStep, alone]) {
 				await site.run(60);

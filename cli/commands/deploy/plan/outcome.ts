@@ -68,7 +68,8 @@ function describeState(ending: Ending): string {
 		return toleratedFailure === undefined ? `${done} in ${duration}.` : `${done}, although ${toleratedFailure}.`;
 	}
 
-	if (names !== "") return `Failed, and ${names} is not rolled back.`;
+	if (names !== "")
+		return `Failed, and ${names} ${command === "deploy" ? "is not rolled back" : "keeps the older image"}.`;
 	if (touched.length === 0) return "Failed before any service was replaced.";
 	if (command === "rollback") return "The older images failed, so the newer ones run again.";
 	return outages?.length === 0 ? `Rolled back: ${restored}.` : "Rolled back.";

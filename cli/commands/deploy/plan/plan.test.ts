@@ -30,20 +30,21 @@ function withUploads(name: string): Container {
 	return { ...container(name), Mounts: [{ Type: "bind", Source: "/srv/uploads", Destination: "/uploads", RW: true }] };
 }
 
+const emptyHost = {
+	node: "m1",
+	containers: [],
+	outdated: new Set(["web-1"]),
+	images: new Map([["stateful", { Id: "sha256:2", Config: { Volumes: { "/data/": {} } } }]]),
+	instances: [],
+	pending: {},
+	orphans: [],
+	proxies: new Set<string>(),
+	removesOrphans: false,
+};
+
 function plan(services: Record<string, Definition>, state: Partial<HostState> = {}) {
-	const images = new Map([["stateful", { Id: "sha256:2", Config: { Volumes: { "/data/": {} } } }]]);
-	const host = {
-		node: "m1",
-		containers: [container("web-1")],
-		outdated: new Set(["web-1"]),
-		images,
-		instances: [],
-		pending: {},
-		orphans: [],
-		proxies: new Set<string>(),
-		removesOrphans: false,
-	};
-	return planHost(parseProject(JSON.stringify({ name: "shop", services })), { ...host, ...state });
+	const host = { ...emptyHost, containers: [container("web-1")], ...state };
+	return planHost(parseProject(JSON.stringify({ name: "shop", services })), host);
 }
 
 describe("the planner", () => {
@@ -122,6 +123,17 @@ describe("the planner", () => {
 		expect(plan({ web: { ...routed, volumes } }, { containers: [withUploads("web-1")] })[0]?.movedData).toHaveLength(
 			moves,
 		);
+	});
+
+	it("treats a worker like the routed service whose image it shares, also with a release's image", () => {
+		const project = parseProject(
+			JSON.stringify({ name: "shop", services: { web: routed, worker: { image: "shop" } } }),
+		);
+		const services = project.services.map((service) => ({ ...service, image: "shop:old" }));
+		const instances = [{ container: "web-1", hasRoute: true, isHttp: true }];
+
+		const host = { ...emptyHost, containers: [container("web-1"), withUploads("worker-1")], instances } as HostState;
+		expect(planHost({ ...project, services }, host).map(({ servesVisitors }) => servesVisitors)).toEqual([true, true]);
 	});
 
 	it("names the changed variables, and no value", () => {

@@ -107,11 +107,13 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 	for (const service of project.services) {
 		const forcesRestart = ({ service: other, action }: Update) =>
 			service.definition.depends_on?.[other.name]?.restart === true && isReplacement(action);
+		// In `disco rollback`, a service has its release's image, and only `all` has the one in the Compose file.
+		const declaredImage = project.all.find(({ name }) => name === service.name)?.image;
 		const versions = added.find((each) => each.service === service);
 
 		const update = planService(service, project, host, {
 			mustRestart: updates.some(forcesRestart),
-			servesVisitors: serving.some(({ image }) => image === service.image),
+			servesVisitors: serving.some(({ image }) => image === declaredImage),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
 		const writeConflict = versions === undefined ? undefined : findWriteConflict(versions, unclaimedOrphans);

@@ -22,7 +22,7 @@ const overdueMin = 3;
 /** Unanswered requests must also make up this share of all requests, beyond those that are usually waiting. */
 const overdueShareMin = 0.1;
 /** Visitors who gave up while their request was held show up as unanswered in this time after the release. */
-const releaseMs = 3_000;
+const releaseMs = 4_000;
 /**
  * The p-values at which an increase in failures is significant. The test is repeated many times during a watch, so a
  * route that always has some failures needs the stricter level to avoid false alarms.

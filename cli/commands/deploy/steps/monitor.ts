@@ -349,7 +349,9 @@ export class Monitor {
 			if (errorCode(error) !== "DOCKER_REFUSED") throw error;
 			return [];
 		});
-		return isRunning(container) && container.RestartCount === 0 && lines.length > 0;
+
+		// A container that mostly repeats itself is waiting for something, and makes no progress.
+		return isRunning(container) && container.RestartCount === 0 && new Set(lines).size > lines.length / 2;
 	}
 
 	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {

@@ -210,7 +210,6 @@ export class ProjectRoutes {
 
 	/** Forgets the requests of a version that is rolled back. */
 	forgetNewVersion(): void {
-		this.#traffic = undefined;
 		this.#lastTraffic = undefined;
 	}
 
