@@ -25,7 +25,7 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 	}
 
 	/** Removes a route's only instance during a deployment. Returns a function that ends the deployment. */
-	async function stopDuringDeployment(name: string, labels: { route: string; route_hold?: string }) {
+	async function stopDuringDeployment(name: string, labels: { route: string; [option: string]: string }) {
 		const { client } = site.agent;
 		await register(client, `${name}/${name}`, site.shop, labels);
 		const isLoaded = async () => (await client.consumers.traffic({ Services: [name] })).Balancers[0]?.Routes[0];
@@ -63,6 +63,21 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 		await register(site.agent.client, "waits/waits", site.shop, labels);
 		expect((await reply).echo?.instance).toBe("shop");
 		await site.balancer.until("http://other.test", "shop");
+	});
+
+	test("a request is sent to its own address again if the new instance requires other access rules", async () => {
+		const labels = { route: "http://rules.test/shop", route_strip: "/shop" };
+		await stopDuringDeployment("rules", labels);
+		await expect.poll(isHolding).toBe(true);
+
+		const reply = site.balancer.ask(`${labels.route}/cart?item=1`);
+		await expect.poll(countHeld).toBe(1);
+		await register(site.agent.client, "rules/rules", site.shop, { ...labels, route_allow: "127.0.0.0/8" });
+
+		const { status, headers } = await reply;
+		expect(status).toBe(307);
+		expect(headers.location).toMatch(/^\/\/rules\.test(:\d+)?\/shop\/cart\?item=1$/);
+		await site.balancer.until(`${labels.route}/cart`, "shop");
 	});
 
 	test("a TCP connection waits too", async () => {

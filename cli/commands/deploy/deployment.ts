@@ -149,7 +149,7 @@ export class Deployment {
 		const failedCount = hasHeldRequests ? await this.#run.routes.countFailures() : 0;
 		if (failedCount > 0)
 			this.#run.output.warn(
-				`${failedCount} ${failedCount === 1 ? "request" : "requests"} failed during this deployment`,
+				`at least ${failedCount} ${failedCount === 1 ? "request" : "requests"} failed during this deployment`,
 			);
 	}
 

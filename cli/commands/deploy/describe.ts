@@ -43,13 +43,13 @@ function describeFailureAction(target: Target): string {
 	if (containers.length === 0) return "the new containers are removed";
 	if (!previous.some(isRunning)) return "no rollback, because the previous version is not running";
 
+	if (action !== "start-first" && mayKeepNewImage(target) && !target.isBehindProxy)
+		return `no rollback once it listens, because it may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
+
 	const codePath = findCodeMount(previous[0] as Container);
 	if (codePath !== undefined)
 		return `only the image and the settings go back, because the code in ${codePath} is a mount`;
 	if (action === "start-first") return "the previous containers keep serving";
-
-	if (mayKeepNewImage(target) && !target.isBehindProxy)
-		return `no rollback once it listens, because it may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
 	return `the previous version starts again${dataPath === undefined ? "" : ", but its volumes are not restored"}`;
 }
 

@@ -1,5 +1,5 @@
 -- "lua.await_deployment" makes a request wait while the route map says that `disco deploy` is holding its backend. After
--- that, the backend's own retries begin.
+-- that, the backend's own retries begin. HAProxy calls the action again after each pause, and if the client leaves.
 local entries = Map.new(os.getenv("DISCO_ROUTES_MAP"), Map._beg)
 local poll_ms = 200
 -- The entry stays if the balancer dies, so the wait has its own limit.
@@ -19,20 +19,26 @@ local function has_client_left(txn)
 	return not txn.req:may_recv() and txn.req:input() < 32768
 end
 
+local function pause(ms)
+	act.wake_time(ms)
+	return act.YIELD
+end
+
 core.register_action("await_deployment", { "tcp-req", "http-req" }, function(txn)
-	local key = "hold://" .. txn.f:be_name() .. "/"
-	local function must_wait()
-		return entries:lookup(key) and not is_replaced(txn)
+	local now_ms = txn.f:date(0, "ms")
+	local since_ms = txn:get_var("txn.held_ms") or now_ms
+	txn:set_var("txn.held_ms", since_ms)
+	if has_client_left(txn) or now_ms - since_ms > wait_ms_max then return act.CONTINUE end
+
+	if entries:lookup("hold://" .. txn.f:be_name() .. "/") then
+		if not is_replaced(txn) then return pause(poll_ms) end
+
+		txn:set_var("txn.stranded", 1)
+		return act.CONTINUE
 	end
 
-	for _ = 1, wait_ms_max // poll_ms do
-		core.msleep(poll_ms)
-		if has_client_left(txn) then return end
-
-		if not must_wait() then
-			-- If the first requests make the new version fail, the others are held again.
-			core.msleep(math.random(0, math.min(4 * txn.f:be_conn(), release_ms_max)))
-			if not must_wait() or has_client_left(txn) then return end
-		end
-	end
+	local spread_ms = math.min(4 * txn.f:be_conn(), release_ms_max)
+	local release_ms = txn:get_var("txn.release_ms") or now_ms + math.random(0, spread_ms)
+	txn:set_var("txn.release_ms", release_ms)
+	return now_ms < release_ms and pause(release_ms - now_ms) or act.CONTINUE
 end)

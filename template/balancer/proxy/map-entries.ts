@@ -5,7 +5,7 @@ import { addCallerEntries } from "../inside/entries.ts";
 import { isProtected } from "../options/list.ts";
 import { routeMapKey } from "../routes/table.ts";
 import type { Route } from "../routes/types.ts";
-import { backendNumber } from "./backends.ts";
+import { backendNumber, previousBackend } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The state of the HAProxy process that will receive the entries. */
@@ -53,11 +53,7 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 	for (const route of table.routes.values())
 		if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
 
-	for (const number of held) {
-		const backend = loaded.backends.get(number);
-		if (backend !== undefined) entries.set(`hold://${backend}/`, "held");
-	}
-
+	addDeploymentEntries(entries, snapshot, loaded);
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 
 	// For the mTLS link: the balancers that may connect, and the local TCP instances that they can reach.
@@ -88,6 +84,21 @@ function addOtherSchemeEntry(
 		// Reject HTTPS requests, which could otherwise reach this path through a route with a shorter path.
 		const httpsAddressKey = routeMapKey({ ...address, scheme: "https" });
 		if (!table.routes.has(httpsAddressKey)) entries.set(httpsAddressKey, "unavailable");
+	}
+}
+
+/** Marks the loaded backends on which `disco deploy` is working, and those whose requests must wait. */
+function addDeploymentEntries(entries: Map<string, string>, snapshot: Snapshot, loaded: LoadedState): void {
+	for (const number of snapshot.deploying) {
+		const name = loaded.backends.get(number);
+		const { route, backend } = snapshot.backends.get(number) ?? {};
+		if (name === undefined || route === undefined) continue;
+
+		entries.set(`deploying://${name}/`, "deploying");
+
+		// An instance that requires other access rules is only available after the reload.
+		const awaitsReload = name !== backend?.name && previousBackend(name, route, snapshot.context).servers.length === 0;
+		if (snapshot.held.has(number) || awaitsReload) entries.set(`hold://${name}/`, "held");
 	}
 }
 

@@ -16,7 +16,9 @@ export interface Snapshot {
 	readonly context: OptionContext;
 	/** The backends in use, by number. Backends of forward auth services have no route. */
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
-	/** The numbers of the backends whose requests wait until `disco deploy` gives them an instance again. */
+	/** The numbers of the backends on which `disco deploy` is working, and whose hold time it may extend. */
+	readonly deploying: ReadonlySet<number>;
+	/** Those of them whose requests wait until they have an instance again. */
 	readonly held: ReadonlySet<number>;
 	readonly certificates: CertificateState;
 	/** The state of the mTLS link to other balancers, if it is enabled. */
@@ -45,6 +47,7 @@ export function buildSnapshot(
 	const context = { users, authBackends, hasLink: link !== undefined };
 
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
+	const deploying = new Set<number>();
 	const held = new Set<number>();
 	for (const route of table.routes.values()) {
 		// A backend depends on its route, on the user lists if the route has basic auth, and on its ejected instances.
@@ -55,7 +58,10 @@ export function buildSnapshot(
 
 		const served = isUnchanged ? before : { route, backend: buildBackend(route, context, ejected) };
 		backends.set(route.number, served);
-		if (isDeploying?.(route.address) && waitsForDeployment(route, served.backend)) held.add(route.number);
+		if (!isDeploying?.(route.address) || !waitsForDeployment(route)) continue;
+
+		deploying.add(route.number);
+		if (!served.backend.servers.some(takesRequests)) held.add(route.number);
 	}
 
 	for (const [service, number] of table.authServices) {
@@ -72,6 +78,7 @@ export function buildSnapshot(
 		table,
 		context,
 		backends,
+		deploying,
 		held,
 		certificates,
 		inside,
@@ -80,13 +87,13 @@ export function buildSnapshot(
 }
 
 /**
- * Returns whether a route that is being deployed has no instance for its requests. An explicit `ROUTE_HOLD` is an upper
- * limit, so such a route keeps its own hold time. A route whose labels are invalid stays disabled.
+ * Returns whether a deployment may extend the time for which a route's requests wait. An explicit `ROUTE_HOLD` is an
+ * upper limit, so such a route keeps its own hold time. A route whose labels are invalid stays disabled.
  */
-function waitsForDeployment(route: Route, backend: RouteBackend): boolean {
+function waitsForDeployment(route: Route): boolean {
 	const isEnabled = route.isAvailable || route.vacantSinceMs !== undefined;
 	const holdsByDefault = route.options.hold === undefined && route.redirectTo === undefined;
-	return isEnabled && holdsByDefault && !backend.servers.some(takesRequests);
+	return isEnabled && holdsByDefault;
 }
 
 /** Returns the hosts and wildcards that need a certificate. */

@@ -132,7 +132,11 @@ describe("the planner", () => {
 		const services = project.services.map((service) => ({ ...service, image: "shop:old" }));
 		const instances = [{ container: "web-1", hasRoute: true, isHttp: true }];
 
-		const host = { ...emptyHost, containers: [container("web-1"), withUploads("worker-1")], instances } as HostState;
+		const host = {
+			...emptyHost,
+			containers: [container("web-1"), withUploads("worker-1")],
+			instances,
+		} as unknown as HostState;
 		expect(planHost({ ...project, services }, host).map(({ servesVisitors }) => servesVisitors)).toEqual([true, true]);
 	});
 

@@ -205,7 +205,10 @@ export class ProjectRoutes {
 
 	/** Returns the routes that were already failing before the deployment. */
 	findOutagesBefore(): readonly Outage[] {
-		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
+		const { routes } = this.baseline;
+		return [...routes].flatMap(([route, { probe, usual }]) =>
+			probe?.State === "fails" && !mostlySucceed(usual) ? { route, reason: probe.Text } : [],
+		);
 	}
 
 	/** Forgets the requests of a version that is rolled back. */
@@ -226,10 +229,9 @@ export class ProjectRoutes {
 		const failsAsBefore = before?.probe?.State === "fails" && before.probe.Status === probe.Status;
 		if (!failsAsBefore) return { route, reason: probe.Text };
 
-		// The probed path may always have failed, while real requests use other paths. Let those requests decide or, if
-		// there were none during the deployment, the requests from before it.
-		const evidence = finishedCount > 0 ? counts : before.usual;
-		return mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
+		// The probed path may always have failed, while real requests use other paths. Only the requests of this deployment
+		// can show that, because earlier ones may be from before the outage.
+		return mostlySucceed(counts) ? undefined : { route, reason: `${probe.Text}, as before the deployment` };
 	}
 
 	/** A route may disappear if the deployment removes all its containers. */
