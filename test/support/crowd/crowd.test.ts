@@ -80,7 +80,7 @@ describe("a site that works", () => {
 		let current = old;
 		const proxy = await listen(createTcpServer(relayTo(() => current.port)));
 
-		const crowd = await gather(proxy.port, { deliveries, perSecond: 200 });
+		const crowd = await gather(proxy.port, { deliveries, perSecond: 200, openMax: 20 });
 		current = next;
 		await eventually("the new version", () => crowd.report().versions.length === 2);
 
