@@ -7,6 +7,7 @@ import {
 	type DeploymentResult,
 	deploymentKey,
 	parseProgress,
+	parseResult,
 	releasesKey,
 	replacementReason,
 } from "../../../../lib/catalog/deployments.ts";
@@ -14,6 +15,12 @@ import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
 import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
+
+export interface LockState {
+	readonly holder: "none" | "self" | "other";
+	readonly progress: DeploymentProgress | undefined;
+	readonly result?: DeploymentResult | undefined;
+}
 
 const sessionTtl = "15s";
 const renewMs = 4_000;
@@ -115,14 +122,13 @@ export class DirectAgent {
 		];
 	}
 
-	/** Returns who holds the project's lock (`self` is this command), and the progress that is stored in it. */
-	async readLock(
-		project: string,
-	): Promise<{ holder: "none" | "self" | "other"; progress: DeploymentProgress | undefined }> {
+	/** Returns who holds the project's lock (`self` is this command), the progress in it, and the last result. */
+	async readLock(project: string): Promise<LockState> {
 		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), consistentRead);
-		const progress = pair && parseProgress(kvText(pair));
-		if (!pair?.Session) return { holder: "none", progress };
-		return { holder: pair.Session === this.#session ? "self" : "other", progress };
+		const { value: last } = await this.#client.kv.get(deploymentKey(project, "result"), consistentRead);
+		const stored = { progress: pair && parseProgress(kvText(pair)), result: last && parseResult(kvText(last)) };
+		if (!pair?.Session) return { holder: "none", ...stored };
+		return { holder: pair.Session === this.#session ? "self" : "other", ...stored };
 	}
 
 	/**

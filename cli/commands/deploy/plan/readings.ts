@@ -50,22 +50,28 @@ export function countsBetween(earlier: Counters, now: Counters): TrafficCounts {
 	return [...now].map(([name, counts]) => countsSince(earlier.get(name), counts)).reduce(addCounts, noCounts);
 }
 
-/** Returns a route's recent requests across all balancers. The report must use the `summary` view. */
-export function recentCounts({ Balancers }: TrafficReport, route: string): TrafficCounts {
+/**
+ * Returns a route's recent requests across all balancers. Errors that may be older than `errorAgeMs` are left out,
+ * because a rolled-back version must not excuse itself in the next run. The report must use the `summary` view.
+ */
+export function recentCounts({ Balancers }: TrafficReport, route: string, errorAgeMs = Infinity): TrafficCounts {
 	const details = Balancers.flatMap(({ Routes }) => Routes).filter(({ Address }) => Address === route);
-	return details.map(({ History }) => (History ? sumRecentSteps(History) : noCounts)).reduce(addCounts, noCounts);
+	const histories = details.flatMap(({ History }) => History ?? []);
+	return histories.map((history) => sumRecentSteps(history, errorAgeMs)).reduce(addCounts, noCounts);
 }
 
 /** Adds up the newest time steps of a history, until they contain `usualRequests` requests. */
-function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
+function sumRecentSteps({ Total, StepMs }: TrafficHistory, errorAgeMs: number): TrafficCounts {
 	const sums = { requests: 0, clientErrors: 0, errors: 0, responseMs: 0 };
 
 	for (let step = Total.Requests.length - 1; step >= 0 && sums.requests < usualRequests; step--) {
 		const requests = Total.Requests[step] ?? 0;
 		sums.requests += requests;
+		sums.responseMs += requests * (Total.MeanMs[step] ?? 0);
+		if ((Total.Requests.length - step) * StepMs > errorAgeMs) continue;
+
 		sums.clientErrors += Total.ClientErrors[step] ?? 0;
 		sums.errors += Total.Errors[step] ?? 0;
-		sums.responseMs += requests * (Total.MeanMs[step] ?? 0);
 	}
 
 	// A slow request may be counted in one step, and its error in a later one. Make sure that the errors do not exceed

@@ -7,6 +7,7 @@ import { type Context, pollTicks } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
 import { listReadings, type Reading, recentCounts } from "../plan/readings.ts";
+import type { Session } from "../session.ts";
 import { balancerMsMax, silenceError } from "./balancers.ts";
 import { type RouteMember, RouteMembers } from "./members.ts";
 import { Prober } from "./prober.ts";
@@ -43,7 +44,7 @@ type ProbedReading = Reading & { readonly container: Container };
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
 	unproven: readonly Container[],
-	context: Context,
+	context: Pick<Session, keyof Context | "journal">,
 ): Promise<Baseline> {
 	const [{ agent }] = hosts;
 	const members = await RouteMembers.read(hosts);
@@ -61,6 +62,7 @@ export async function readBaseline(
 		);
 
 	const recent = probed.length === 0 ? report : await agent.recentTraffic(members.services);
+	const sinceRollbackMs = context.clock.nowMs() - context.journal.rolledBackMs;
 	const routes = new Map<string, RouteBaseline>();
 	for (const [route, routeReadings] of groupBy(probed, (reading) => reading.route)) {
 		const byContainer = [...groupBy(routeReadings, ({ container }) => container.Id)];
@@ -68,7 +70,7 @@ export async function readBaseline(
 			probe: bestProbe(routeReadings.map(({ Probe }) => Probe)),
 			probes: new Map(byContainer.map(([id, each]) => [id, bestProbe(each.map(({ Probe }) => Probe))])),
 			containers: routeReadings.map(({ container }) => container),
-			usual: usualTraffic(recentCounts(recent, route), routeReadings),
+			usual: usualTraffic(recentCounts(recent, route, sinceRollbackMs), routeReadings),
 		});
 	}
 
@@ -116,7 +118,7 @@ function findUnserved(members: RouteMembers, readings: readonly Reading[]): read
 }
 
 /**
- * Returns a route's usual traffic. Its recent history may include the errors of a version that was rolled back, so it
+ * Returns a route's usual traffic. Its recent history may include the errors of a version that is gone, so it
  * keeps only as many errors as the running containers have caused in their lifetime.
  */
 function usualTraffic(recent: TrafficCounts, readings: readonly Reading[]): TrafficCounts {

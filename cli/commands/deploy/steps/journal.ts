@@ -32,6 +32,8 @@ export class Journal {
 	readonly healthy = new Set<string>();
 	/** The routes whose requests wait, whenever they have no instance, until this command ends. */
 	readonly routes = new Set<string>();
+	/** The time at which the last deployment was rolled back; 0 if it was not. */
+	rolledBackMs = 0;
 	readonly #agent: DeployAgent;
 	readonly #project: string;
 	readonly #context: Context;
@@ -57,6 +59,7 @@ export class Journal {
 		const lock = await this.#agent.readLock(this.#project);
 		const { Pending = {}, Gates } = lock.progress ?? {};
 		this.#pending = new Map(Object.entries(Pending));
+		this.rolledBackMs = lock.result?.Outcome === "rolled-back" ? Date.parse(lock.result.Time) : 0;
 
 		this.switches.clear();
 		this.healthy.clear();

@@ -205,10 +205,7 @@ export class ProjectRoutes {
 
 	/** Returns the routes that were already failing before the deployment. */
 	findOutagesBefore(): readonly Outage[] {
-		const { routes } = this.baseline;
-		return [...routes].flatMap(([route, { probe, usual }]) =>
-			probe?.State === "fails" && !mostlySucceed(usual) ? { route, reason: probe.Text } : [],
-		);
+		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
 	}
 
 	/** Forgets the requests of a version that is rolled back. */
