@@ -6,7 +6,7 @@ import { Balancer, type Stored } from "./balancer.ts";
 import type { World } from "./world.ts";
 
 /** A child of process 1. `parentClock` delivers its events. */
-export abstract class SimulatedChild extends EventEmitter implements Child {
+abstract class SimulatedChild extends EventEmitter implements Child {
 	protected readonly world: World;
 	protected readonly parentClock: Clock;
 	/** False once the process has exited. */
