@@ -6,7 +6,7 @@ import type { Template } from "../../runner/index.ts";
  * A partial is a fragment of configuration that the user adds to the built-in template. The template wraps each
  * included partial in two comment lines, the first of which also gives the fallback to use if the partial is invalid:
  *
- *     # partial auth.tpl in route_3, or else: http-request deny deny_status 503
+ *     # partial auth.tpl in route_3, or else: http-request deny deny_status 503 if TRUE
  *     ...
  *     # end of partial
  *
