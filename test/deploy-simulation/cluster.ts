@@ -1,5 +1,5 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
-import { type DeploymentProgress, withoutHolds } from "../../lib/catalog/deployments.ts";
+import { type DeploymentProgress, type DeploymentResult, withoutHolds } from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { parseRouteAddress } from "../../lib/routes/index.ts";
 import { addCounts, noCounts } from "../../lib/traffic/index.ts";
@@ -34,6 +34,7 @@ export class ClusterModel {
 	readonly #probes = new Map<string, InstanceProbe>();
 	readonly #maintenance = new Map<ContainerModel, string>();
 	#gates = new GateIndex([]);
+	#result: DeploymentResult | undefined;
 	#turn = 0;
 	/** The balancers report nothing during these periods. */
 	silence = (_nowMs: number) => false;
@@ -203,13 +204,15 @@ export class ClusterModel {
 			traffic: async (_services: readonly string[], token?: string) => this.#report(token),
 			recentTraffic: async () => this.#recent(),
 			routeProblems: async () => [],
-			readLock: async () => ({ holder: "none", progress: this.progress }),
+			readLock: async () => ({ holder: "none", progress: this.progress, result: this.#result }),
 			writeLock: async (_project: string, progress: DeploymentProgress) => {
 				this.progress = progress;
 				this.#publish(true);
 				return true;
 			},
-			writeResult: async () => {},
+			writeResult: async (_project: string, result: DeploymentResult) => {
+				this.#result = result;
+			},
 			readReleases: async () => this.releases,
 			writeReleases: async (_project: string, text: string) => {
 				this.releases = text;

@@ -366,6 +366,16 @@ test.each([
 	expect([report?.Outcome, failedVisits(world)]).toEqual([Outcome, 0]);
 });
 
+test("a bad version behind a proxy is rolled back every time", async () => {
+	const world = await runningWorld({ hasNginx: true });
+	world.sendVisitors(4);
+
+	for (let attempt = 1; attempt <= 5; attempt++) {
+		const report = await world.deploy({ number: 2, behaviour: "page" });
+		expect(report?.Outcome, world.lines.join("\n")).toBe("rolled-back");
+	}
+});
+
 test("a rollback refuses to undo an older change than the last one", async () => {
 	const world = await runningWorld({});
 	const second: Version = { number: 2, behaviour: "good" };
