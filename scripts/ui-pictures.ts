@@ -1,27 +1,29 @@
 // Takes the screenshots of the web UI in docs/images/. Run it after a build: npm run generate -- pictures
 import { chromium, type Page } from "playwright-core";
 import { type Scene, startScene } from "./ui-scene.ts";
-import { sampleFailures, sampleTraffic } from "./ui-traffic.ts";
+import { emptyRequestLog, sampleTraffic } from "./ui-traffic.ts";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name }).first();
 
-const pictures: readonly (readonly [name: string, path: string, ready: (page: Page) => Promise<void>])[] = [
+type Picture = readonly [name: string, path: string, ready: (page: Page) => Promise<void>];
+
+/** The README shows this picture, so it is taken before the outage. */
+const healthyPicture: Picture = [
+	"routes",
+	"dc1/routes",
+	async (page) => {
+		await button(page, "Details of api.example.com").click();
+		await page.getByRole("img", { name: "Requests in the last hour" }).first().waitFor();
+	},
+];
+
+const outagePictures: readonly Picture[] = [
 	[
 		"service",
 		"dc1/services/api",
 		async (page) => {
 			await page.getByText("Traefik").waitFor();
 			await page.getByText("req/s").waitFor();
-		},
-	],
-	[
-		"routes",
-		"dc1/routes",
-		async (page) => {
-			await button(page, "Details of api.example.com").click();
-			await page.getByRole("list", { name: "Events" }).waitFor();
-			await page.getByRole("list", { name: "Failed and refused requests" }).waitFor();
-			await page.getByRole("img", { name: "Requests in the last hour" }).first().waitFor();
 		},
 	],
 	["key", "dc1/kv/app/web.json", (page) => button(page, "Show value").click()],
@@ -70,24 +72,31 @@ async function serveSampleTraffic(page: Page): Promise<void> {
 		const addresses = new URL(route.request().url()).searchParams.getAll("route");
 		return route.fulfill({ json: sampleTraffic(addresses) });
 	});
-	await page.route(/\/v1\/disco\/requests\?/, (route) => route.fulfill({ json: sampleFailures() }));
+	await page.route(/\/v1\/disco\/requests\?/, (route) => route.fulfill({ json: emptyRequestLog }));
+}
+
+async function takePicture(page: Page, { host }: Scene, [name, path, ready]: Picture): Promise<void> {
+	await page.setViewportSize({ width: 1360, height: 600 });
+	await page.goto(`http://${host}:8500/ui/${path}`);
+	await ready(page);
+	await page.mouse.move(0, 0);
+
+	// The side bar is as high as the window.
+	await page.setViewportSize({ width: 1360, height: Number(await page.evaluate("document.body.scrollHeight")) });
+	await page.screenshot({ path: `docs/images/ui-${name}.png` });
 }
 
 const scene = await startScene("127.0.86");
 try {
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
 	const page = await browser.newPage({ viewport: { width: 1360, height: 720 }, colorScheme: "light" });
-	await stretchTime(page, scene);
 	await serveSampleTraffic(page);
-	for (const [name, path, ready] of pictures) {
-		await page.setViewportSize({ width: 1360, height: 600 });
-		await page.goto(`http://${scene.host}:8500/ui/${path}`);
-		await ready(page);
-		await page.mouse.move(0, 0);
-		// The side bar is as high as the window.
-		await page.setViewportSize({ width: 1360, height: Number(await page.evaluate("document.body.scrollHeight")) });
-		await page.screenshot({ path: `docs/images/ui-${name}.png` });
-	}
+	await takePicture(page, scene, healthyPicture);
+	await page.unrouteAll({ behavior: "ignoreErrors" });
+
+	await scene.playOutage();
+	await stretchTime(page, scene);
+	for (const picture of outagePictures) await takePicture(page, scene, picture);
 	await page.unrouteAll({ behavior: "ignoreErrors" });
 	await browser.close();
 } finally {

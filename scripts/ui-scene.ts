@@ -1,5 +1,5 @@
-// The datacenter shown in the web UI's screenshots: three servers (one of them lost), failing services, routes, keys
-// and locks.
+// The datacenter shown in the web UI's screenshots: three servers with services, routes, keys and locks. It is healthy
+// at first, and then loses a server and some instances.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ const settings = `
 
 /** The servers on which each service has an instance, and its route. */
 const services: Readonly<Record<string, readonly [servers: string, route?: string]>> = {
-	api: ["11122233", "api.example.com"],
+	api: ["111222", "api.example.com"],
 	payments: ["12", "pay.example.com"],
 	cart: ["112", "shop.example.com/cart"],
 	shop: ["1122", "shop.example.com"],
@@ -47,10 +47,12 @@ export interface Scene {
 	readonly host: string;
 	readonly client: Client;
 	readonly startMs: number;
+	/** Plays the changes that lead to the outage. */
+	playOutage(): Promise<void>;
 	stop(): Promise<void>;
 }
 
-/** Starts the servers at `NETWORK.1` to `.3`, and plays the changes. */
+/** Starts the servers at `NETWORK.1` to `.3`, and registers the services. */
 export async function startScene(network: string): Promise<Scene> {
 	const dir = mkdtempSync(join(tmpdir(), "disco-scene-"));
 	const servers = [1, 2, 3].map((number) => {
@@ -76,10 +78,15 @@ export async function startScene(network: string): Promise<Scene> {
 		await eventually("three voters", async () => (await client.operator.autopilotState()).Voters.length === 3, 90_000);
 		await register(servers);
 		const startMs = Date.now();
-		await play(servers);
-		announcing = announce(client, ended.signal);
+		let hasOutage = false;
+		announcing = announce(client, () => hasOutage, ended.signal);
 		watch(host, ended.signal);
-		return { host, client, startMs, stop };
+
+		const playOutage = async () => {
+			await play(servers);
+			hasOutage = true;
+		};
+		return { host, client, startMs, playOutage, stop };
 	} catch (error) {
 		await stop();
 		throw error;
@@ -97,7 +104,7 @@ async function register(servers: readonly ClusterAgent[]): Promise<void> {
 		});
 	}
 
-	for (const [name, value] of Object.entries({ DB_HOST: "10.0.0.5", DB_PASSWORD: "first-example", PORT: "3000" })) {
+	for (const [name, value] of Object.entries({ DB_HOST: "10.0.0.5", LOG_LEVEL: "info", PORT: "3000" })) {
 		for (const service of ["api", "payments"]) await client.kv.put(`service/${service}/prod/${name}`, value);
 	}
 
@@ -137,11 +144,11 @@ async function play(servers: readonly ClusterAgent[]): Promise<void> {
 		"500 Internal Server Error Output: connection pool exhausted: postgres 10.0.0.6:5432 timeout after 5000ms";
 	for (const id of ["payments-1", "payments-2"]) await setCheck(id, "critical", exhausted);
 	await sleep(500);
-	await client.kv.put("service/api/prod/DB_PASSWORD", "second-example");
+	await client.kv.put("service/api/prod/LOG_LEVEL", "debug");
 }
 
 /** Sends the reports that two balancers and a template would send. */
-async function announce(client: Client, ended: AbortSignal): Promise<void> {
+async function announce(client: Client, hasOutage: () => boolean, ended: AbortSignal): Promise<void> {
 	const tool = { Name: "disco-template", Version: "", StartedAt: new Date().toISOString(), Ready: true };
 	const file = {
 		...{ Name: "targets.ctmpl", Destination: "/etc/prometheus/targets.json", State: "rendered" as const },
@@ -151,7 +158,7 @@ async function announce(client: Client, ended: AbortSignal): Promise<void> {
 
 	for (let round = 0; !ended.aborted; round++) {
 		const Routes = Object.keys(services).flatMap((service, at) =>
-			buildRouteReports(service, at, 50 + ((round * 7) % 13)),
+			buildRouteReports(service, at, 50 + ((round * 7) % 13), hasOutage()),
 		);
 		for (const Host of ["edge-1", "edge-2"])
 			await client.consumers.announce({
@@ -167,7 +174,7 @@ async function announce(client: Client, ended: AbortSignal): Promise<void> {
 	}
 }
 
-function buildRouteReports(service: string, number: number, rate: number): readonly RouteReport[] {
+function buildRouteReports(service: string, number: number, rate: number, hasOutage: boolean): readonly RouteReport[] {
 	const [, address] = services[service] ?? [];
 	if (address === undefined) return [];
 	const traffic = (RequestsPerSecond: number, ErrorsPerSecond = 0) => ({
@@ -178,10 +185,10 @@ function buildRouteReports(service: string, number: number, rate: number): reado
 	});
 
 	const Instances = instances
-		.filter((each) => each.service === service && each.server !== 3)
+		.filter((each) => each.service === service && !(hasOutage && each.server === 3))
 		.map(({ id, server, address: host, port }, at) => {
 			const place = { ID: id, Node: `fra-${server}`, Address: `${host}:${port}` };
-			return failing.includes(id)
+			return hasOutage && failing.includes(id)
 				? { ...place, State: "critical" as const, Problem: 'its check "GET /health" fails', Traffic: traffic(0) }
 				: { ...place, State: "ready" as const, Problem: "", Traffic: traffic(rate / (1 + number / 2) + at) };
 		});
