@@ -14,22 +14,31 @@ export interface BackupState {
 	 * configured command afterwards), or empty if none failed.
 	 */
 	readonly failed: "" | "save" | "command";
+	/** Whether `backup.command` is set. Absent for servers up to 0.6.0, which do not report it. */
+	readonly hasCommand?: boolean;
 }
 
-/** Encodes the state as the value of the gossip tag: `INTERVAL,NEWEST,FAILED`, with the times in seconds. */
-export function backupTagOf({ intervalMs, newestMs, failed }: BackupState): string {
-	return `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed}`;
+/**
+ * Encodes the state as the value of the gossip tag: `INTERVAL,NEWEST,FAILED,HAS_COMMAND`. The times are in seconds, and
+ * the last field is 0 or 1. Readers ignore the fields after those that they know.
+ */
+export function backupTagOf({ intervalMs, newestMs, failed, hasCommand }: BackupState): string {
+	const tag = `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed}`;
+	return hasCommand === undefined ? tag : `${tag},${Number(hasCommand)}`;
 }
 
 /** Decodes the state from a member's tags. Returns undefined if the member does not make backups. */
 export function backupStateOf(tags: Readonly<Record<string, string>>): BackupState | undefined {
-	const [, interval, newest, failed] = /^(\d{1,12}),(\d{1,12}),(\w*)/.exec(tags[backupTag] ?? "") ?? [];
+	const fields = /^(\d{1,12}),(\d{1,12}),(\w*)(?:,([01])\b)?/.exec(tags[backupTag] ?? "");
+	const [, interval, newest, failed, command] = fields ?? [];
 	if (failed === undefined) return undefined;
+
 	return {
 		intervalMs: Number(interval) * 1000,
 		newestMs: Number(newest) * 1000,
 		// A newer server may report a step that this version does not know. Treat it as a failed save.
 		failed: failed === "" || failed === "command" ? failed : "save",
+		...(command !== undefined && { hasCommand: command === "1" }),
 	};
 }
 

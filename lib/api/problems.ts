@@ -85,7 +85,7 @@ export interface Problem {
 	readonly Reason?: string;
 	/** For services and routes: how many instances receive requests, and how many there are in total. */
 	readonly Instances?: ReadyCount;
-	/** For routes: set if most visitors give up waiting. */
+	/** For routes: set if visitors give up waiting. */
 	readonly IsHanging?: true;
 	/**
 	 * Set if this problem only adds detail to another one in the list, such as the failing check of a service that is
@@ -159,7 +159,13 @@ export interface VerdictOverview {
 	/** Whether any live server makes backups. */
 	readonly MakesBackups: boolean;
 	/** The newest backup; null if no server has one. */
-	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
+	readonly Backup: {
+		readonly Node: string;
+		readonly Time: string;
+		readonly AgeSeconds: number;
+		/** Whether that server has a `backup.command`. Absent if it does not report this, like those up to 0.6.0. */
+		readonly HasCommand?: boolean;
+	} | null;
 	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
 	/** How many servers, nodes, routes and services are healthy. `Services` is null if the services could not be read. */
 	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", ReadyCount>> & {

@@ -51,7 +51,9 @@ describe("a cluster that has lost its servers", () => {
 		);
 		const identity = join(dir, "s1", "cluster", "identity.json");
 		expect(await disco("snapshot", "verify", `-identity=${identity}`, join(backups, file))).toMatch(/^Keys +2$/m);
-		expect(await status("s1")).toMatch(/^Backup: +\d+ (seconds|minutes) old, on s1$/m);
+		expect(await status("s1")).toMatch(
+			/^Backup: +\d+ (seconds|minutes) old, on s1; disco does not copy backups off that machine$/m,
+		);
 		const restore = ["init", `-restore=${join(backups, file)}`, `-restore-identity=${identity}`];
 		const early = await outcome(process.execPath, line("s5", ...restore), { env: env() });
 		expect(early.stderr).toContain(`the server at ${hosts.s1}:8300 can be reached`);

@@ -15,13 +15,14 @@ function start() {
 		isLeader: true,
 		otherServersBackupTimes: [] as number[],
 		broken: "",
+		command: "send",
 		files: [] as Backup[],
 		sent: [] as Backup[],
 		state: undefined as BackupState | undefined,
 	};
 
 	scheduleBackups({
-		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
+		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: world.command } : undefined),
 		isLeader: () => world.isLeader,
 		otherServersBackupTimes: () => world.otherServersBackupTimes,
 		list: async () => world.files,
@@ -85,4 +86,14 @@ it("replaces backups that were deleted", async () => {
 	world.files = [];
 	await pass(1);
 	expect(world.files).toHaveLength(1);
+});
+
+it("reports whether a command is set, also after a reload", async () => {
+	const { world, pass } = start();
+	await pass(1);
+	expect(world.state?.hasCommand).toBe(true);
+
+	world.command = "";
+	await pass(1);
+	expect(world.state).toMatchObject({ hasCommand: false, failed: "" });
 });

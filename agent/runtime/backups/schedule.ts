@@ -80,8 +80,12 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	}
 
 	function publish(): void {
+		if (isStopped) return;
+
 		const config = deps.config();
-		if (!isStopped) deps.onState(config && { intervalMs: config.intervalMs, newestMs, failed: failedStep });
+		deps.onState(
+			config && { intervalMs: config.intervalMs, newestMs, failed: failedStep, hasCommand: config.command !== "" },
+		);
 	}
 
 	async function run(): Promise<void> {

@@ -375,3 +375,13 @@ it("says that everything is healthy only if everything is known", () => {
 		/^UNKNOWN {2}Some health information is missing.*Unknown: services/s,
 	);
 });
+
+it.each([
+	["has no command", ",0", "on n1; disco does not copy backups off that machine"],
+	["has a command", ",1", "on n1"],
+	["does not report whether it has a command", "", "on n1"],
+])("prints the backup of a server that %s, without a warning", (_, ending, place) => {
+	const text = renderReport(announced({ disco_backup: `3600,${nowMs / 1000 - 300},${ending}` }));
+	expect(text).toMatch(/^OK /);
+	expect(text).toContain(`\nBackup:  5 minutes old, ${place}\n`);
+});

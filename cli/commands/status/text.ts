@@ -178,9 +178,15 @@ function formatTolerance(count: number): string {
 	return count === 0 ? "no server may fail" : `${count} may fail`;
 }
 
+/**
+ * Formats the age and the place of the newest backup. It never says that a copy exists or that none does, because disco
+ * knows neither what `backup.command` does nor whether another program copies the files.
+ */
 function formatBackup({ MakesBackups, Backup: newest }: VerdictOverview): string {
 	if (newest === null) return MakesBackups ? "none yet" : "";
-	return `${describeDuration(1_000 * newest.AgeSeconds)} old, on ${newest.Node}`;
+
+	const text = `${describeDuration(1_000 * newest.AgeSeconds)} old, on ${newest.Node}`;
+	return newest.HasCommand === false ? `${text}; disco does not copy backups off that machine` : text;
 }
 
 function formatEtcd({

@@ -37,6 +37,29 @@ it("shows the age and the place of the newest backup", () => {
 	});
 });
 
+it.each([
+	["has no command", ",0", false],
+	["has a command", ",1", true],
+	["runs 0.6.0", "", undefined],
+	["reports an additional field", ",0,new", false],
+	["reports an unknown value", ",01", undefined],
+])("reports, without a warning, that the server with the newest backup %s", (_, ending, hasCommand) => {
+	const members = [
+		member("s1", { [backupTag]: `${saved(1)[backupTag]},1` }),
+		member("s2", { [backupTag]: `${saved(0.5)[backupTag]}${ending}` }),
+	];
+
+	const { Backup: newest } = buildBackupOverview(pool(...members), nowMs);
+	expect([newest?.Node, newest?.HasCommand]).toEqual(["s2", hasCommand]);
+	expect(found(...members)).toEqual([]);
+});
+
+it("appends the command's field to the tag that 0.6.0 reads", () => {
+	const state = { intervalMs: hourMs, newestMs: 5_000, failed: "command" } as const;
+	expect(backupTagOf({ ...state, hasCommand: true })).toBe("3600,5,command,1");
+	expect(backupTagOf({ ...state, failed: "", hasCommand: false })).toBe("3600,5,,0");
+});
+
 it("names the servers of two incarnations, and the one in use", () => {
 	const [problem] = found(member("s1", {}), member("copy", incarnationTags(hourMs)), member("c", { role: "node" }));
 	expect(problem).toMatchObject({ Code: "two-incarnations", Severity: "failure" });

@@ -61,7 +61,12 @@ export function buildBackupOverview(facts: PoolFacts, nowMs: number): Pick<Verdi
 	const ageSeconds = Math.max(0, Math.round((nowMs - newest.newestMs) / 1000));
 	return {
 		MakesBackups: true,
-		Backup: { Node: newest.name, Time: new Date(newest.newestMs).toISOString(), AgeSeconds: ageSeconds },
+		Backup: {
+			Node: newest.name,
+			Time: new Date(newest.newestMs).toISOString(),
+			AgeSeconds: ageSeconds,
+			...(newest.hasCommand !== undefined && { HasCommand: newest.hasCommand }),
+		},
 	};
 }
 
