@@ -5,7 +5,17 @@ import { DiscoError } from "../../lib/errors.ts";
  * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it.
  * With `converts`, it writes to its log for 100 seconds before it listens.
  */
-export type Behaviour = "good" | "slow" | "converts" | "crashes" | "hangs" | "400" | "500" | "page" | "page-hangs";
+export type Behaviour =
+	| "good"
+	| "slow"
+	| "very-slow"
+	| "converts"
+	| "crashes"
+	| "hangs"
+	| "400"
+	| "500"
+	| "page"
+	| "page-hangs";
 
 export interface ImageModel {
 	readonly Id: string;
@@ -30,7 +40,7 @@ export interface ContainerModel {
 
 const healthIntervalMs = 30_000;
 const callMs = 5;
-const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, converts: 100_000 };
+const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: 100_000 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
 

@@ -366,6 +366,25 @@ test.each([
 	expect([report?.Outcome, failedVisits(world)]).toEqual([Outcome, 0]);
 });
 
+test("requests wait for a previous version that starts more slowly than a new one may", async () => {
+	const world = new World({ ...plain, hasUploads: true });
+	await world.composeUp({ number: 1, behaviour: "very-slow" });
+	await world.wait(160_000);
+	world.sendVisitors(1);
+
+	const report = await world.deploy({ number: 2, behaviour: "crashes" });
+	expect([report?.Outcome, world.versions(), failedVisits(world)]).toEqual(["rolled-back", [1], 0]);
+});
+
+test("an unchanged project is no success if its site has begun to fail", async () => {
+	const world = await runningWorld({});
+	world.sendVisitors(5);
+	await world.wait(10_000);
+	for (const { image } of world.dockers[0]?.running("web") ?? []) Object.assign(image, { behaviour: "500" });
+
+	expect(await world.deploy(first)).toMatchObject({ Outcome: "failed", Text: expect.stringContaining("is down") });
+});
+
 test("a bad version behind a proxy is rolled back every time", async () => {
 	const world = await runningWorld({ hasNginx: true });
 	world.sendVisitors(4);

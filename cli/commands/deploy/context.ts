@@ -10,7 +10,7 @@ export interface Context {
 	readonly signal: AbortSignal;
 	/** How long a container may take to become ready. */
 	readonly readyMs: number;
-	/** The same, for a container that seems to be converting its data. */
+	/** The same, for a container that seems to be converting its data, or that a rollback has restored. */
 	readonly conversionMs: number;
 }
 

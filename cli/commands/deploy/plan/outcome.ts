@@ -12,7 +12,7 @@ export interface Outage {
 /** A service that a failed deployment has not returned to its previous version. */
 export interface UnfinishedService {
 	readonly name: string;
-	/** What brings the previous version back: its `image`, its `settings`, or nothing, because none was running. */
+	/** The part that must be restored. It is `none` if no previous version was running. */
 	readonly wayBack: "image" | "settings" | "none";
 }
 

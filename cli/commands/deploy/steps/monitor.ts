@@ -62,6 +62,8 @@ export class Monitor {
 	 * listens.
 	 */
 	mustListen = false;
+	/** How long a container may take to become ready, unless its `start_period` is longer. */
+	readyMs: number;
 	readonly #target: Target;
 	readonly #run: Run;
 	/** Allows a container to restart or be unhealthy during startup, because it does not replace a working version. */
@@ -73,6 +75,7 @@ export class Monitor {
 	constructor(target: Target, run: Run, { isLenient }: { isLenient: boolean }) {
 		this.#target = target;
 		this.#run = run;
+		this.readyMs = run.readyMs;
 		this.#isLenient = isLenient;
 		this.#prober = new Prober(target.host.agent, run.clock);
 	}
@@ -118,7 +121,7 @@ export class Monitor {
 	/** One time limit covers everything that a container needs to become ready. A longer `start_period` extends it. */
 	#startWait({ container, phase }: Candidate): NonNullable<Candidate["wait"]> {
 		// Docker reports the period in nanoseconds.
-		const readyMs = Math.max(this.#run.readyMs, (container.Config.Healthcheck?.StartPeriod ?? 0) / 1e6);
+		const readyMs = Math.max(this.readyMs, (container.Config.Healthcheck?.StartPeriod ?? 0) / 1e6);
 		return { sinceMs: this.#run.clock.monotonicMs(), limitMs: phase === "starting" ? readyMs : balancerMsMax };
 	}
 

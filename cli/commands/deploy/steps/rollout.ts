@@ -196,10 +196,14 @@ export abstract class Rollout {
 		await this.awaitRestored(stopped, startMs, run);
 	}
 
-	/** Waits until containers of the previous version are ready again. They may restart meanwhile. */
+	/**
+	 * Waits until containers of the previous version are ready again. They may restart meanwhile. They get the longer
+	 * time limit, because no other version could take their place.
+	 */
 	protected async awaitRestored(containers: readonly Container[], startMs: number, run: Run): Promise<Monitor> {
 		const monitor = new Monitor({ ...this.target, hasRoute: this.target.hadRoute }, run, { isLenient: true });
 		monitor.mustListen = this.monitor.mustListen;
+		monitor.readyMs = run.conversionMs;
 		monitor.track(containers, startMs);
 
 		await monitor.waitUntil("ready");
