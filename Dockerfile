@@ -33,7 +33,7 @@ RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 ENV NODE_ENV=production XDG_CONFIG_HOME=/data/config
 
 # Follows the conventions of Consul's official image, so that its definitions work with the image name replaced
-# (docs/start/install.md).
+# (docs/start/move.md).
 FROM programs AS disco
 COPY images/consul/ /usr/local/bin/
 RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \
@@ -118,7 +118,7 @@ COPY --from=build /src/LICENSE* /opt/
 # `docker exec disco disco ...` finds its token in this directory. More malloc arenas would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
-# Fails if HAProxy or another program in this container is broken, but not if an application is (docs/start/install.md).
+# Fails if HAProxy or another program in this container is broken, but not if an application is (docs/reference/installation.md).
 # The timeout is long because the check is a long poll (images/held-checks.ts). It has its own, short timeouts.
 HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"]
 ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "/opt/disco/disco-start.js", "edge"]

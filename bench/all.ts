@@ -11,8 +11,9 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { toolsDir, toolsPath } from "../test/support/tools.ts";
+import { headlineTable } from "./report/headlines.ts";
 import { describeMachine, waitUntilQuiet } from "./report/machine.ts";
-import { benchmarksPath, headlineTable, withTables } from "./report/pages.ts";
+import { benchmarksPath, withTables } from "./report/pages.ts";
 import type { Table } from "./report/table.ts";
 
 /** The arguments of `npm run bench` for each part. */

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { comparison, figure } from "./report/cells.ts";
-import { benchmarksPath, headlineTable, readTables, withTables } from "./report/pages.ts";
+import { headlineTable, judgeHeadline } from "./report/headlines.ts";
+import { benchmarksPath, readTables, withTables } from "./report/pages.ts";
 
 it("prints the median with its range, and no range for equal samples", () => {
 	expect(figure("ms", [12.34, 11, 1_421.9])).toBe("12.3 ms (11-1,420)");
@@ -32,6 +33,18 @@ it("replaces only the tables of a page, and fails for a table or a marker that i
 	expect(withTables(page, [table])).toMatch(/^before\n<!-- A: begin -->\n\n\|.*\|\n\n<!-- A: end -->\nafter\n$/s);
 	expect(() => withTables(page, [])).toThrow('the table "A"');
 	expect(() => withTables(page, [table, { ...table, name: "B" }])).toThrow("no markers for the tables B");
+});
+
+it.each([
+	["4,400/s (3,870-4,900)", "4,030/s (3,680-4,210)", "1.1 times better", "equal"],
+	["4,400/s (4,300-4,900)", "4,030/s (3,680-4,210)", "1.1 times better", "1.1 times better"],
+	["5 ms", "4 ms (3-6)", "1.3 times worse", "equal"],
+	["161 MB", "110 MB", "1.5 times worse", "1.5 times worse"],
+	["20 of 6,619 failed", "10 of 100 failed", undefined, "better"],
+	["0.8 %", "0.7 %", undefined, "worse"],
+	["0 of 10 failed", "0 of 20 failed", undefined, "equal"],
+])("judges the headline %s against %s", (disco, peer, ratio, verdict) => {
+	expect(judgeHeadline(disco, peer, ratio)).toBe(verdict);
 });
 
 it("has the same figures in the README as in the benchmarks", () => {

@@ -8,6 +8,7 @@ import { projectFiles } from "./test/suites.ts";
 
 const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.startsWith("test/conformance/"));
 const readProse = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
+const linksIn = (prose: string) => [...prose.matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => link);
 
 /** Returns whether a link's file exists, and has a heading that matches the link's anchor on GitHub. */
 function exists(target: string): boolean {
@@ -24,8 +25,8 @@ function exists(target: string): boolean {
 
 it("pages link to files and headings that exist", () => {
 	const broken = pages.flatMap((page) =>
-		[...readProse(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
-			.map(([, link = ""]) => (link.startsWith("#") ? page + link : join(dirname(page), link)))
+		linksIn(readProse(page))
+			.map((link) => (link.startsWith("#") ? page + link : join(dirname(page), link)))
 			.flatMap((target) => (exists(target) ? [] : [`${page} links to ${target}`])),
 	);
 	expect(broken).toEqual([]);
@@ -42,8 +43,37 @@ it("pages name source files that exist", () => {
 
 it("the manual's index lists every page", () => {
 	const index = readProse("docs/README.md");
-	const manual = pages.filter((page) => /^docs\/(?!internals\/)/.test(page)).map((page) => relative("docs", page));
+	const manual = pages.filter((page) => page.startsWith("docs/")).map((page) => relative("docs", page));
 	expect(manual.filter((name) => name !== "README.md" && !index.includes(`(${name})`))).toEqual([]);
+});
+
+it("the index, the guides and the topics have at most 25,000 words", () => {
+	const parts = readProse("docs/README.md").split(/^## /m);
+	const links = parts.filter((part) => /^(Guides|Topics)\n/.test(part)).flatMap((part) => linksIn(part));
+	const manual = ["README.md", ...links].map((link) => join("docs", link));
+	expect(manual).toEqual(expect.arrayContaining(pages.filter((page) => page.startsWith("docs/topics/"))));
+
+	const words = manual.flatMap((page) => readFileSync(page, "utf8").match(/\S+/g) ?? []);
+	expect(words.length).toBeLessThanOrEqual(25_000);
+});
+
+// observability.test.ts checks the headings of the alerts.
+it("the pages that released messages, units and alerts name still exist", () => {
+	const named = [
+		"docs/operate/alerts.md",
+		"docs/operate/capacity.md",
+		"docs/operate/cluster.md",
+		"docs/operate/etcd-engine.md",
+		"docs/operate/lost-machine.md#two-incarnations",
+		"docs/operate/secure-a-cluster.md",
+		"docs/operate/tls.md",
+		"docs/reference/limits.md",
+		"docs/reference/metrics.md",
+		"docs/reference/registrator.md#health-checks",
+		"docs/reference/templates.md",
+		"docs/start/move.md",
+	];
+	expect(named.filter((name) => !exists(name))).toEqual([]);
 });
 
 // The tests with Docker run the commands of docs/start/domains.md.

@@ -42,7 +42,7 @@ packages=(
 	"dockerd docker.io" "docker docker.io" "haproxy haproxy" "dig dnsutils" "busybox busybox-static" "ip iproute2"
 	"iptables iptables" "nft nftables" "nsenter util-linux" "curl curl" "tar tar" "ps procps" "git git" "openssl openssl" "jq jq" "etcd etcd-server" "nginx nginx-light"
 	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
-	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server"
+	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server" "age age"
 )
 if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry" "qemu-aarch64 qemu-user"); fi
 if [ "$suite" = bench ]; then packages+=("wrk wrk" "dnsperf dnsperf" "h2load nghttp2-client"); fi
@@ -435,6 +435,7 @@ version nft nft --version
 version nsenter nsenter --version
 version curl curl --version
 version openssl openssl version
+version age age --version
 version etcd etcd --version
 version nginx nginx -v
 version dnsmasq dnsmasq --version

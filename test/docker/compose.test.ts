@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { readBlocks } from "../documents/pages.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { serveContainerByHand, useDemo } from "./compose-demo.ts";
 import { answeringExactly, compose, curl, healthyCount, servingInstances } from "./compose-project.ts";
@@ -27,6 +28,15 @@ describe("docker compose up demo", () => {
 		]) {
 			expect(demo.output()).toContain(part);
 		}
+	});
+
+	it("prints the lines that the README shows", () => {
+		const generalize = (text: string) => text.replaceAll(/\d+(\.\d+){3}/g, "ADDRESS").replaceAll(/\b[\da-f]{12}\b/g, "ID");
+		const [shown = ""] = readBlocks("README.md", "text", "Try it");
+		const lines = generalize(shown).trim().split("\n");
+
+		expect(lines.length).toBeGreaterThan(3);
+		for (const line of lines) expect(generalize(demo.output())).toContain(line);
 	});
 
 	it("answers DNS queries over UDP and TCP", async () => {

@@ -61,9 +61,8 @@ ${deployments("-H ssh://m1 -H ssh://m2 -H ssh://m3", "grep 'web on m3: .* untouc
 soon disco status
 ${section("operate", "Monitor")}
 ${section("operate", "Troubleshoot")}
-${section("operate", "Back up")}
+${section("operate", "Back up", { "age-keygen -y": "mv ~/backup-private.key ~/spare/" })}
 test -z "$(grep -rlE "$DB_PASSWORD|PRIVATE KEY|uploads" ~/spare/backups)"
-cp ~/backup.key ~/spare/
 disco kv get disco/routes/state/ca.pem >~/spare/ca.pem
 
 for host in m1 m3; do docker -H ssh://$host kill disco; done
@@ -106,7 +105,13 @@ curl -fsS --cacert ~/ca.pem https://shop.localhost/
 			"first-machine": firstMachine,
 			uninstall,
 			"spare-machine": spareMachine,
-			"bin/ssh": `#!/bin/sh\n[ "$1" != spare ] || set -- m3 "cd $HOME/spare && $2"\nexec ${ssh} "$@"\n`,
+			"bin/ssh": `#!/bin/sh
+case $1 in
+m1) set -- m1 "cd $HOME && $2" ;;
+spare) set -- m3 "cd $HOME/spare && $2" ;;
+esac
+exec ${ssh} "$@"
+`,
 		},
 	});
 }, 1_800_000);

@@ -76,7 +76,7 @@ it("no request fails while the machines are upgraded in turn", async () => {
 	for (const each of machines) for (const host of hosts) await each.answers(host, "echo", ca);
 	await cluster.allVote();
 
-	// Stopping an old container closes its streams (docs/operate/upgrade.md), so none is held. Few requests open a new
+	// Stopping an old container closes its streams (docs/reference/edge.md), so none is held. Few requests open a new
 	// connection, because each also costs a handshake on the link, which fails after a second on a busy machine.
 	const kinds = ["freshPost", "post", "post", "http2", "http2", "briefWebSocket", "idle"] as const;
 	const visits = { addresses: [0, 1, 2].map(addressOf), hosts, kinds };

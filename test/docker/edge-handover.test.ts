@@ -9,7 +9,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 
-// Tests docs/operate/upgrade.md on one machine. Each test continues with the previous test's containers.
+// Tests docs/topics/upgrade.md on one machine. Each test continues with the previous test's containers.
 // edge-cluster.test.ts upgrades three machines.
 
 const machine = edgeMachine();

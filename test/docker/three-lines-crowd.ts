@@ -9,7 +9,7 @@ import { type Site, startCrowd } from "../support/crowd/index.ts";
 import { type Background, background, eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-const [runLine = "", templateLine = "", envLine = ""] = readBlocks("README.md", "shell")
+const [runLine = "", templateLine = "", envLine = ""] = readBlocks("README.md", "shell", "The three lines")
 	.join("")
 	.split("\n")
 	.map((line) => line.replace(/ +#.*/, ""));

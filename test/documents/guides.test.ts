@@ -56,7 +56,7 @@ app.get("/")(lambda: f"{os.environ['GREETING']} {os.environ.get('DB_PASSWORD')}"
 });
 
 it("three machines", options, () => {
-	const page = "docs/start/install.md";
+	const page = "docs/reference/installation.md";
 	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");

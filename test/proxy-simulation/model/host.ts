@@ -75,7 +75,7 @@ export class Host implements HaproxySystem {
 		this.#sockets.delete(path);
 	}
 
-	/** Returns the socket at a path. Of several that share the path, it prefers the newest open one. */
+	/** Returns the socket at a path. If several share the path, it prefers the newest open one. */
 	#find(path: string): Socket | undefined {
 		let socket = this.#sockets.get(path);
 		while (socket?.isOpen === false && socket.sharedWith !== undefined) socket = socket.sharedWith;

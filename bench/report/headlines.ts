@@ -1,0 +1,87 @@
+import type { Table } from "./table.ts";
+
+interface Headline {
+	readonly label: string;
+	readonly peer: string;
+	/** The table and the row of the benchmarks that have the figures. */
+	readonly source: readonly [table: string, row: string];
+	/** The heading of the peer's column, if that does not follow disco's. */
+	readonly peerColumn?: string;
+}
+
+/** The figures by which a user would choose, including those that speak against disco. */
+const headlines: readonly Headline[] = [
+	{
+		label: "time until a new container gets requests",
+		peer: "Consul and consul-template",
+		source: ["From Docker to HAProxy", "one more instance: until HAProxy serves it"],
+	},
+	{
+		label: "failed requests if one of three replicas returns 500",
+		peer: "Traefik with passive checks",
+		source: ["One bad replica", "returns 500"],
+		peerColumn: "traefik-tuned",
+	},
+	{
+		label: "requests while a version that fails every POST is deployed",
+		peer: "Compose",
+		source: ["Deployments", "a version that passes its probe, and returns 500 for every POST"],
+	},
+	{ label: "GET requests over HTTPS", peer: "Traefik", source: ["Routes", "GET over HTTPS"] },
+	{ label: "POST requests", peer: "Traefik", source: ["Routes", "POST"] },
+	{
+		label: "share of a core while idle",
+		peer: "Traefik",
+		source: ["An idle machine", "share of a core, in the balancer's container: 10 routes"],
+	},
+	{
+		label: "memory with ten routes",
+		peer: "Traefik",
+		source: ["An idle machine", "memory (PSS) of the balancer's container: 10 routes"],
+	},
+];
+
+const rangePattern = / \(([\d,.]+)-([\d,.]+)\)$/;
+
+/** Returns the README's table, which repeats rows of the other tables without their ranges. */
+export function headlineTable(tables: readonly Table[]): Table {
+	const rows = headlines.map(({ label, peer, source: [tableName, rowLabel], peerColumn }) => {
+		const { head = [], rows = [] } = tables.find(({ name }) => name === tableName) ?? {};
+		const row = rows.find(([first]) => first === rowLabel) ?? [];
+		const [ours, theirs] = [row[1], row[peerColumn === undefined ? 2 : head.indexOf(peerColumn)]];
+		if (ours === undefined || theirs === undefined)
+			throw new Error(`the table "${tableName}" has no figures for "${rowLabel}"`);
+
+		const verdict = judgeHeadline(ours, theirs, row[head.indexOf("disco is")]);
+		return [label, ours.replace(rangePattern, ""), `${theirs.replace(rangePattern, "")} (${peer})`, verdict];
+	});
+	return { name: "Headlines", head: ["", "disco", "peer", "disco is"], rows };
+}
+
+/**
+ * Compares two cells. The README shows no ranges, so it calls figures equal if their ranges overlap. Tables without a
+ * ratio have shares of failed requests.
+ */
+export function judgeHeadline(disco: string, peer: string, ratio: string | undefined): string {
+	if (ratio === undefined) {
+		const difference = failedShare(disco) - failedShare(peer);
+		if (difference === 0) return "equal";
+		return difference < 0 ? "better" : "worse";
+	}
+
+	const [ours, theirs] = [rangeOf(disco), rangeOf(peer)];
+	return ours.min <= theirs.max && theirs.min <= ours.max ? "equal" : ratio;
+}
+
+const toNumber = (text: string) => Number.parseFloat(text.replaceAll(",", ""));
+
+function rangeOf(cell: string): { min: number; max: number } {
+	const [, min = cell, max = cell] = rangePattern.exec(cell) ?? [];
+	return { min: toNumber(min), max: toNumber(max) };
+}
+
+/** Reads `0.8 %` or `15 of 420 failed`. */
+function failedShare(cell: string): number {
+	const [failed = "", total = "100"] = cell.split(" of ");
+	return toNumber(failed) / toNumber(total);
+}
