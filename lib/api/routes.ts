@@ -27,7 +27,7 @@ export interface RouteReport {
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
-	/** Set if the first problem is that most visitors give up waiting. Balancers up to 0.6.0 never send it. */
+	/** Set if the first problem is that visitors give up waiting. Balancers up to 0.6.0 never send it. */
 	readonly IsHanging?: true;
 	/** When the problem began. Absent if the route has no problem. Balancers up to 0.5.0 never send it. */
 	readonly Since?: string;

@@ -86,6 +86,10 @@ export class FailureStreak {
 	 * Returns whether the visitors' requests are succeeding again. An absence of requests does not count as a recovery.
 	 */
 	hasRecovered(nowMs: number, inconclusive: InconclusiveResponses): boolean {
+		// Visitors who wait send few requests, so the responses to an uptime monitor would otherwise end a hang.
+		const instanceHangs = this.isHang && this.forwardAuthFailures === 0;
+		if (instanceHangs && this.succeeded < inconclusiveResponsesMin) return false;
+
 		const { failed, succeeded, clientErrors } = this.#sinceLastFailure;
 		const hasProof = inconclusive === "none" || (inconclusive === "4xx" && succeeded > clientErrors);
 		if (!hasProof && succeeded < inconclusiveResponsesMin) return false;

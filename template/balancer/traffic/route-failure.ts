@@ -58,7 +58,7 @@ interface LoggedFailures {
 type FailingEverywhere = Extract<ProbeFindings, { state: "fails" }>;
 
 /**
- * Decides whether a route as a whole is failing (docs/operate/traffic.md). Only the visitors' requests can show that it
+ * Decides whether a route as a whole is failing (docs/internals/traffic.md). Only the visitors' requests can show that it
  * is down, and the probes confirm that.
  */
 export class RouteFailure {
@@ -238,7 +238,7 @@ export class RouteFailure {
 		const isWidespread = affectsSeveralClients || (isHang && (hasFrontPage || abandoned.hasSeveralPaths(startMs)));
 		if (!isDown && !isWidespread && lastMs - startMs < fewClientsMs) return undefined;
 
-		const symptom = isHang ? "the site hangs, and most visitors give up waiting" : "most requests fail";
+		const symptom = isHang ? "the site hangs, and visitors give up waiting" : "most requests fail";
 		const remark = cause ?? (probe === "works" ? "although the probe works" : undefined);
 		const text = [`${symptom}: ${streak.summary}`, remark].filter(Boolean).join(", ");
 		return { evidence: "counts", isDown, isHang, text, sinceMs: startMs };

@@ -178,6 +178,16 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 		healthy: app({ status: 200, ms: 8_000 }),
 		broken: [withLogin(redirecting(ok), app(hang)), "warning"],
 	},
+	"the same for one user between the requests of an uptime monitor": {
+		visitors: [
+			[1, 29_000, "/"],
+			[1, 24_000, "/status"],
+		],
+		patienceMs: 25_000,
+		seconds: 160,
+		healthy: app({ status: 200, ms: 8_000 }),
+		broken: [withLogin(app(ok), app(hang, { "/status": ok })), "warning"],
+	},
 	"an API whose only endpoint hangs": {
 		visitors: [[5, 1_000, "/v1"]],
 		patienceMs: 5_000,
@@ -258,7 +268,7 @@ describe.each(Object.entries(scenarios))(
 			}
 
 			site.application = healthy;
-			await site.run(120);
+			await site.run(Math.max(120, seconds));
 			expect(site.verdict).toBe("all right");
 		});
 	},
@@ -421,6 +431,18 @@ describe("a visitor who leaves", () => {
 		site.visit("ada", "/", 8_000);
 		await site.run(15);
 		expect(site.traffic.Errors).toBe(1);
+	});
+
+	it.each([
+		["now and then", 150_000, 60_000],
+		["often, among many successes", 20_000, 1_500],
+	])("%s is no hang", async (_, leavesEveryMs, succeedsEveryMs) => {
+		const site = new SimulatedSite(app(ok, { "/report": { status: 200, ms: 50_000 } }), 1);
+		startVisitors(site, [[5, leavesEveryMs, "/report"]], 6_000);
+		startVisitors(site, [[5, succeedsEveryMs, "/item"]]);
+		await site.run(1_200);
+
+		expect(site.verdicts).toEqual([]);
 	});
 
 	const slowPage = { "/slow": { status: 200, ms: 50_000 } };

@@ -17,7 +17,7 @@ export type ProbeState = Pick<
 
 /**
  * A probe `responds` if it got any response that is not a failure, including a 4xx. It `works` if it got a 2xx or 3xx.
- * A redirect loop is no better than a failure here, because the same loop may be the other instance's failure.
+ * A redirect loop ranks like a failure, because the other instance may have failed with the same loop.
  */
 const responds = ({ last, failures }: ProbeState) => last !== undefined && failures === 0 && !last.IsLoop;
 const works = ({ last }: ProbeState) => last?.State === "works";
