@@ -7,7 +7,7 @@ import { toolsPath } from "./test/support/tools.ts";
 // A project defines how its files are loaded. test/suites.json defines which command runs them.
 
 /** Directories with unit tests. `test/` holds the tests that span directories and start real programs. */
-const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,examples,bench,scripts}";
+const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,examples,bench,scripts,site}";
 
 /** Same random cases in every run. */
 const propertySeed = "test/support/property-seed.ts";

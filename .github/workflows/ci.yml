@@ -1,5 +1,5 @@
 # Runs the suites of .ci/run as parallel jobs. For a tag such as v1.2.3, it also runs the release suite, and then
-# publishes the images, the packages and their checksums (docs/operate/publish-images.md).
+# publishes the images, the packages and their checksums (docs/operate/publish-images.md), and the manual's site.
 name: CI
 
 on:
@@ -172,3 +172,45 @@ jobs:
           if [[ $GITHUB_REF_NAME == *-* ]]; then options+=(--prerelease); fi
           gh release create "$GITHUB_REF_NAME" packages/* "${options[@]}" \
             --notes "[CHANGELOG.md]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md) lists the changes."
+
+  # This job runs the code of dependencies, so it has no permission to publish. A prerelease does not replace the site.
+  site:
+    if: github.ref_type == 'tag' && !contains(github.ref_name, '-')
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      pages: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - id: pages
+        uses: actions/configure-pages@v6
+      - name: Build the manual's site
+        env:
+          BASE_PATH: ${{ steps.pages.outputs.base_path }}
+        run: npm run site -- --base "$BASE_PATH/"
+      - uses: actions/upload-pages-artifact@v5
+        with:
+          path: site/dist
+
+  # The site waits for the release, so that it never describes a version that cannot be installed.
+  publish-site:
+    needs: [site, release]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - id: deployment
+        uses: actions/deploy-pages@v5
