@@ -26,7 +26,9 @@ let root: string;
 
 beforeAll(async () => {
 	dir = mkdtempSync(join(tmpdir(), "disco-site-"));
-	await succeed("npm", ["run", "site", "--", "--base", base, "--outDir", dir], { env: workflow, timeoutMs: 540_000 });
+	const certificates = process.env["DISCO_TEST_CA_CERTS"] ?? process.env["NODE_EXTRA_CA_CERTS"];
+	const env = { ...workflow, NODE_EXTRA_CA_CERTS: certificates };
+	await succeed("npm", ["run", "site", "--", "--base", base, "--outDir", dir], { env, timeoutMs: 540_000 });
 	server = await serveFiles(dir, base);
 	root = server.url;
 
