@@ -140,9 +140,10 @@ it(
 
 		shop.write({ web: shop.web("two", fields) });
 		const run = shop.start();
+		// The headline has only the two worst kinds of problems, and earlier tests have left theirs.
 		const readStatus = async () =>
-			(await outcome(...machine.command("docker", "exec", "disco", "disco", "status"))).stdout;
-		await whileRunning([run], "the status", async () => (await readStatus()).includes("A route is updating"), 90_000);
+			(await outcome(...machine.command("docker", "exec", "disco", "disco", "status", "-format=json"))).stdout;
+		await whileRunning([run], "the status", async () => (await readStatus()).includes('"route-updating"'), 90_000);
 		expect(await run.exited, run.output()).toMatchObject({ code: 0 });
 		await endStream();
 

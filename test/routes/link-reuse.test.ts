@@ -1,5 +1,6 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
@@ -180,6 +181,25 @@ test("a route with only local instances keeps reusing its connections between vi
 	const countReused = (path: string) => shop.arrivals.filter((each) => each.path === path && each.isReused).length;
 	expect(countReused("/first")).toBe(0);
 	expect(countReused("/kept")).toBeGreaterThan(40);
+});
+
+test.each(["GET", "POST"])("the application gets the same headers with a %s through either machine", async (method) => {
+	const name = `headers-${method.toLowerCase()}`;
+	const [route, shop] = [`http://${name}.test`, await startShop(host)];
+	onTestFinished(() => shop.close());
+	await m2.run(name, shop, { route });
+	for (const { balancer } of [m1, m2]) await balancer.until(route, 200);
+
+	const received: { names: string[]; socket: Socket }[] = [];
+	shop.server.on("request", ({ url, headers, socket }: IncomingMessage) => {
+		if (url === "/headers") received.push({ names: Object.keys(headers).sort(), socket });
+	});
+	for (const { balancer } of [m1, m2]) await balancer.ask(`${route}/headers`, { method });
+
+	const [linked, local] = received;
+	expect(local?.names).toContain("x-forwarded-for");
+	expect(linked?.names).toEqual(local?.names);
+	await expect.poll(() => local?.socket.destroyed).toBe(true);
 });
 
 test("a GET that meets a closing connection on the other machine is sent again, but only once", async () => {

@@ -68,8 +68,7 @@ test("an application gets the same request through both machines, also an upgrad
 	const [far, near] = await Promise.all(
 		[m1, m2].map(({ balancer }) => balancer.until("http://shop.test/a?b", "shop", question)),
 	);
-	// The connection for a visitor's first request to a local instance is not reused.
-	expect(near?.echo).toEqual({ ...far?.echo, headers: { ...far?.echo?.headers, connection: "close" } });
+	expect(near?.echo).toEqual(far?.echo);
 	expect(far?.echo?.headers["x-forwarded-for"]).toBe(question.from);
 	expect((await m1.balancer.report("http://shop.test", "shop")).Instances).toMatchObject([{ Way: "linked" }]);
 
