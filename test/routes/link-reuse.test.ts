@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
 import { Browser } from "../support/crowd/browser.ts";
 import { type CrowdOptions, startCrowd } from "../support/crowd/index.ts";
+import { background } from "../support/programs.ts";
 import { type LinkedMachine, useMachines } from "./machines.ts";
 import { startShop } from "./order-shop.ts";
 import { register } from "./support.ts";
@@ -30,7 +31,17 @@ async function readCounter({ dir }: LinkedMachine, proxy: string, name: string):
 	return Number(new RegExp(`[.]${name}[.].*:(\\d+)$`, "m").exec(lines)?.[1]);
 }
 const countHandshakes = () => readCounter(m2, "link", "conn_tot");
-const countUndelivered = () => readCounter(m2, "link_http", "econ");
+const countUndelivered = () => readCounter(m2, "link_undelivered", "req_tot");
+
+/** Returns the retries of all backends at m1. */
+async function countRetries(): Promise<number> {
+	const lines = await nodeHaproxyClient.ask(
+		{ path: join(m1.dir, "run/haproxy.sock") },
+		"show stat -1 2 -1 typed",
+		10_000,
+	);
+	return [...lines.matchAll(/[.]wretr[.].*:(\d+)$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+}
 
 /** Returns an application for the crowd, which accepts connections after `listen`. It adds its POSTs to `orders`. */
 async function createApplication(name: string, orders: string[]) {
@@ -112,6 +123,61 @@ test.each([
 	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
 	expect(orders.toSorted()).toEqual(sent.toSorted());
 	expect((await countHandshakes()) - handshakesBefore).toBeLessThan(held + (refusals + 2) * closingMax + slack);
+});
+
+test("a POST that a reused connection has handed back waits while its route has no instance", async () => {
+	const [name, orders] = ["back", [] as string[]];
+	const labels = { route: `http://${name}.test` };
+	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
+	await previous.listen();
+	await m2.run(`${name}/${name}-1`, previous, labels);
+	await m1.balancer.until(labels.route, 200);
+	previous.server.close().closeAllConnections();
+
+	// The second attempt of each request reuses the connection of the first.
+	const sent = Array.from({ length: 5 }, (_, number) => `${name}-${number}`);
+	const undeliveredBefore = await countUndelivered();
+	const browser = new Browser(m1.balancer.site(labels.route), "fresh");
+	const outcomes = Promise.all(sent.map((order) => browser.visit(60_000, order)));
+	await expect.poll(countUndelivered).toBeGreaterThanOrEqual(undeliveredBefore + 2 * sent.length);
+
+	/** Waits until each request has made about two more attempts. */
+	const moreAttempts = async () => {
+		const before = await countRetries();
+		await expect.poll(countRetries).toBeGreaterThanOrEqual(before + 2 * sent.length);
+	};
+	await m2.remove(`${name}-1`);
+	await m1.balancer.report(labels.route, name, ({ Instances }) => Instances.length === 0);
+	await moreAttempts();
+
+	await m2.run(`${name}/${name}-2`, next, labels);
+	await m1.balancer.report(labels.route, name, ({ Instances }) => Instances.length === 1);
+	await moreAttempts();
+	await next.listen();
+
+	expect((await outcomes).filter(({ failure }) => failure !== undefined)).toEqual([]);
+	expect(orders.toSorted()).toEqual(sent);
+});
+
+test("a POST waits while the other machine's instance leaves its connection attempts unanswered", async () => {
+	const [route, Port] = ["http://full.test", await freePort(host)];
+	const listen = `listen({ host: "${host}", port: ${Port}, backlog: 1 })`;
+	const application = background(process.execPath, ["-e", `http.createServer((_, reply) => reply.end()).${listen}`]);
+	onTestFinished(() => void application.child.kill("SIGKILL"));
+	await m2.run("full", { Address: host, Port }, { route });
+	await m1.balancer.until(route, 200);
+
+	// The kernel drops connection attempts once the stopped application's backlog is full.
+	application.child.kill("SIGSTOP");
+	const fillers = [connect(Port, host), connect(Port, host)];
+	onTestFinished(() => void fillers.map((socket) => socket.destroy()));
+	await Promise.all(fillers.map((socket) => once(socket, "connect")));
+
+	const undeliveredBefore = await countUndelivered();
+	const reply = m1.balancer.ask(route, { method: "POST" });
+	await Promise.race([reply, expect.poll(countUndelivered).toBeGreaterThan(undeliveredBefore + 1)]);
+	application.child.kill("SIGCONT");
+	expect((await reply).status).toBe(200);
 });
 
 test("no request is lost or doubled while both ends reload", async () => {

@@ -38,12 +38,13 @@ async function application(name: string) {
 	return started;
 }
 
-/** Returns the number of connections that a machine has failed to deliver. */
+/** Returns the number of requests or connections that a machine has failed to deliver. */
 async function countUndelivered({ dir }: LinkedMachine, backend: string): Promise<number> {
 	const all = parseCounters(
 		await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, countersCommand, 10_000),
 	);
-	return all.find((each) => each.backend === backend && each.server === undefined)?.failedConnections ?? 0;
+	const find = (server?: string) => all.find((each) => each.backend === backend && each.server === server);
+	return (backend === "link_http" ? find("hold")?.requests : find()?.failedConnections) ?? 0;
 }
 
 /** Returns the status that m2's mTLS link responds with, or 0. */
