@@ -31,10 +31,13 @@ export function aclSettings(
 	if (!enabled && identity === undefined) return undefined;
 
 	const { datacenter, primaryDatacenter: primary } = config;
+	const foundingToken = identity?.founding?.managementToken;
+	const initialManagement = tokens.initialManagement || foundingToken || "";
 	return {
 		defaultPolicy,
 		downPolicy,
-		initialManagement: tokens.initialManagement || identity?.founding?.managementToken || "",
+		initialManagement,
+		createsInitialManagementOnce: initialManagement === foundingToken,
 		hasReadOnlyPolicy: !config.compat,
 		allowsAnyAudience: config.compat,
 		resetFile: createResetFile(config.dataDir, nodeDisk, logger),

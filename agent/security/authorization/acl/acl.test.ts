@@ -19,6 +19,21 @@ describe("the first leader", () => {
 		await expect(acl.bootstrap("", write)).rejects.toThrow("ACL bootstrap no longer allowed (reset index: 2)");
 	});
 
+	it.each([true, false])(
+		"creates a deleted initial token again, unless that happens only once (%s)",
+		async (isOnce) => {
+			const listeners: ((isLeader: boolean) => void)[] = [];
+			const leadership = { isLeader: () => true, observe: listeners.push.bind(listeners) };
+			const { acl, clock } = await startAclServer({ createsInitialManagementOnce: isOnce }, {}, { leadership });
+			const findInitial = async () => (await acl.ownToken({ ...read, token: initialManagement })).value;
+			await acl.deleteToken((await findInitial())?.accessorId ?? "", write);
+
+			for (const listener of listeners) listener(true);
+			await clock.advanceAsync(1_000);
+			expect((await findInitial().catch(() => undefined)) === undefined).toBe(isOnce);
+		},
+	);
+
 	it("waits until all servers know the commands", async () => {
 		let isUpgraded = false;
 		const { acl, clock } = await startAclServer({}, { knowNewCommands: () => isUpgraded });

@@ -11,6 +11,11 @@ export interface AclSettings {
 	readonly downPolicy: string;
 	/** Secret of the management token that the first leader creates. If empty, no such token is created. */
 	readonly initialManagement: string;
+	/**
+	 * Whether that token stays deleted once it has existed. A configured token returns with each election, as in Consul,
+	 * but the operator cannot remove the one that `disco cluster init` has chosen from a running server.
+	 */
+	readonly createsInitialManagementOnce?: boolean;
 	/** Whether the leader creates the policy `builtin/global-read-only`, which Consul 1.14 does not have. */
 	readonly hasReadOnlyPolicy: boolean;
 	/**

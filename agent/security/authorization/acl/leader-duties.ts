@@ -26,12 +26,14 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
 	let failures = 0;
+	let { initialManagement } = context.settings;
 
 	async function runOnce(needsBuiltins: boolean): Promise<void> {
 		// Other datacenters replicate the built-ins from the primary one.
 		if (needsBuiltins && context.settings.primary === undefined) {
-			const missing = missingBuiltins(context);
+			const missing = missingBuiltins(context, initialManagement);
 			if (missing.length > 0) await change(writeOptions, ...missing);
+			if (context.settings.createsInitialManagementOnce) initialManagement = "";
 		}
 
 		if (!isClockCompared()) return;
@@ -75,8 +77,11 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 	restartLoop();
 }
 
-/** Returns the changes that create the built-in policies and tokens that every datacenter with ACLs needs. */
-function missingBuiltins({ tables, settings, clock, random }: AclContext): readonly AclChange[] {
+/**
+ * Returns the changes that create the built-in policies and tokens that every datacenter with ACLs needs, and a
+ * management token with `secretId` unless that is empty.
+ */
+function missingBuiltins({ tables, settings, clock, random }: AclContext, secretId: string): readonly AclChange[] {
 	const { policies, tokens, bootstrapIndex } = tables();
 	const changes: AclChange[] = [];
 
@@ -91,7 +96,6 @@ function missingBuiltins({ tables, settings, clock, random }: AclContext): reado
 	}
 
 	const createdMs = clock.nowMs();
-	const { initialManagement: secretId } = settings;
 	if (secretId !== "" && tokens.withSecret(secretId).value === undefined) {
 		const description = "Initial Management Token";
 		const token = buildManagementToken({ accessorId: uuid(random), secretId, description, createdMs });
