@@ -29,6 +29,11 @@ export interface RouteReport {
 	readonly Cause?: RouteCause;
 	/** Set if the first problem is that visitors give up waiting. Balancers up to 0.6.0 never send it. */
 	readonly IsHanging?: true;
+	/**
+	 * Hashes of the clients whose requests keep failing, if they are too few for this balancer to report a problem.
+	 * Balancers up to 0.6.0 never send it.
+	 */
+	readonly FailingClients?: readonly string[];
 	/** When the problem began. Absent if the route has no problem. Balancers up to 0.5.0 never send it. */
 	readonly Since?: string;
 	/**

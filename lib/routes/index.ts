@@ -2,6 +2,7 @@
 export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardForHost } from "./address.ts";
 export { type Bans, formatBans, networksOverlap, parseBannedNetwork, parseBans, parseCidr } from "./bans.ts";
 export { withCrashLoops } from "./crash-loops.ts";
+export { failingClientsMin } from "./failing-clients.ts";
 export { externalNode, routeKeys } from "./keys.ts";
 export {
 	certificateText,

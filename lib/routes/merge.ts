@@ -1,4 +1,5 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
+import { withFailingClients } from "./failing-clients.ts";
 import { isDetectedFromTraffic, isFailingTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
@@ -40,7 +41,8 @@ export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRout
 		}
 	}
 
-	return [...groups.values()].map((reports) => mergeReports(reports, balancers)).sort(compareRoutes);
+	const merged = [...groups.values()].map((reports) => mergeReports(withFailingClients(reports), balancers));
+	return merged.sort(compareRoutes);
 }
 
 /** Merges the reports for one route. The result is based on the worst report. */

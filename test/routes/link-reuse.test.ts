@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage } from "node:http";
+import { createServer, type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -33,13 +33,9 @@ async function readCounter({ dir }: LinkedMachine, proxy: string, name: string):
 const countHandshakes = () => readCounter(m2, "link", "conn_tot");
 const countUndelivered = () => readCounter(m2, "link_undelivered", "req_tot");
 
-/** Returns the retries of all backends at m1. */
-async function countRetries(): Promise<number> {
-	const lines = await nodeHaproxyClient.ask(
-		{ path: join(m1.dir, "run/haproxy.sock") },
-		"show stat -1 2 -1 typed",
-		10_000,
-	);
+/** Returns the retries of all backends of a machine. */
+async function countRetries({ dir }: LinkedMachine = m1): Promise<number> {
+	const lines = await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, "show stat -1 2 -1 typed", 10_000);
 	return [...lines.matchAll(/[.]wretr[.].*:(\d+)$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
@@ -178,6 +174,30 @@ test("a POST waits while the other machine's instance leaves its connection atte
 	await Promise.race([reply, expect.poll(countUndelivered).toBeGreaterThan(undeliveredBefore + 1)]);
 	application.child.kill("SIGCONT");
 	expect((await reply).status).toBe(200);
+});
+
+test.each([
+	["100 kB", { "content-length": 100_000 }],
+	["unknown length", {}],
+])("an upload of %s waits for the other machine's instance to listen", async (_, length) => {
+	const name = `upload-${Object.keys(length).length}`;
+	const [route, orders] = [`http://${name}.test`, [] as string[]];
+	const application = await createApplication(name, orders);
+	await application.listen();
+	await m2.run(name, application, { route });
+	await m1.balancer.until(route, 200);
+	application.server.close().closeAllConnections();
+
+	const retriesBefore = await countRetries(m2);
+	const headers = { host: `${name}.test`, "x-order": name, ...length };
+	const upload = request({ host: m1.balancer.host, port: m1.balancer.httpPort, method: "POST", headers, agent: false });
+	const answered = once(upload, "response");
+	upload.write(Buffer.alloc(100_000));
+	upload.end();
+
+	await Promise.race([answered, expect.poll(() => countRetries(m2)).toBeGreaterThan(retriesBefore + 2)]);
+	await application.listen();
+	expect([(await answered)[0].resume().statusCode, orders]).toEqual([200, [name]]);
 });
 
 test("no request is lost or doubled while both ends reload", async () => {

@@ -1,5 +1,6 @@
 import { type RouteInstanceReport, type RouteReport, type RouteTraffic, routeCauses } from "../../../lib/api/index.ts";
 import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
+import { failingClientsMin } from "../../../lib/routes/index.ts";
 
 // Decodes the routes in a load balancer's announcement, the status report that it sends to its agent.
 
@@ -45,6 +46,7 @@ export const routeBody = objectOf(
 		Problems: listOf(text),
 		Cause: text,
 		IsHanging: boolean,
+		FailingClients: listOf(text),
 		Since: text,
 		ServedAt: text,
 		Warnings: listOf(text),
@@ -79,6 +81,7 @@ export function toRouteReport(
 		Problems: (input.Problems ?? []).map(truncate),
 		...(cause && { Cause: cause }),
 		...(input.IsHanging && { IsHanging: true }),
+		...(input.FailingClients && { FailingClients: input.FailingClients.slice(0, failingClientsMin).map(truncate) }),
 		...(Since && { Since }),
 		...(ServedAt && { ServedAt }),
 		...(input.Warnings && { Warnings: input.Warnings.map(truncate) }),

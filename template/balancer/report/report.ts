@@ -24,7 +24,7 @@ import type { Reachability } from "./reachability.ts";
 
 /** The facts that the balancer has observed at runtime. */
 export interface Observations {
-	readonly traffic: Pick<TrafficWatch, "stats" | "failure">;
+	readonly traffic: Pick<TrafficWatch, "stats" | "failure" | "failingClients">;
 	readonly reachability: Pick<Reachability, "connectError">;
 	/** Undefined with nginx. */
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRejection"> | undefined;
@@ -81,6 +81,7 @@ function cachedRouteReport(route: Route, snapshot: Snapshot, observed: Observati
 
 	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.stats(key)];
 	facts.push(snapshot.held.has(number), traffic.failure(key), bypassWarnings(snapshot.table).get(route));
+	facts.push(traffic.failingClients(key));
 	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
@@ -137,6 +138,7 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 	const findings = isUpdating ? [updatingFinding] : withFatalFirst(unsortedFindings);
 	const [mainFinding] = findings;
 
+	const FailingClients = mainFinding === undefined ? observed.traffic.failingClients(key) : undefined;
 	const warnings = collectWarnings(route, snapshot, primaryInstance);
 	const optionTexts = describeOptions(route);
 
@@ -152,6 +154,7 @@ function buildRouteReport(route: Route, snapshot: Snapshot, observed: Observatio
 		...(mainFinding && { Cause: mainFinding.cause }),
 		...(failure && mainFinding?.cause === failureCause && { Since: failure.since }),
 		...(failure?.isHang && mainFinding?.cause === failureCause && { IsHanging: true }),
+		...(FailingClients && { FailingClients }),
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),

@@ -26,27 +26,30 @@ export interface LogLine {
 	readonly backendOpen: number;
 	/** The bytes that the client has sent, including the headers. Templates up to 0.6.0 do not log them. */
 	readonly sentBytes: number | undefined;
+	/** The `Content-Length` of the request; 0 if it has none, or if the template does not send it. */
+	readonly bodyBytes: number;
 }
 
 const pathLengthMax = 200;
 const methodLengthMax = 20;
 
-/** Matches a request's syslog line, and captures its time, its fields, the open requests and the bytes sent. */
+/** Matches a request's syslog line, and captures its time, its fields, the open requests and its two sizes. */
 const requestLinePattern =
-	/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d*)[^"]*(?:" sent="(\d+))?)?/;
+	/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d*)[^"]*(?:" sent="(\d+)(?:" length="(\d+))?)?)?/;
 /** Matches the placeholders that HAProxy logs for a field without a value. */
 const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
 
 /**
  * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
  *
- * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT" sent="BYTES"]`.
+ * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT" sent="BYTES"
+ * length="BYTES"]`.
  * The fields are separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination
  * state, 2 backend, 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method,
  * 12 path. For a TCP connection, 11 is the frontend and 12 the port.
  */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = "", openCount = 0, sentBytes] = requestLinePattern.exec(line) ?? [];
+	const [, time = "", record = "", openCount = 0, sentBytes, bodyBytes = 0] = requestLinePattern.exec(line) ?? [];
 	const fields = record.split(" ").map((text) => (emptyFieldPattern.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
@@ -73,6 +76,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 		port: isConnection ? numberField(12) : 0,
 		backendOpen: Number(openCount),
 		sentBytes: sentBytes === undefined ? undefined : Number(sentBytes),
+		bodyBytes: Number(bodyBytes),
 	};
 }
 

@@ -48,8 +48,8 @@ export function detectSymptom(line: LogLine): Symptom | undefined {
 	return isTruncated || rule.startsWith("grpc-") ? "failed-late" : undefined;
 }
 
-function mayBeUpload({ method, sentBytes = Infinity }: LogLine): boolean {
-	return method !== "GET" && sentBytes > uploadBytesMin;
+function mayBeUpload({ method, sentBytes = Infinity, bodyBytes }: LogLine): boolean {
+	return method !== "GET" && (sentBytes > uploadBytesMin || sentBytes < bodyBytes);
 }
 
 /** Returns whether the client left before it got a response. HAProxy logs that as 400, although it sends nothing. */

@@ -36,9 +36,13 @@ export class FailedClients {
 		return failure.atMs - previousMs > clientMemoryMs;
 	}
 
-	/** Returns the number of distinct clients with a matching failure since `sinceMs`. */
-	count(sinceMs: number, matches: (failure: ClientFailure) => boolean = () => true): number {
+	/** Returns the distinct clients with a matching failure since `sinceMs`. */
+	list(sinceMs: number, matches: (failure: ClientFailure) => boolean = () => true): readonly string[] {
 		const failures = [...(this.#failures?.values() ?? [])].filter((each) => each.atMs >= sinceMs && matches(each));
-		return new Set(failures.map(({ client }) => client)).size;
+		return [...new Set(failures.map(({ client }) => client))];
+	}
+
+	count(sinceMs: number, matches?: (failure: ClientFailure) => boolean): number {
+		return this.list(sinceMs, matches).length;
 	}
 }

@@ -1,4 +1,6 @@
+import { hash } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
+import { failingClientsMin } from "../../../lib/routes/index.ts";
 import type { AbandonedRequests } from "./abandoned-requests.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
 import { FailureStreak, type InconclusiveResponses } from "./failure-streak.ts";
@@ -11,17 +13,16 @@ import { RecentVisits, type Visits } from "./visits.ts";
  */
 const probesFailMs = 10_000;
 /**
- * Failures from fewer than `clientsMin` clients may come from a scanner or a forgotten browser tab. They are still
- * reported once they have lasted for `fewClientsMs`, because an API may have only one caller.
+ * The failures of fewer than `failingClientsMin` clients are reported once they have lasted this long, because an API
+ * may have only one caller.
  */
-const clientsMin = 3;
 const fewClientsMs = 300_000;
 /** A streak that has not become a problem is forgotten after this long without a failure. */
 const forgetMs = 120_000;
 /** Probes confirm the failures of visitors up to this long before they began, because a probe may wait for a minute. */
 const probeDelayMsMax = 65_000;
 /**
- * The successful requests per failure that the stylesheets and images of an error page can explain: for `clientsMin`
+ * The successful requests per failure that the stylesheets and images of an error page can explain: for several
  * clients, and for fewer, who may be scanners.
  */
 const assetsMax = { severalClients: 20, fewClients: 4 };
@@ -70,6 +71,7 @@ export class RouteFailure {
 	#errorAtMs = -Infinity;
 	#unansweredAtMs = -Infinity;
 	#verdict: (Verdict & RouteProblem) | undefined;
+	#failingClients: readonly string[] | undefined;
 
 	constructor(logged: LoggedFailures) {
 		this.#logged = logged;
@@ -78,6 +80,14 @@ export class RouteFailure {
 	/** The current problem, or undefined while the route works. The same object is returned until the problem changes. */
 	get problem(): RouteProblem | undefined {
 		return this.#verdict;
+	}
+
+	/**
+	 * Hashes of the clients in a lasting streak. If they are too few for a problem, the leader adds them to those of
+	 * the other balancers. Like a problem, they stay until a success. The same array is returned until they change.
+	 */
+	get failingClients(): readonly string[] | undefined {
+		return this.#failingClients;
 	}
 
 	/** Whether the route has a problem or a lasting streak of failures, in which case new instances need a probe. */
@@ -99,7 +109,18 @@ export class RouteFailure {
 		else this.#streak.add(visits);
 
 		const isForgotten = this.#verdict === undefined && nowMs - (this.#streak?.lastMs ?? nowMs) > forgetMs;
-		if (isForgotten || this.#streak?.hasRecovered(nowMs, this.#inconclusiveResponses)) this.#streak = undefined;
+		const hasRecovered = this.#streak?.hasRecovered(nowMs, this.#inconclusiveResponses) ?? visits.succeeded > 0;
+		if (isForgotten || hasRecovered) this.#streak = undefined;
+		if (hasRecovered) this.#failingClients = undefined;
+	}
+
+	#updateFailingClients(): void {
+		const streak = this.#streak;
+		if (!streak?.hasLasted) return;
+
+		const clients = this.#logged.clients.list(streak.startMs).slice(0, failingClientsMin);
+		const hashes = clients.map((client) => hash("sha256", client, "hex").slice(0, 8)).sort();
+		if (hashes.join() !== (this.#failingClients ?? []).join()) this.#failingClients = hashes;
 	}
 
 	/**
@@ -118,7 +139,11 @@ export class RouteFailure {
 	decide(probes: ProbeFindings, clock: Clock): void {
 		const nowMs = clock.monotonicMs();
 		this.#probeWorks = probes.state === "works";
-		if (this.#hasProbeEndedStreak(probes)) this.#streak = undefined;
+		if (this.#hasProbeEndedStreak(probes)) {
+			this.#streak = undefined;
+			this.#failingClients = undefined;
+		}
+		this.#updateFailingClients();
 
 		const previous = this.#verdict;
 		const next = this.#diagnose(probes, nowMs);
@@ -213,14 +238,14 @@ export class RouteFailure {
 			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
 			(each) => (isHanging || !each.gaveUp) && (each.isFrontPage || isFrontPage(each.path)),
 		);
-		const assets = frontPageClients >= clientsMin ? assetsMax.severalClients : assetsMax.fewClients;
+		const assets = frontPageClients >= failingClientsMin ? assetsMax.severalClients : assetsMax.fewClients;
 		return frontPageClients > 0 && assets * lost >= succeeded;
 	}
 
 	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off"): Verdict | undefined {
 		const { startMs, lastMs, failed, succeeded, isHang } = streak;
 		const { clients, abandoned } = this.#logged;
-		const affectsSeveralClients = clients.count(startMs) >= clientsMin;
+		const affectsSeveralClients = clients.count(startMs) >= failingClientsMin;
 		const almostAllFail = failed >= 9 * succeeded;
 
 		// Anyone can give up on purpose, so only a probe that hangs too makes a hang an outage.

@@ -95,6 +95,10 @@ export class RouteHealth {
 		return this.#failure.problem;
 	}
 
+	get failingClients(): readonly string[] | undefined {
+		return this.#failure.failingClients;
+	}
+
 	/** Updates the instances to probe after the route or its backend has changed. */
 	follow(served: ServedRoute): void {
 		const { route } = served;

@@ -350,6 +350,22 @@ describe("a route", () => {
 		expect(site.verdict).toBe("all right");
 	});
 
+	it("names a client that is too few for a problem, until a request succeeds", async () => {
+		const site = new SimulatedSite(app(ok, { "/v1": error }), 1);
+		const stop = startVisitors(site, [[1, 3_000, "/v1"]]);
+		await site.run(10);
+		expect(site.failingClients).toBeUndefined();
+
+		await site.run(20);
+		stop();
+		await site.run(600);
+		expect([site.verdicts, site.failingClients?.length]).toEqual([[], 1]);
+
+		site.visit("ada", "/");
+		await site.run(10);
+		expect(site.failingClients).toBeUndefined();
+	});
+
 	it("is down while its forward auth fails, but not for one visitor's failed logins", async () => {
 		const site = new SimulatedSite(app(ok), 1);
 		startVisitors(site, [[5, 2_000, "/"], scanner]);

@@ -309,6 +309,11 @@ export class TrafficWatch {
 		return this.#routes.get(route)?.health.problem;
 	}
 
+	/** Returns hashes of the clients whose requests keep failing. */
+	failingClients(route: string): readonly string[] | undefined {
+		return this.#routes.get(route)?.health.failingClients;
+	}
+
 	ejected(route: string): Ejected | undefined {
 		return this.#routes.get(route)?.ejected;
 	}

@@ -79,6 +79,10 @@ export class SimulatedSite {
 		return this.#watch.health.problem;
 	}
 
+	get failingClients() {
+		return this.#watch.health.failingClients;
+	}
+
 	get traffic() {
 		return this.#watch.meter.total.report;
 	}
