@@ -24,7 +24,7 @@ export function findTerms(text: string, field?: string): string[] {
 		[/\blet'?s ?encrypt\b/g, "letsencrypt"],
 		[/\bcerts?\b/g, "certificate"],
 		[/\bssl\b/g, "tls"],
-		[/\blos(?:e|es|ing|s)\b/g, "lost"],
+		[/\b(?:los(?:e|es|ing|s)|dead|died)\b/g, "lost"],
 	];
 
 	/** Removes common endings, so that "deploys", "deploying" and "deployment" match each other. */

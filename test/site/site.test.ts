@@ -72,6 +72,8 @@ it.each([
 	["rollback", "topics/deployments"],
 	["How do I roll back?", "topics/deployments"],
 	["lost machine", "topics/backup-and-recovery"],
+	["server died", "topics/backup-and-recovery"],
+	["ERR_SSL_PROTOCOL_ERROR", "topics/troubleshooting"],
 	["upload size", "topics/routes"],
 	["SERVICE_5000_NAME", "topics/containers"],
 ])("a search for %s finds %s first", async (query, expected) => {
