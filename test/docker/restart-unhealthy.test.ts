@@ -4,7 +4,7 @@ import { succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { adapt, prelude } from "./guide.ts";
 
-// Follows docs/recipes/restart-unhealthy.md. The tests run the cron line themselves, so they wait for no minute to pass.
+// Follows docs/recipes/restart-unhealthy.md. The tests run the cron line themselves, instead of waiting for cron.
 
 const timeout = 300_000;
 const edge = edgeMachine();

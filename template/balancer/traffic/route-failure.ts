@@ -59,8 +59,8 @@ interface LoggedFailures {
 type FailingEverywhere = Extract<ProbeFindings, { state: "fails" }>;
 
 /**
- * Decides whether a route as a whole is failing (docs/internals/traffic.md). Only the visitors' requests can show that it
- * is down, and the probes confirm that.
+ * Decides whether a route as a whole is failing (docs/internals/traffic.md). Only the visitors' requests can show that
+ * it is down, and the probes confirm that.
  */
 export class RouteFailure {
 	readonly #logged: LoggedFailures;
