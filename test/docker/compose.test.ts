@@ -31,8 +31,7 @@ describe("docker compose up demo", () => {
 	});
 
 	it("prints the lines that the README shows", () => {
-		const generalize = (text: string) =>
-			text.replaceAll(/\d+(\.\d+){3}/g, "ADDRESS").replaceAll(/\b[\da-f]{12}\b/g, "ID");
+		const generalize = (text: string) => text.replaceAll(/\d+(\.\d+){3}/g, "ADDRESS");
 		const [shown = ""] = readBlocks("README.md", "text", "Try it");
 		const lines = generalize(shown).trim().split("\n");
 

@@ -16,8 +16,8 @@ core.register_action("hand_back", { "tcp-res" }, function(txn)
 	txn:done({ status = 425 })
 end)
 
--- Tells the frontend "hold" whether a request has ever reused a connection. HAProxy does not accept `bc_reused` in `sni`.
--- Before version 3.2, it sends no SNI for such a request.
+-- Tells the frontend "hold" whether a request has ever reused a connection. HAProxy does not accept `bc_reused` in
+-- `sni`. Before version 3.2, it sends no SNI for such a request.
 core.register_fetches("connection_history", function(txn)
 	return txn.f.bc_reused ~= nil and txn.f:bc_reused() == true and "reused" or "new"
 end)

@@ -42,8 +42,9 @@ const emptyFieldPattern = /^(?:-|<BADREQ>|<NOSRV>)$/;
 /**
  * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
  *
- * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT" sent="BYTES"
- * length="BYTES"]`.
+ * The record is the structured data of a syslog line (RFC 5424):
+ * `[disco r="FIELDS" open="COUNT" sent="BYTES" length="BYTES"]`.
+ *
  * The fields are separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination
  * state, 2 backend, 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method,
  * 12 path. For a TCP connection, 11 is the frontend and 12 the port.
