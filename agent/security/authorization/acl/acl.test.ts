@@ -24,13 +24,13 @@ describe("the first leader", () => {
 		async (isOnce) => {
 			const listeners: ((isLeader: boolean) => void)[] = [];
 			const leadership = { isLeader: () => true, observe: listeners.push.bind(listeners) };
-			const { acl, clock } = await startAclServer({ createsInitialManagementOnce: isOnce }, {}, { leadership });
-			const findInitial = async () => (await acl.ownToken({ ...read, token: initialManagement })).value;
-			await acl.deleteToken((await findInitial())?.accessorId ?? "", write);
+			const { acl, clock, store } = await startAclServer({ createsInitialManagementOnce: isOnce }, {}, { leadership });
+			const findInitial = () => store.acl.tokens.withSecret(initialManagement).value;
+			await acl.deleteToken(findInitial()?.accessorId ?? "", write);
 
 			for (const listener of listeners) listener(true);
 			await clock.advanceAsync(1_000);
-			expect((await findInitial().catch(() => undefined)) === undefined).toBe(isOnce);
+			expect(findInitial() === undefined).toBe(isOnce);
 		},
 	);
 
