@@ -74,6 +74,7 @@ async function conversation(send: (command: string) => Promise<string>) {
 
 	const target = createTarget({
 		...{ socket: "s", clock, log: silentLogger, pollMs: 1_000, canReload: true, goals: () => goals },
+		removalDelayMs: 0,
 		async ask(command) {
 			open++;
 			try {

@@ -1,3 +1,4 @@
+import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { isSuccessReply } from "./parse-replies.ts";
 import { formatStepCommand, type Goal, plan, type Step, stepServerName } from "./reconcile.ts";
@@ -29,6 +30,7 @@ interface Options {
 	readonly process: RunningProcess;
 	/** Name of the socket in messages. */
 	readonly socket: string;
+	readonly clock: Clock;
 	readonly log: Logger;
 	readonly goal: () => BackendGoal | undefined;
 	/**
@@ -73,8 +75,8 @@ export class TargetBackend {
 	readonly #options: Options;
 	/** The generation of the last goal that the backend reached. */
 	#appliedGeneration: number | undefined;
-	/** Servers in maintenance that can be removed when they are no longer used. */
-	#removable: readonly string[] = [];
+	/** The servers that are no longer needed, each with the time when it was first seen in maintenance. */
+	#stoppedAtMs = new Map<string, number>();
 	/** Servers that HAProxy can never remove. */
 	readonly #unremovable = new Set<string>();
 	#missingItems: readonly string[] = [];
@@ -102,6 +104,7 @@ export class TargetBackend {
 	/** Forgets what was learned about the previous process. */
 	reset(): void {
 		this.#appliedGeneration = undefined;
+		this.#stoppedAtMs.clear();
 		this.#unremovable.clear();
 		this.#cannotAdd = false;
 		this.#hasStaticWeights = false;
@@ -174,8 +177,15 @@ export class TargetBackend {
 
 		if (!canReload) this.#reportWeights(weights);
 		this.#missingItems = (canReload ? [...missing, ...weights] : missing).map((server) => `${name}/${server}`);
-		this.#removable = canAdd ? removable : [];
+		this.#recordStopped(canAdd ? removable : [], current);
 		return steps;
+	}
+
+	#recordStopped(unneeded: readonly string[], current: readonly RunningServer[]): void {
+		const nowMs = this.#options.clock.monotonicMs();
+		const inMaintenance = new Set(current.filter(({ state }) => state === "maint").map(({ name }) => name));
+		const stopped = unneeded.filter((server) => inMaintenance.has(server));
+		this.#stoppedAtMs = new Map(stopped.map((server) => [server, this.#stoppedAtMs.get(server) ?? nowMs]));
 	}
 
 	/**
@@ -241,9 +251,12 @@ export class TargetBackend {
 		onAddRefused(reason);
 	}
 
-	/** Returns the servers that can be removed if nothing uses them any more. */
-	removable(): readonly string[] {
-		return this.#removable.filter((server) => !this.#unremovable.has(server));
+	/** Returns the unneeded servers that have been in maintenance for at least `delayMs`. */
+	removable(delayMs: number): readonly string[] {
+		const latestMs = this.#options.clock.monotonicMs() - delayMs;
+		return [...this.#stoppedAtMs]
+			.filter(([server, stoppedAtMs]) => stoppedAtMs <= latestMs && !this.#unremovable.has(server))
+			.map(([server]) => server);
 	}
 
 	/** Removes a server, if it has no requests and no idle connections. */
@@ -252,7 +265,7 @@ export class TargetBackend {
 		const reply = await process.sendChange(`del server ${name}/${server}`, { experimental: true });
 
 		if (isSuccessReply(reply) || unknownServerRejection.test(reply)) {
-			this.#removable = this.#removable.filter((other) => other !== server);
+			this.#stoppedAtMs.delete(server);
 			return;
 		}
 

@@ -72,9 +72,15 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 	};
 }
 
+/** Without this, the target takes the model for a new process after a few seconds. */
+function letUptimeGrow(model: Model, clock: FakeClock) {
+	Object.defineProperty(model, "uptimeS", { get: () => Math.floor(clock.monotonicMs() / 1_000) });
+}
+
 describe("a HAProxy whose servers are kept equal to the goals", () => {
 	it("gets new servers, stops old ones, and removes them when they are no longer used", async () => {
-		const { want, servers, model, pass, told, target } = startTestTarget();
+		const { clock, want, servers, model, pass, told, target } = startTestTarget();
+		letUptimeGrow(model, clock);
 		await want([a, b]);
 		expect(servers()).toEqual(["a ready", "b ready"]);
 		expect(told).toEqual(["process 100", "applied api 1"]);
@@ -83,7 +89,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await want([b]);
 		expect(servers()).toEqual(["a maint", "b ready"]);
 
-		await pass(3_000);
+		await pass(18_000);
 		expect(servers()).toEqual(["a maint", "b ready"]);
 		(model.backends.get("api")?.[0] as { connections: number }).connections = 0;
 		await pass(1_000);
@@ -94,6 +100,24 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 			"set server api/a state ready",
 		]);
 
+		await target.close();
+	});
+
+	it("keeps a stopped server while a request that waits for its retry may point to it", async () => {
+		const { clock, model, want, servers, pass, target } = startTestTarget();
+		letUptimeGrow(model, clock);
+		await want([a]);
+		await want([b]);
+		await pass(14_000);
+		expect(servers()).toEqual(["a maint", "b ready"]);
+
+		// The delay begins again if the server was in rotation in between.
+		await want([a]);
+		await want([b]);
+		await pass(14_000);
+		expect(servers()).toEqual(["a maint", "b ready"]);
+		await pass(2_000);
+		expect(servers()).toEqual(["b ready"]);
 		await target.close();
 	});
 
@@ -232,7 +256,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 
 it("an idle target sends 20 commands a minute, still undoes manual changes, and applies new goals immediately", async () => {
 	const { clock, model, target, want } = startTestTarget(createModel(), true);
-	Object.defineProperty(model, "uptimeS", { get: () => Math.floor(clock.monotonicMs() / 1_000) });
+	letUptimeGrow(model, clock);
 	await want([a]);
 	await clock.advanceAsync(13_000);
 

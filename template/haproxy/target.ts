@@ -72,6 +72,8 @@ export interface TargetSettings {
 	readonly onPass?: (missingItems: readonly string[]) => void;
 	/** The number of polls after which the full state is compared, to undo manual changes (default: 3). */
 	readonly pollsPerComparison?: number | undefined;
+	/** How long an unneeded server stays in maintenance before it is removed (default: 15 seconds). */
+	readonly removalDelayMs?: number;
 	/** If set, failures and new processes are logged only at debug level, because the caller reports what matters. */
 	readonly isQuiet?: boolean;
 }
@@ -111,6 +113,12 @@ const backendsPerPoll = 100;
  * read the full state instead of the changed backends.
  */
 const backendsPerRead = 20;
+/**
+ * How long a server stays in maintenance before it is removed. A request that waits for its retry still points to the
+ * server that failed, but `del server` does not count it. The retry then writes to freed memory, which can crash
+ * HAProxy. The delay covers a connect timeout of 10 seconds and the pause of one second before the retry.
+ */
+const removalDelayMsDefault = 15_000;
 /** Maximum number of servers that are removed in one poll. */
 const removalsMax = 50;
 /**
@@ -286,7 +294,7 @@ class PolledTarget implements Target {
 	}
 
 	#getOrCreateBackend(name: string): TargetBackend {
-		const { socket, log, canReload, goals, onApplied, onAddRefused } = this.#settings;
+		const { socket, clock, log, canReload, goals, onApplied, onAddRefused } = this.#settings;
 		const known = this.#backends.get(name);
 		if (known !== undefined) return known;
 
@@ -294,6 +302,7 @@ class PolledTarget implements Target {
 			name,
 			process: this.#process,
 			socket,
+			clock,
 			log,
 			canReload,
 			goal: () => goals().get(name),
@@ -306,8 +315,9 @@ class PolledTarget implements Target {
 	}
 
 	async #removeUnused(): Promise<void> {
+		const { removalDelayMs = removalDelayMsDefault } = this.#settings;
 		const unused = [...this.#backends.values()].flatMap((backend) =>
-			backend.removable().map((server) => ({ backend, server })),
+			backend.removable(removalDelayMs).map((server) => ({ backend, server })),
 		);
 
 		for (const { backend, server } of unused.slice(0, removalsMax)) {

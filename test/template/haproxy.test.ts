@@ -182,8 +182,10 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 
 		expect(await balancer.ready()).toEqual([`${host}:${download.port === first ? second : first}`]);
 		expect(await download.whole).toBe(300_000);
-		await eventually("removed when its last request has ended", async () =>
-			(await balancer.ask("show servers state api")).includes(`api-${download.port} `) ? undefined : true,
+		await eventually(
+			"removed when its last request has ended",
+			async () => !(await balancer.ask("show servers state api")).includes(`api-${download.port} `),
+			45_000,
 		);
 		expect((await crowd.stop()).failures).toEqual({});
 	});
