@@ -79,7 +79,8 @@ start_daemon() {
 	choose_daemon || return 1
 
 	# Use nsenter, because `ip netns exec` mounts a new /sys without the cgroups, and dockerd then refuses to start.
-	nsenter --net="/var/run/netns/$DISCO_NETNS" "${daemon[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
+	# setsid lets a daemon that a test has restarted outlive that test's process group.
+	setsid nsenter --net="/var/run/netns/$DISCO_NETNS" "${daemon[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
 		-H "$DOCKER_HOST" --pidfile "$folder/dockerd.pid" --log-level warn --bip "$bridge" --config-file "$folder/daemon.json" \
 		>>"$folder/dockerd.log" 2>&1 </dev/null &
 
