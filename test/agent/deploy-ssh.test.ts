@@ -41,6 +41,8 @@ beforeAll(async () => {
 		"StrictModes=no",
 		"PidFile=none",
 		"UsePAM=yes",
+		// With the real HOME, each login would run this machine's .bashrc.
+		`SetEnv=HOME=${directory}`,
 	];
 	sshd = background(programPath("sshd"), ["-De", "-f/dev/null", `-h${key}`, ...settings.map((each) => `-o${each}`)]);
 	await once(engine.listen(join(directory, "docker.sock")), "listening");

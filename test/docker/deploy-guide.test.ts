@@ -17,7 +17,8 @@ async function startSshServers(cluster: ThreeMachines, directory: string) {
 	mkdirSync("/run/sshd", { recursive: true });
 
 	const options = `-f /dev/null -h ${key} -o AuthorizedKeysFile=${key}.pub -o StrictModes=no -o PidFile=none -o UsePAM=yes -o AuthenticationMethods=publickey`;
-	const line = `exec ${programPath("sshd")} -D ${options} -o "SetEnv DOCKER_HOST=$DOCKER_HOST"`;
+	// With the real HOME, each of the many logins would run this machine's .bashrc.
+	const line = `exec ${programPath("sshd")} -D ${options} -o "SetEnv DOCKER_HOST=$DOCKER_HOST HOME=${directory}"`;
 	const servers = cluster.all.map(({ command }) => background(...command("sh", "-c", line)));
 
 	const config = join(directory, "config");
