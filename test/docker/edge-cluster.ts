@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
@@ -34,7 +35,13 @@ export class ThreeMachines {
 			iptables -I FORWARD -i machines -j ACCEPT`;
 		await succeed("sh", ["-ec", bridge]);
 
+		// Saving the images takes more time than loading them, so it is done once.
+		const dir = mkdtempSync(join(tmpdir(), "disco-images-"));
+		const archive = join(dir, "images.tar");
+		const saved = succeed("docker", ["save", "-o", archive, "disco-edge", ...images], { timeoutMs: 420_000 });
+
 		const starts = [0, 1, 2].map(async (at) => {
+			await saved;
 			const engine = await startEngine(this.#versions[at]);
 			this.#engines[at] = engine;
 			this.all[at] = edgeMachine(engine.inside, join(engine.dir, "docker.sock"));
@@ -43,11 +50,13 @@ export class ThreeMachines {
 			const script = `ip link add machine${at} type veth peer name lan netns ${namespace}
 				ip link set machine${at} master machines up
 				${inside} sh -ec 'ip addr flush dev v0; ip addr add ${this.addressOf(at)}/24 dev lan; ip link set lan up'
-				docker save disco-edge ${images.join(" ")} | ${inside} docker load`;
+				${inside} docker load -i ${archive}`;
 			await succeed("sh", ["-ec", script], { timeoutMs: 420_000 });
 		});
 
-		await Promise.all(starts).finally(() => Promise.allSettled(starts));
+		await Promise.allSettled(starts);
+		rmSync(dir, { recursive: true });
+		await Promise.all(starts);
 	}
 
 	/** Runs the commands in docs/start/three-machines.md, and returns the join token. */
