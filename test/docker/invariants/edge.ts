@@ -3,9 +3,13 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { logEvents } from "../../../lib/tools/log-events.ts";
 import { eventually, outcome, succeed } from "../../support/programs.ts";
 import type { EdgeMachine } from "../edge-machine.ts";
 import { waitForLog } from "../edge-upgrade.ts";
+
+/** The balancer looks for held requests up to this long before HAProxy begins the reload. */
+const reloadLeadMs = 600;
 
 const processes = { balancer: /disco-template\.js balancer/, agent: /disco\.js cluster/, HAProxy: /haproxy.* -W / };
 
@@ -55,6 +59,17 @@ export class Edge {
 		const count = (await this.machine.logs()).split("serving HTTP").length;
 		await work();
 		await waitForLog(this.machine, "disco", "serving HTTP", count);
+	}
+
+	/** Returns whether HAProxy was being reloaded at this time. */
+	async wasReloading(atMs: number): Promise<boolean> {
+		const { stdout, stderr } = await outcome(...this.machine.command("docker", "logs", "-t", "disco"));
+		const lines = `${stdout}\n${stderr}`.split("\n");
+		const times = (text: string) =>
+			lines.filter((line) => line.includes(text)).map((line) => Date.parse(line.split(" ")[0] ?? ""));
+
+		const beganMs = times("Reloading HAProxy").findLast((ms) => ms - reloadLeadMs <= atMs) ?? Infinity;
+		return atMs <= (times(logEvents.haproxyReloaded).find((ms) => ms >= beganMs) ?? -Infinity);
 	}
 
 	/** Restarts Docker's daemon with live-restore, which leaves this container with a dead socket. */

@@ -18,9 +18,16 @@ export class Oracle {
 	readonly #model: Model;
 	readonly #addresses: Addresses;
 	readonly #report: (violation: string) => void;
+	readonly #wasReloading: (atMs: number) => Promise<boolean>;
 	readonly #kept = new Map<string, Browser>();
 
-	constructor(model: Model, addresses: Addresses, report: (violation: string) => void) {
+	constructor(
+		model: Model,
+		addresses: Addresses,
+		report: (violation: string) => void,
+		wasReloading: (atMs: number) => Promise<boolean>,
+	) {
+		this.#wasReloading = wasReloading;
 		this.#model = model;
 		this.#addresses = addresses;
 		this.#report = report;
@@ -43,6 +50,7 @@ export class Oracle {
 
 	async visit(visit: Visit, kept?: Browser): Promise<Outcome> {
 		const patienceMs = this.#model.disrupted.has(visit.site) ? 2_000 : 30_000;
+		const [startedMs, isHeld] = [Date.now(), this.#model.of(visit.site).length === 0];
 		const { status, failure, responder } = await (kept ?? this.browser(visit, "fresh")).visit(patienceMs);
 
 		// An instance's name is its record.
@@ -53,6 +61,10 @@ export class Oracle {
 		this.count++;
 
 		const broken = this.#model.violation(visit, outcome);
+		// A request that begins to wait during a reload stays with the old process (docs/reference/balancer.md#reloads).
+		const mayBeOvertaken = broken !== undefined && isHeld && outcome.status === 503;
+		if (mayBeOvertaken && (await this.#wasReloading(startedMs))) return outcome;
+
 		if (broken !== undefined) {
 			const who = `the ${visit.client}${kept ? " on a kept connection" : ""} at machine ${visit.entrance}`;
 			this.#report(`${broken}: ${who} asked for ${visit.site} and got ${outcome.replica?.name ?? outcome.status}`);

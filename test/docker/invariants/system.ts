@@ -27,7 +27,12 @@ export class System {
 	constructor(edges: readonly Edge[], addresses: Addresses) {
 		this.edges = edges;
 		this.#insider = addresses.insider;
-		this.oracle = new Oracle(this.model, addresses, (violation) => this.report(violation));
+		this.oracle = new Oracle(
+			this.model,
+			addresses,
+			(violation) => this.report(violation),
+			async (atMs) => (await Promise.all(edges.map((edge) => edge.wasReloading(atMs)))).includes(true),
+		);
 	}
 
 	report(violation: string): void {
