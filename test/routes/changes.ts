@@ -1,5 +1,5 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
-import { connect, type Socket } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
@@ -154,16 +154,21 @@ export function testChanges(program: string, words: Parameters<typeof startDevAg
 		await balancer.until(url, "site");
 		await client.agent.serviceMaintenance("drained", true);
 
-		const held: Socket[] = [];
-		await eventually("a request waits", async () => {
-			const socket = connect(balancer.httpPort, host);
-			held.push(socket);
-			socket.write("GET / HTTP/1.1\r\nHost: drained.example.com\r\n\r\n");
-			const counters = parseCounters(
-				await nodeHaproxyClient.ask({ path: join(dataDir, "run/haproxy.sock") }, countersCommand, 10_000),
-			);
-			return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
-		});
+		const ask = (command: string) =>
+			nodeHaproxyClient.ask({ path: join(dataDir, "run/haproxy.sock") }, command, 10_000);
+		// A backend's name has a checksum once its options are loaded.
+		await eventually("the instance drains", async () =>
+			parseCounters(await ask(countersCommand)).some(
+				({ backend, server, inRotation }) => /_o\w+$/.test(backend) && server?.startsWith("drained.") && !inRotation,
+			),
+		);
+
+		const socket = connect(balancer.httpPort, host);
+		socket.on("error", () => undefined).write("GET / HTTP/1.1\r\nHost: drained.example.com\r\n\r\n");
+		const stream = await eventually(
+			"a request waits",
+			async () => new RegExp(`^(0x\\w+): .*:${socket.localPort} .* be=route_`, "m").exec(await ask("show sess"))?.[1],
+		);
 
 		await register(client, "late", site, { route: "http://late.example.com", route_header_x_late: "yes" });
 		await eventually("the new file", () => /x-late/i.test(readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8")));
@@ -171,7 +176,9 @@ export function testChanges(program: string, words: Parameters<typeof startDevAg
 			"the owner",
 			async () => (await client.kv.get("disco/routes/state/owners/late.example.com")).value,
 		);
-		for (const socket of held) socket.resetAndDestroy();
+		// HAProxy 2.6 does not notice that the client of a held request has left.
+		await ask(`shutdown session ${stream}`);
+		socket.destroy();
 
 		expect((await balancer.until("http://late.example.com/", "site")).headers["x-late"]).toBe("yes");
 		await client.agent.deregisterService("drained");
