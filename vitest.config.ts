@@ -37,11 +37,6 @@ export default defineConfig({
 		unstubEnvs: true,
 		reporters: process.env["DISCO_TEST_RESULTS"] === undefined ? ["default"] : ["default", new ResultsReporter()],
 		sequence: { sequencer: ListedOrder },
-		coverage: {
-			provider: "v8",
-			include: ["{agent,cli,client,lib,registrator,template,envconsul,images}/**/*.ts"],
-			exclude: ["**/*.{test,sim,bench}.ts"],
-		},
 		projects: [
 			{
 				extends: true,

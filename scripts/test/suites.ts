@@ -33,7 +33,7 @@ export function readSuites(): Suites {
 	return JSON.parse(readFileSync(suitesFile, "utf8")) as Suites;
 }
 
-const generated = new Set(["node_modules", "dist", "coverage"]);
+const generated = new Set(["node_modules", "dist"]);
 
 /** Returns all files of the project. Does not use git, so that it also works in an unpacked archive. */
 export function projectFiles(dir = ""): readonly string[] {
