@@ -72,15 +72,15 @@ choose_daemon() {
 	esac
 }
 
+# start_daemon FOLDER [LAUNCHER]
 start_daemon() {
-	local folder=$1 daemon bridge
+	local folder=$1 launcher=${2:-env} daemon bridge
 	# shellcheck disable=SC1091
 	. "$folder/env"
 	choose_daemon || return 1
 
 	# Use nsenter, because `ip netns exec` mounts a new /sys without the cgroups, and dockerd then refuses to start.
-	# setsid lets a daemon that a test has restarted outlive that test's process group.
-	setsid nsenter --net="/var/run/netns/$DISCO_NETNS" "${daemon[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
+	"$launcher" nsenter --net="/var/run/netns/$DISCO_NETNS" "${daemon[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
 		-H "$DOCKER_HOST" --pidfile "$folder/dockerd.pid" --log-level warn --bip "$bridge" --config-file "$folder/daemon.json" \
 		>>"$folder/dockerd.log" 2>&1 </dev/null &
 
@@ -139,7 +139,8 @@ restart() {
 
 	set_live_restore "$folder" true
 	stop_daemon "$folder"
-	start_daemon "$folder"
+	# The next test file needs the daemon, so it must not end with this test's process group.
+	start_daemon "$folder" setsid
 	set_live_restore "$folder" false
 }
 
