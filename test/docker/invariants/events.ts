@@ -28,6 +28,7 @@ async function withStranger(system: System, { site, machine }: Replica, work: ()
 	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
 	const { docker, command } = system.edgeOf(stranger).machine;
 	await system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
+	system.model.strangerStartedMs = Date.now();
 
 	const address = await docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", stranger.name);
 	const curl = command("curl", "-sf", "-m", "2", `http://${address.trim()}:5000/`);

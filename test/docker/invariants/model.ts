@@ -29,6 +29,8 @@ export class Model {
 	readonly disrupted = new Set<string | number>();
 	/** Sites with a replica that is closing its port, which can reset a connection that it had not yet accepted. */
 	readonly closing = new Set<string>();
+	/** When the last container without a route was started, to take over a released address. */
+	strangerStartedMs = 0;
 
 	of(site: string): readonly Replica[] {
 		return this.replicas.filter((replica) => replica.site === site);

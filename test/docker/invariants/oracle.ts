@@ -65,6 +65,11 @@ export class Oracle {
 		const mayBeOvertaken = broken !== undefined && isHeld && outcome.status === 503;
 		if (mayBeOvertaken && (await this.#wasReloading(startedMs))) return outcome;
 
+		// In a cluster, a connection attempt lasts long enough to reach the next owner of an address
+		// (docs/reference/registrator.md#when-a-request-can-reach-the-wrong-container).
+		const wasConnecting = this.#addresses.entrances.length > 1 && startedMs < this.#model.strangerStartedMs;
+		if (wasConnecting && outcome.replica?.name === "stranger") return outcome;
+
 		if (broken !== undefined) {
 			const who = `the ${visit.client}${kept ? " on a kept connection" : ""} at machine ${visit.entrance}`;
 			this.#report(`${broken}: ${who} asked for ${visit.site} and got ${outcome.replica?.name ?? outcome.status}`);
