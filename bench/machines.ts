@@ -22,6 +22,8 @@ import { report } from "./report/table.ts";
 
 const baseImage = "haproxy:3.2-trixie";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
+/** A site that a machine does not serve within this time after its container's start counts as stalled. */
+const servedWithinMs = 30_000;
 /** The container goes to each of the `machines` in turn. Visitors enter at machine 0. */
 const changes = [
 	{ title: "is replaced", machines: [1], startSeconds: 0 },
@@ -90,8 +92,8 @@ async function create(
 	return (await at(machine).docker("create", ...options, baseImage, "sh", "-c", command)).trim();
 }
 
-async function run(machine: number, name: string, more: readonly string[] = [], startSeconds = 0): Promise<string> {
-	const id = await create(machine, name, application, more, startSeconds);
+async function run(machine: number, name: string, more: readonly string[] = []): Promise<string> {
+	const id = await create(machine, name, application, more);
 	await Promise.all([at(machine).docker("start", id), servedByAll(name)]);
 	return id;
 }
@@ -105,8 +107,17 @@ function visit(sites: readonly Site[], options: Omit<CrowdOptions, "sites">) {
 	return startCrowd({ sites, perSecond: 100, patienceMs: 30_000, ...options });
 }
 
-/** Returns the time at which the last machine sent its first response, as a `performance.now` value. */
-async function servedByAll(name: string): Promise<number> {
+/** Like `findServedMs`, but tries for five minutes, which is enough for an overloaded machine to recover. */
+function servedByAll(name: string): Promise<number> {
+	return eventually(`${name} at all machines`, () => findServedMs(name), 300_000);
+}
+
+/**
+ * Returns the time at which the last machine sent its first response, as a `performance.now` value. Returns undefined
+ * if a machine sends none within `servedWithinMs`.
+ */
+async function findServedMs(name: string): Promise<number | undefined> {
+	const deadlineMs = performance.now() + servedWithinMs;
 	const times = new Map<Site, number>();
 	const onVisit = ({ site, failure }: Visit) => {
 		if (failure === undefined && !times.has(site)) times.set(site, performance.now());
@@ -116,8 +127,10 @@ async function servedByAll(name: string): Promise<number> {
 		[0, 1, 2].map((machine) => siteAt(machine, name)),
 		{ kinds: ["kept"], onVisit },
 	);
-	await eventually(`${name} at all machines`, () => times.size === 3).finally(crowd.stop);
-	return Math.max(...times.values());
+	while (times.size < 3 && performance.now() < deadlineMs) await sleep(20);
+	const lastMs = times.size === 3 ? Math.max(...times.values()) : undefined;
+	await crowd.stop();
+	return lastMs;
 }
 
 async function pidsOf(machine: number, container: string): Promise<number[]> {
@@ -249,7 +262,10 @@ function limitCpus(cpus: number) {
 	return Promise.all(cluster.all.map(({ docker }) => docker("update", `--cpus=${cpus}`, "disco")));
 }
 
-/** Replaces a site's only container once per round, each time with 1,000 POSTs waiting. Returns the table's cell. */
+/**
+ * Replaces a site's only container once per round, each time with 1,000 POSTs waiting. Returns the table's cell. If the
+ * site stalls, the POSTs stop, because it would not recover under their load.
+ */
 async function replace(name: string, { machines, startSeconds }: (typeof changes)[number]): Promise<string> {
 	const hold = ["-eSERVICE_8000_ROUTE_HOLD=60s"];
 	let last = { machine: machines[0] as number, id: await run(machines[0], name, hold) };
@@ -258,17 +274,24 @@ async function replace(name: string, { machines, startSeconds }: (typeof changes
 		(await Promise.all(containers.map(({ machine, id }) => at(machine).docker("logs", id)))).join("");
 
 	const crowd = await visit([siteAt(0, name)], { kinds: ["post", "freshPost"], patienceMs: 60_000, deliveries });
-	for (let round = 1; round <= rounds; round++) {
+	let stalledRound: number | undefined;
+	for (let round = 1; round <= rounds && stalledRound === undefined; round++) {
 		await Promise.all([at(last.machine).docker("stop", last.id), sleep(10_500)]);
 		const machine = machines[round % machines.length] as number;
-		last = { machine, id: await run(machine, name, hold, startSeconds) };
+		last = { machine, id: await create(machine, name, application, hold, startSeconds) };
 		containers.push(last);
+
+		const [, servedMs] = await Promise.all([at(machine).docker("start", last.id), findServedMs(name)]);
+		if (servedMs === undefined) stalledRound = round;
 		await sleep(2_000);
 	}
 
 	const { visits, failed, doubled, details } = await crowd.stop();
 	if (failed > 0) console.error(details);
-	return `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
+	await servedByAll(name);
+
+	const counts = `${failed} failed and ${doubled} duplicated, of ${visits.toLocaleString("en-US")}`;
+	return stalledRound === undefined ? counts : `**stalled** in round ${stalledRound}: ${counts}`;
 }
 
 /**
