@@ -77,7 +77,7 @@ async function measure(site: Site, client: Client | undefined): Promise<Result> 
 		status,
 	];
 	return {
-		badShare: visits.length === 0 ? "" : figure("%", [Number(((100 * bad.length) / visits.length).toFixed(1))]),
+		badShare: visits.length === 0 ? "" : figure("%", [Number(((100 * bad.length) / visits.length).toFixed(2))]),
 		details: details.filter(Boolean).join("; "),
 	};
 }
