@@ -25,8 +25,6 @@ export interface Assignment {
 	readonly unplaced: readonly Instance[];
 }
 
-const noNames: ReadonlySet<string> = new Set();
-
 /**
  * Assigns a server to every instance. In order of preference, an instance gets:
  *
@@ -35,13 +33,15 @@ const noNames: ReadonlySet<string> = new Set();
  * 3. the slot that has been free the longest;
  * 4. a new server, if `canAdd` is set.
  *
- * `reserved` contains the names of the backend's unmanaged servers, which new servers must not use.
+ * `reserved` contains the names of the backend's unmanaged servers, which new servers must not use. Two names
+ * count as the same if `identify` returns the same value for them.
  */
 export function assignServers(
 	previous: readonly Placement[],
 	instances: readonly Instance[],
 	canAdd: boolean,
-	reserved: ReadonlySet<string> = noNames,
+	reserved: ReadonlySet<string>,
+	identify: (name: string) => unknown,
 ): Assignment {
 	const unassigned = new Map(instances.map((instance) => [instance.key, instance]));
 	const placementByKey = new Map<string, Placement>();
@@ -68,14 +68,14 @@ export function assignServers(
 
 	// Give the remaining instances a free slot or a new server.
 	const availableSlots = previous.filter(({ name, slot }) => slot && !takenNames.has(name)).values();
-	const existingNames = new Set([...reserved, ...previous.map(({ name }) => name)]);
+	const existingNames = new Set([...reserved, ...previous.map(({ name }) => name)].map(identify));
 	const unplaced: Instance[] = [];
 	for (const instance of unassigned.values()) {
 		const slot = availableSlots.next().value;
 		if (slot !== undefined) claim(instance, slot);
 		else if (canAdd) {
-			const name = unusedName(instance, existingNames);
-			existingNames.add(name);
+			const name = unusedName(instance, (each) => existingNames.has(identify(each)));
+			existingNames.add(identify(name));
 			claim(instance, { name, slot: false, address: instance.address, port: instance.port });
 		} else unplaced.push(instance);
 	}
@@ -128,9 +128,9 @@ function listPlacements(
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;
 
-/** Returns a server name for an instance that is not in `names`, preferring the shortest form. */
-function unusedName({ label, longLabel }: Instance, names: ReadonlySet<string>): string {
-	if (!names.has(label)) return label;
-	if (!names.has(longLabel)) return longLabel;
-	for (let number = 2; ; number++) if (!names.has(`${longLabel}_${number}`)) return `${longLabel}_${number}`;
+/** Returns a server name for an instance that is not taken, preferring the shortest form. */
+function unusedName({ label, longLabel }: Instance, isTaken: (name: string) => boolean): string {
+	if (!isTaken(label)) return label;
+	if (!isTaken(longLabel)) return longLabel;
+	for (let number = 2; ; number++) if (!isTaken(`${longLabel}_${number}`)) return `${longLabel}_${number}`;
 }

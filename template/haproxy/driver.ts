@@ -1,29 +1,24 @@
-import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
-import type { Clock, Random } from "../../lib/env/index.ts";
+import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import {
-	formatSocketAddress,
-	nodeHaproxyClient,
-	PromptConnection,
-	type SocketAddress,
-} from "../../lib/haproxy/index.ts";
+import { formatSocketAddress, type SocketAddress } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
-import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
-import { bytesToText } from "../gotmpl/index.ts";
-import { followInstances } from "./catalog.ts";
-import { type ExistingServers, readExistingServers, type Socket } from "./existing-servers.ts";
-import { ProtectionFilter } from "./protection.ts";
-import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
-import { createReloader, type Reloader } from "./reloader.ts";
-import { findUnmanagedServers } from "./section.ts";
-import { type Server, takesRequests } from "./server.ts";
-import { instancesDependency, namedInstancesDependency } from "./service-name.ts";
-import type { HaproxyStatus, SocketStatus } from "./status.ts";
-import { createTarget, type Target, type TargetSettings, type TargetStatus } from "./target.ts";
-import type { BackendGoal } from "./target-backend.ts";
+import type { CommandProgress } from "../runner/index.ts";
+import { BackendPool, type FileVersion } from "./backend-pool.ts";
+import { Connection } from "./connection.ts";
+import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
+import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark.ts";
+import type { AppliedChange, PublishedBackend } from "./published-backend.ts";
+import { ReloadState, type Trouble } from "./reload-state.ts";
+import type { ServersByBackend } from "./running-process.ts";
+import { joinFile } from "./section.ts";
+import { reloadsWarning, ServerLines } from "./server-lines.ts";
+import { type HaproxyStatus, isApplied } from "./status.ts";
 import { createWaiters, type Waiters } from "./waiters.ts";
+
+/** How long after its `wait` a template may take to write new servers. They are then written into its previous text. */
+const rewriteDelayMs = 1_000;
 
 export interface DriverDependencies {
 	readonly client: Client;
@@ -31,455 +26,463 @@ export interface DriverDependencies {
 	readonly random: Random;
 	readonly log: Logger;
 	readonly waitMs: number;
-	/**
-	 * If set, the driver only reads from HAProxy and never sends commands that change its state (`-dry`, `-no-commands`).
-	 */
+	/** If set, the running HAProxy is left alone (`-dry`, `-no-commands`). */
 	readonly passive: boolean;
-	/** Set if the program exits after one rendering (`-once`). The first result is then accepted even if it is empty. */
+	/** Set if the program exits after one rendering (`-once`). */
 	readonly once: boolean;
 	/** Called when every HAProxy has applied a change. The change's `receivedMs` comes from the clock's `monotonicMs`. */
 	readonly onApplied?: (change: AppliedChange) => void;
-	/** Reloads the HAProxy processes of this block; undefined if no reload command is configured. */
+	/** Called when the templates must be executed again, although their data has not changed. */
+	readonly onRenderDue: () => void;
+	/** Called when `maintain` has work to do. */
+	readonly onMaintenanceDue: () => void;
+}
+
+/** Describes how a template's file is written and loaded. */
+export interface Destination {
+	/** The step that reloads HAProxy. The balancer observes its reloads itself, and may postpone them. */
+	readonly reloadedBy: "command" | "exec" | "balancer" | undefined;
+	/** How long a new process may take to reply after the reload. */
+	readonly loadTimeoutMs: number;
+	/** The longest `wait` of the template. */
+	readonly waitMs: number;
+	/** Reloads HAProxy with the file as it is. */
 	readonly reload: (() => Promise<void>) | undefined;
-	/**
-	 * Set if there is no `haproxy` block. The follower learns the result of each attempt to update HAProxy, and is
-	 * responsible for messages and reloads.
-	 */
-	readonly follower?: {
-		readonly pollsPerComparison: number;
-		readonly onPass: (missingItems: readonly string[]) => void;
-		readonly onFailed: (socket: string, error: unknown) => void;
-	};
+	/** Replaces the file, with the template's checks but without its command. */
+	readonly rewrite: (text: string) => Promise<void>;
 }
 
 /**
- * Keeps the HAProxy processes of one `haproxy` block up to date.
- *
- * It watches the service of each backend and publishes the resulting servers in two forms: as a goal that one `Target`
- * per socket applies through the Runtime API, and as server lines for the template that writes the configuration file.
+ * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
+ * has loaded the version that was on the disk when it first replied, and follows the services that this version names.
+ * A `haproxy` block supplies the sockets, which otherwise come from the file.
  */
-export interface Driver {
-	readonly config: HaproxyConfig;
-	start(): void;
-	/**
-	 * Adds a backend that a template has declared, and removes it when `signal` is aborted. The backend watches the
-	 * service with exactly this name, and uses the settings of the block's first backend. It leaves out instances with a
-	 * protected route.
-	 */
-	declare(backend: string, service: string, signal: AbortSignal): void;
-	/** Replaces the sockets of the configuration. */
-	useSockets(addresses: readonly SocketAddress[]): void;
-	/** Makes all present and future backends use slots. */
-	useSlots(reason: string): void;
-	/**
-	 * Waits until a backend's server lines are newer than `version`, and returns them. Returns undefined after `waitMs`
-	 * or when `signal` is aborted.
-	 */
-	lines(backend: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined>;
-	/**
-	 * Returns the reason why a backend has no server lines yet. Returns undefined if it has them, or does not belong to
-	 * this block.
-	 */
-	waitsFor(backend: string): string | undefined;
-	/** Called before this text is written to HAProxy's configuration file. */
-	beforeConfigWrite(text: string): void;
-	/** Called after HAProxy has been reloaded. */
-	notifyReloaded(): void;
-	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
-	settled(timeoutMs: number): Promise<void>;
-	status(): HaproxyStatus;
-	close(): Promise<void>;
-}
-
-/** Creates the driver of a `haproxy` block. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
-export function createDriver(config: HaproxyConfig, deps: DriverDependencies): Driver {
-	return new BlockDriver(config, deps);
-}
-
-class BlockDriver implements Driver {
-	readonly config: HaproxyConfig;
+export class Driver {
+	readonly lines: ServerLines;
+	readonly destination: Destination | undefined;
+	/** If not set, the running HAProxy is left alone, and the file is treated like any other. */
+	readonly isActive: boolean;
+	readonly #config: HaproxyConfig;
 	readonly #deps: DriverDependencies;
-	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
-	readonly #writesServerLines: boolean;
-	#sockets: readonly Socket[] = [];
-	readonly #backends = new Map<string, PublishedBackend>();
-	/** The goal of each backend whose instances are known. */
-	readonly #goals = new Map<string, BackendGoal>();
-	#targets: readonly Target[] = [];
-	#areTargetsStarted = false;
-	#slotsReason: string | undefined;
-	readonly #protection: ProtectionFilter;
-	/** For each declared backend, a function that filters its latest instances again. */
-	readonly #protectionListeners = new Map<PublishedBackend, () => void>();
-	readonly #reloader: Reloader;
+	readonly #hasBlock: boolean;
+	readonly #pool: BackendPool;
+	readonly #state: ReloadState;
+	readonly #mark: LoadedMark;
 	readonly #waiters: Waiters;
 	readonly #abort = new AbortController();
-	/** Whether the HAProxy at each socket can add servers. */
-	readonly #canAddBySocket = new Map<string, boolean>();
-	/** One cleanup function for each backend that a template has declared. */
-	readonly #declaredCleanups = new Set<() => void>();
-	/** Background work that `close` waits for, such as the loops that watch the backends' services. */
-	readonly #backgroundTasks = new Set<Promise<void>>();
-	/** The servers that existed at startup. */
-	#existingServers: Promise<ExistingServers> | undefined;
-	/**
-	 * The servers that we do not manage in the last rendered file. Backends that are declared after the first rendering
-	 * are new, so they adopt no servers.
-	 */
-	#renderedOthers: ExistingServers["others"] | undefined;
+	/** The backend that each watch of a template reads, until its signal is aborted. */
+	readonly #readers = new Map<AbortSignal, PublishedBackend>();
+	#started: Promise<void> | undefined;
+	#connections: readonly Connection[] = [];
+	#disk: FileVersion = { file: parseConfigFile(""), backends: new Map() };
+	/** The file that is about to be written, or else the one on the disk. */
+	#newest = this.#disk.file;
+	/** The mark of an earlier run, while we start. */
+	#inherited: LoadedStructure | undefined;
+	#rewriteTimer: Timer | undefined;
+	#isRewriteDue = false;
+	#lateLoad: "none" | "possible" | "seen" = "none";
+	#hasReportedTrouble = false;
+	#repairError: string | undefined;
+	#reloads = 0;
 
-	constructor(config: HaproxyConfig, deps: DriverDependencies) {
-		const { clock, log } = deps;
-		this.config = config;
+	constructor(
+		config: HaproxyConfig,
+		destination: Destination | undefined,
+		blocks: ReadonlyMap<string, HaproxyBackendConfig>,
+		deps: DriverDependencies,
+	) {
+		const { clock, log, once, passive } = deps;
+		const hasBlock = config.sockets.length > 0;
+		this.destination = destination;
+		this.isActive = !passive && (hasBlock || (!once && destination !== undefined));
+		this.#config = config;
 		this.#deps = deps;
-		this.#writesServerLines = config.file !== undefined;
-
-		for (const backend of config.backends) this.#addBackend(backend, instancesDependency(backend.service));
-
+		this.#hasBlock = hasBlock;
+		this.#state = new ReloadState(clock);
+		this.#mark = new LoadedMark(config.file ?? "", log);
 		this.#waiters = createWaiters(clock);
-		this.#reloader = createReloader({
+
+		this.#pool = new BackendPool({
+			...deps,
 			config,
-			clock,
-			log,
-			reload: deps.reload,
-			requiredLines: (missingItems) => this.#serverLinesFor(missingItems),
-			onReloaded: () => {
-				for (const target of this.#targets) target.notifyReloaded();
+			blocks,
+			signal: this.#abort.signal,
+			allowsHostNames: !hasBlock,
+			holdsFirstResult: hasBlock && !once && !passive,
+			onChange: (backend) => {
+				for (const connection of this.#connections) connection.backendChanged(backend);
+				this.#scheduleRewrite();
 			},
 		});
 
-		const onError = (message: string | undefined) => {
-			if (message === undefined) return;
-			for (const backend of this.#protectionListeners.keys()) {
-				if (backend.lines === undefined) backend.setCatalogError(message);
-			}
-		};
-		this.#protection = new ProtectionFilter({ ...deps, signal: this.#abort.signal, onError }, () => {
-			for (const update of this.#protectionListeners.values()) update();
-		});
-
-		this.useSockets(config.sockets);
+		// Slots are useless without the Runtime API. A block without a reload must keep the form that HAProxy has loaded.
+		const allowsSlots = (isDynamic: boolean) =>
+			hasBlock ? !isDynamic || destination?.reloadedBy !== undefined : this.isActive;
+		this.lines = new ServerLines({ config, blocks, log, allowsSlots, pool: this.#pool, disk: () => this.#disk });
 	}
 
-	useSockets(addresses: readonly SocketAddress[]): void {
-		const sockets = addresses.map((address) => ({
-			name: formatSocketAddress(address),
-			address,
-			ask: (command: string) => nodeHaproxyClient.ask(address, command, this.config.timeoutMs),
-		}));
-		const listNames = (list: readonly Socket[]) => list.map(({ name }) => name).join("\n");
-		if (this.#abort.signal.aborted || listNames(sockets) === listNames(this.#sockets)) return;
-
-		for (const target of this.#targets) this.#runInBackground(target.close());
-		this.#canAddBySocket.clear();
-		this.#sockets = sockets;
-		this.#targets = sockets.map((socket) => createTarget(this.#targetSettings(socket)));
-
-		for (const backend of this.#backends.values()) backend.awaitSockets();
-		if (this.#areTargetsStarted) for (const target of this.#targets) target.start();
+	/** Begins to follow the existing file, whether or not the template can be rendered. */
+	start(): Promise<void> {
+		this.#started ??= this.#start();
+		return this.#started;
 	}
 
-	useSlots(reason: string): void {
-		this.#slotsReason = reason;
-		for (const backend of this.#backends.values()) if (backend.desired.disableAdding(reason)) this.#publish(backend);
+	async #start(): Promise<void> {
+		const file = this.#readFile();
+		this.#inherited = this.isActive && this.destination !== undefined ? this.#mark.read() : undefined;
+		this.#state.isDue = this.#inherited !== undefined;
+
+		this.#newest = this.#inherited?.structure ? parseConfigFile(this.#inherited.structure) : file;
+		this.#connect();
+		await this.#sync();
+		this.#inherited = undefined;
+		this.#setDisk(file);
 	}
 
-	#targetSettings({ name: socket, address, ask }: Socket): TargetSettings {
-		const { clock, log, reload, follower } = this.#deps;
-		const isCurrent = () => this.#sockets.some(({ name }) => name === socket);
-		const connection = follower && new PromptConnection(address, clock, this.config.timeoutMs);
+	/** Returns the backend that a call of `haproxyServers` reads until `signal` is aborted. */
+	async read(name: string, service: string, signal: AbortSignal): Promise<PublishedBackend> {
+		await this.start();
+		this.#abort.signal.throwIfAborted();
 
-		return {
-			socket,
-			clock,
-			log,
-			ask,
-			...(connection && { ask: (command) => connection.ask(command), disconnect: () => connection.close() }),
-			pollMs: this.config.pollMs,
-			goals: () => this.#goals,
-			others: async () => findUnmanagedServers(await this.#fileText()),
+		const { file, backends } = this.#disk;
+		const isUnnamed = !backends.has(name) && file.sections.some((each) => each.backend === name && !each.service);
+		if (isUnnamed && !this.#pool.assumedServices.has(name)) {
+			this.#pool.assumedServices.set(name, service);
+			this.#disk = this.#pool.bind(file);
+			for (const each of this.#connections) if (each.loaded) each.follow(this.#pool.bind(each.loaded.file));
+		}
 
-			onServers: (servers) => {
-				// If we do not write the server lines, the running HAProxy is the only source for the slots that exist.
-				if (this.#writesServerLines) return;
-				for (const backend of this.#backends.values()) {
-					backend.desired.adopt(servers.get(backend.config.name), undefined, this.#canAdd());
-					this.#publish(backend);
-				}
-			},
-
-			onProcess: (info, { addsServers }) => {
-				this.#canAddBySocket.set(socket, addsServers);
-				this.#reloader.processChanged(socket);
-				log.debug(`haproxy at ${socket}: version ${info.version}, pid ${info.pid}`);
-
-				for (const backend of this.#backends.values()) {
-					if (backend.desired.setAddsServers(this.#canAdd() ?? false)) this.#publish(backend);
-				}
-			},
-
-			onApplied: (name, generation) => {
-				if (this.#backends.get(name)?.recordApplied(socket, generation) === true) this.#waiters.wake();
-			},
-
-			onAddRefused: (name, reply) => {
-				const backend = this.#backends.get(name);
-				const reason = `HAProxy refused to add a server to this backend: ${reply}`;
-				if (backend?.desired.disableAdding(reason) !== true) return;
-
-				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refused to add a server: ${reply}`);
-				this.#publish(backend);
-			},
-
-			onFailed: (error) => {
-				if (isCurrent()) follower?.onFailed(socket, error);
-				this.#waiters.wake();
-			},
-
-			onPass: (missingItems) => {
-				if (isCurrent()) follower?.onPass(missingItems);
-			},
-
-			isQuiet: follower !== undefined,
-			pollsPerComparison: follower?.pollsPerComparison,
-			canReload: reload !== undefined || follower !== undefined,
-			onMissingItems: (missingItems) => void this.#reloader.reloadIfNeeded(socket, missingItems),
-		};
-	}
-
-	/** Returns whether every HAProxy can add servers; undefined if none has replied yet. */
-	#canAdd(): boolean | undefined {
-		return this.#canAddBySocket.size === 0 ? undefined : [...this.#canAddBySocket.values()].every((can) => can);
-	}
-
-	/** Passes the new state of a backend on to the sockets and to the template that writes the configuration file. */
-	#publish(backend: PublishedBackend): void {
-		const { name } = backend.config;
-		if (this.#backends.get(name) !== backend) return;
-
-		const hasNewGoal = backend.publish();
-		if (backend.goal !== undefined) this.#goals.set(name, backend.goal);
-		if (hasNewGoal && !this.#deps.passive) for (const target of this.#targets) target.wake(name);
-		this.#waiters.wake();
-	}
-
-	/**
-	 * Returns the server lines of the backends that these missing items belong to. An item is a backend (`api`) or a
-	 * server (`api/s1`).
-	 */
-	#serverLinesFor(missingItems: readonly string[]): readonly string[] {
-		const names = new Set(missingItems.map((entry) => entry.split("/")[0] ?? ""));
-		return [...this.#backends].flatMap(([name, { lines }]) =>
-			names.has(name) && lines !== undefined ? [lines.text] : [],
-		);
-	}
-
-	/**
-	 * Returns the contents of HAProxy's configuration file; empty if it does not exist or is not written by
-	 * disco-template.
-	 */
-	async #fileText(): Promise<string> {
-		return this.config.file === undefined ? "" : readFile(this.config.file).then(bytesToText, () => "");
-	}
-
-	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
-		const { clock, log, onApplied, follower } = this.#deps;
-		const backend = new PublishedBackend({
-			config,
-			dependency,
-			owned: this.#writesServerLines,
-			allowsHostNames: follower !== undefined,
-			sockets: () => this.#sockets.map(({ name }) => name),
-			clock,
-			log,
-			onApplied,
-		});
-		if (this.#slotsReason !== undefined) backend.desired.disableAdding(this.#slotsReason);
-
-		this.#backends.set(config.name, backend);
-		this.#goals.delete(config.name);
+		const backend = this.#readers.get(signal) ?? this.lines.plainBackend(name, service);
+		this.#readers.set(signal, backend);
 		return backend;
 	}
 
-	start(): void {
-		if (this.#existingServers !== undefined) return;
+	/** Returns the steps around the write of a text. None of them runs if a check refuses the text. */
+	async prepareWrite(text: string) {
+		await this.start();
+		const file = parseConfigFile(text, text === this.lines.output?.text ? this.lines.output : this.#disk.file);
+		const isNewStructure = file.structure !== this.#disk.file.structure;
 
-		this.#existingServers = readExistingServers(this.#sockets, () => this.#fileText(), this.#deps.log);
-		for (const backend of this.#backends.values())
-			this.#adoptAndWatch(backend, this.#existingServers, this.#abort.signal);
-
-		this.#runInBackground(
-			this.#existingServers.then(() => {
-				this.#areTargetsStarted = !this.#deps.passive;
-				if (this.#areTargetsStarted) for (const target of this.#targets) target.start();
-			}),
-		);
-	}
-
-	declare(name: string, service: string, signal: AbortSignal): void {
-		if (signal.aborted) return;
-		this.start();
-		const backend = this.#addBackend({ ...this.config.declared, name, service }, namedInstancesDependency(service));
-
-		const removal = new AbortController();
-		const remove = () => {
-			removal.abort();
-			signal.removeEventListener("abort", remove);
-			this.#declaredCleanups.delete(remove);
-			this.#protectionListeners.delete(backend);
-
-			// The same backend name may have been declared again for another service, and that newer backend must not be
-			// removed.
-			if (this.#backends.get(name) !== backend) return;
-			this.#backends.delete(name);
-			this.#goals.delete(name);
-		};
-
-		signal.addEventListener("abort", remove);
-		this.#declaredCleanups.add(remove);
-		this.#adoptAndWatch(
-			backend,
-			this.#renderedOthers === undefined ? this.#existingServers : undefined,
-			removal.signal,
-		);
-	}
-
-	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
-	#adoptAndWatch(
-		backend: PublishedBackend,
-		existingServers: Promise<ExistingServers> | undefined,
-		signal: AbortSignal,
-	): void {
-		const { name } = backend.config;
-		this.#runInBackground(
-			Promise.resolve(existingServers).then((found) => {
-				const running = found?.running?.servers.get(name);
-				const section = found?.sections.get(name);
-				backend.desired.reserve((found?.others ?? this.#renderedOthers)?.get(name) ?? new Set());
-				backend.desired.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
-
-				const servers: readonly Server[] = running ?? section?.servers ?? [];
-				return this.#watchService(backend, servers.some(takesRequests), signal);
-			}),
-		);
-	}
-
-	/** Tracks background work, so that `close` can wait for it, and logs any failure. */
-	#runInBackground(work: Promise<void>): void {
-		const task = work
-			.catch((error: unknown) => this.#deps.log.error(`haproxy: ${errorMessage(error)}`))
-			.finally(() => this.#backgroundTasks.delete(task));
-		this.#backgroundTasks.add(task);
-	}
-
-	#watchService(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
-		const { client, clock, random, log, waitMs, once, passive, follower } = this.#deps;
-		// A backend with a block of its own serves whatever service the user has named there.
-		const isFiltered = !this.config.backends.includes(backend.config);
-
-		const update = (records: readonly ServiceInstanceRecord[], index: number) => {
-			const allowed = isFiltered ? this.#protection.filter(records) : { records, leftOut: [] };
-			if (allowed === undefined) return;
-			backend.setInstances(allowed, index);
-			this.#publish(backend);
-		};
-
-		return followInstances({
-			client,
-			clock,
-			random,
-			waitMs,
-			dependency: backend.dependency,
-			emptyHoldMs: backend.config.emptyHoldMs,
-			// Holding back an empty first result delays the whole file, so only a long-running block does it.
-			hadServers: hadServers && !once && !passive && follower === undefined,
-			signal,
-			onInstances: (records, index) => {
-				if (follower !== undefined && backend.lines === undefined && records.length === 0) {
-					const { name, service } = backend.config;
-					log.warn(
-						`haproxy backend ${name}: no service is named ${JSON.stringify(service)} yet; a tag needs a haproxy block`,
-					);
-				}
-
-				if (isFiltered && !signal.aborted) this.#protectionListeners.set(backend, () => update(records, index));
-				update(records, index);
+		return {
+			needsReload: isNewStructure || this.#state.isDue,
+			before: async () => {
+				if (isNewStructure) await this.#expectProcess(file);
 			},
-			onError: (message) => backend.setCatalogError(message),
-			onHeld: () => backend.recordHeldResult(),
+			after: () => {
+				this.#state.isDue ||= isNewStructure;
+				if (this.#state.isDue) this.#lateLoad = "possible";
+				this.#setDisk(file);
+			},
+		};
+	}
+
+	/** Looks at the processes before the file changes, so that only later ones count as having loaded the new text. */
+	async #expectProcess(file: ConfigFile): Promise<void> {
+		if (!this.#observesReloads) return;
+		this.#newest = file;
+		this.#connect();
+		await this.#sync();
+		for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
+
+		const structure = this.#connections.find(({ replies }) => replies)?.loaded?.file.structure;
+		const loaders = this.#connections.filter(({ loaded }) => loaded?.file.structure === structure);
+		const pids = loaders.flatMap((connection) => connection.status().Pid ?? []);
+		if (structure !== undefined) this.#mark.set({ pids, structure });
+	}
+
+	/** Waits for a new process on each socket that worked before the reload. Error: `HAPROXY_NOT_LOADED`. */
+	async confirm(signal = this.#abort.signal): Promise<void> {
+		const timeoutMs = this.destination?.loadTimeoutMs ?? 0;
+		const pending = () => this.#connections.filter(({ awaitsProcess }) => awaitsProcess);
+		this.#reloads++;
+
+		await this.#sync();
+		for (const connection of this.#connections) {
+			connection.awaitsProcess ||= connection.replies && this.#isOutdated(connection);
+			if (connection.awaitsProcess || !connection.replies) connection.target.notifyReloaded();
+		}
+		await this.#waiters.until(() => pending().length === 0, timeoutMs, signal);
+
+		const failed = pending().find((connection) => this.#isOutdated(connection));
+		if (failed !== undefined) {
+			throw new DiscoError(
+				"HAPROXY_NOT_LOADED",
+				`${this.#config.file}: HAProxy has not loaded the file, because no new process replies on ${failed.name} after the reload; see HAProxy's log, and check that the command reloads this HAProxy`,
+			);
+		}
+
+		for (const connection of this.#connections) connection.awaitsProcess = false;
+		this.#lateLoad = "none";
+	}
+
+	/** Records that the file on the disk needs no reload any more. */
+	applied(): void {
+		for (const connection of this.#connections) connection.awaitsProcess = false;
+		this.#state.applied(this.#disk.file.text);
+		this.#repairError = undefined;
+		this.#clearMark();
+	}
+
+	#clearMark(): void {
+		const isLoaded = !this.#state.isDue && !this.#connections.some((connection) => this.#isOutdated(connection));
+		if (isLoaded) this.#mark.set(undefined);
+	}
+
+	/** Called before a rollback, which changes the file like a write. */
+	async beforeRollback(): Promise<void> {
+		await this.#expectProcess(this.#disk.file);
+	}
+
+	/** Gives a restored file the current servers, before HAProxy loads it. */
+	async afterRollback(): Promise<void> {
+		this.#setDisk(this.#readFile());
+		await this.#rewrite();
+	}
+
+	/** Called after a reload that the balancer has observed. */
+	notifyReloaded(): void {
+		for (const { target } of this.#connections) target.notifyReloaded();
+	}
+
+	/**
+	 * Updates the servers in a file that its template has not written, and repairs HAProxy. It must not overlap with the
+	 * template's own steps. Returns true once if HAProxy has loaded the file after its command had failed.
+	 */
+	async maintain(commands: CommandProgress): Promise<boolean> {
+		this.#dropUnused();
+		this.#clearMark();
+
+		// The file may be from an earlier boot, so only an HAProxy that we have seen is started before the first rendering.
+		const mayRepair = commands === "succeeded" || (commands === "unstarted" && this.#state.trouble?.kind !== "unseen");
+		if (mayRepair) this.#reportTrouble();
+
+		const repairs = mayRepair && this.#needsRepair();
+		if (repairs || this.#isRewriteDue) await this.#rewrite();
+		if (repairs) await this.#repair();
+
+		const isLoadedLate = this.#lateLoad === "seen";
+		if (isLoadedLate) this.#lateLoad = "none";
+		return isLoadedLate;
+	}
+
+	#reportTrouble(): void {
+		const { trouble } = this.#state;
+		if (trouble === undefined || this.#hasReportedTrouble) return;
+		this.#hasReportedTrouble = true;
+		this.#deps.log.warn(`${this.#config.file}: ${reloadsWarning}: ${trouble.text}`);
+	}
+
+	#needsRepair(): boolean {
+		return this.destination?.reload !== undefined && this.#state.needsRepair(this.#disk.file.text);
+	}
+
+	async #repair(): Promise<void> {
+		try {
+			await this.#state.repair(this.#disk.file.text, async () => {
+				for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
+				await this.destination?.reload?.();
+				await this.confirm();
+			});
+			this.#repairError = undefined;
+		} catch (error) {
+			this.#repairError = errorMessage(error);
+			this.#deps.log.error(this.#repairError);
+		}
+	}
+
+	#scheduleRewrite(): void {
+		const { destination } = this;
+		if (destination === undefined || destination.reloadedBy === "balancer" || !this.isActive) return;
+
+		this.#rewriteTimer ??= this.#deps.clock.after(destination.waitMs + rewriteDelayMs, () => {
+			this.#rewriteTimer = undefined;
+			this.#isRewriteDue = this.#currentText() !== this.#disk.file.text;
+			if (this.#isRewriteDue) this.#deps.onMaintenanceDue();
 		});
 	}
 
-	async lines(name: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined> {
-		const backend = this.#backends.get(name);
-		if (backend === undefined) {
-			throw new DiscoError("HAPROXY_BACKEND_UNKNOWN", `no haproxy block defines backend "${name}"`);
-		}
-
-		const newerLines = () => {
-			const { lines } = backend;
-			return lines !== undefined && lines.version > version ? lines : undefined;
-		};
-
-		await this.#waiters.until(() => newerLines() !== undefined, waitMs, signal);
-		return newerLines();
+	#currentText(): string {
+		const { file, backends } = this.#disk;
+		return joinFile(file, ({ backend, service, text }) => (service && backends.get(backend)?.section) || text);
 	}
 
-	waitsFor(name: string): string | undefined {
-		return this.#backends.get(name)?.waitsFor();
-	}
+	/** Puts the current servers into the file on the disk, unless the user has edited it. */
+	async #rewrite(): Promise<void> {
+		this.#isRewriteDue = false;
+		const { file } = this.#disk;
+		const text = this.#currentText();
+		const actual = this.#readFile().text;
+		if (actual === text || (actual !== file.text && actual !== "")) return;
 
-	beforeConfigWrite(text: string): void {
-		const others = findUnmanagedServers(text);
-		this.#renderedOthers = others;
-		for (const [name, backend] of this.#backends) {
-			if (backend.desired.reserve(others.get(name) ?? new Set())) this.#publish(backend);
+		try {
+			await this.destination?.rewrite(text);
+			this.#setDisk(parseConfigFile(text, file));
+		} catch (error) {
+			this.#deps.log.error(`${this.#config.file}: failed to update its servers: ${errorMessage(error)}`);
 		}
 	}
 
-	notifyReloaded(): void {
-		this.#reloader.notifyReloaded();
+	#readFile(): ConfigFile {
+		const text = this.#config.file && readRegularFile(this.#config.file, this.#deps.log);
+		return parseConfigFile(text ?? "", this.#disk.file);
 	}
 
+	#setDisk(file: ConfigFile): void {
+		if (this.#abort.signal.aborted) return;
+		const isSame = file.structure === this.#disk.file.structure && file.text !== "";
+		this.#disk = isSame ? { ...this.#disk, file } : this.#pool.bind(file);
+		this.#newest = file;
+
+		this.#rewriteTimer?.cancel();
+		this.#rewriteTimer = undefined;
+		this.#scheduleRewrite();
+		this.#connect();
+		if (isSame) return;
+
+		// Without a reload, nothing can refuse a file after it was written.
+		const isAccepted = this.destination?.reloadedBy === undefined;
+		for (const connection of this.#connections) if (isAccepted && connection.loaded) connection.follow(this.#disk);
+	}
+
+	/** Stops following the services that no version of the file names any more. */
+	#dropUnused(): void {
+		for (const signal of this.#readers.keys()) if (signal.aborted) this.#readers.delete(signal);
+		const versions = [this.#disk, ...this.#connections.flatMap(({ loaded }) => loaded ?? [])];
+		const inFiles = versions.flatMap(({ backends }) => [...backends.values()]);
+		this.#pool.retain(new Set([...inFiles, ...this.#readers.values(), ...this.lines.rendered]));
+	}
+
+	get isReloadedByExec(): boolean {
+		return this.destination?.reloadedBy === "exec" || this.destination?.reloadedBy === "balancer";
+	}
+
+	get #observesReloads(): boolean {
+		return this.destination?.reloadedBy === "command" || this.destination?.reloadedBy === "exec";
+	}
+
+	#isOutdated({ loaded }: Connection): boolean {
+		return this.#observesReloads && loaded !== undefined && loaded.file.structure !== this.#disk.file.structure;
+	}
+
+	async #sync(): Promise<void> {
+		await Promise.all(this.#connections.map(({ target }) => target.sync()));
+	}
+
+	/** Connects to the sockets. If the file moves its socket, the old one is used until its process is replaced. */
+	#connect(): void {
+		if (!this.isActive || this.#abort.signal.aborted) return;
+
+		const { access, structure } = this.#newest;
+		const addresses = this.#hasBlock || "problem" in access ? this.#config.sockets : [access.socket];
+		const isConnected = addresses.map(formatSocketAddress).join() === this.#socketNames().join();
+		const isInUse = this.#connections.some(({ replies, loaded }) => replies && loaded?.file.structure !== structure);
+		if (isConnected || isInUse) return;
+
+		for (const { target } of this.#connections) void target.close();
+		this.#connections = addresses.map((address) => this.#open(address));
+		this.#state.observe(undefined);
+	}
+
+	#open(address: SocketAddress): Connection {
+		const connection: Connection = new Connection(address, {
+			...this.#deps,
+			config: this.#config,
+			canReload: this.destination?.reload !== undefined,
+			readLoaded: (pid) =>
+				this.#inherited?.pids.includes(pid) ? parseConfigFile(this.#inherited.structure) : this.#readFile(),
+			onProcess: (file, servers) => this.#processFound(file, servers),
+			onCannotAdd: (reason, backend = "") => {
+				if (!this.lines.refusals.has(backend)) this.#deps.onRenderDue();
+				this.lines.refusals.set(backend, reason);
+			},
+			onApplied: (backend, generation) => {
+				const change = backend.recordApplied(connection.name, generation, this.#socketNames());
+				if (change !== undefined) this.#deps.onApplied?.(change);
+			},
+			onResult: () => this.#observe(),
+		});
+
+		connection.target.start();
+		return connection;
+	}
+
+	#processFound(file: ConfigFile, servers: ServersByBackend): FileVersion {
+		this.#state.processReplaced();
+		if (this.#lateLoad === "possible") this.#lateLoad = "seen";
+		if (file.structure === this.#disk.file.structure && file.text !== "") return this.#disk;
+
+		// The user may have edited the file and reloaded HAProxy.
+		const loaded = this.#pool.bind(file, servers);
+		if (file.text === this.#readFile().text) this.#disk = loaded;
+		return loaded;
+	}
+
+	#socketNames(): readonly string[] {
+		return this.#connections.map(({ name }) => name);
+	}
+
+	/** Returns the trouble that a reload could end. One HAProxy that is down is no reason to reload the others. */
+	#findTrouble(): Trouble | undefined {
+		const replying = this.#connections.filter(({ replies }) => replies);
+		const isOutdated = replying.some((connection) => this.#isOutdated(connection));
+		if (isOutdated) return { kind: "differs", text: "the running HAProxy has not loaded the file" };
+		return (replying.length > 0 ? replying : this.#connections).find(({ trouble }) => trouble)?.trouble;
+	}
+
+	#observe(): void {
+		this.#connect();
+		const trouble = this.#findTrouble();
+		this.#state.observe(trouble);
+		this.#waiters.wake();
+		if (this.destination === undefined) return;
+
+		if (trouble === undefined) {
+			const recovery = `${this.#config.file}: changing servers through the Runtime API, without reloads`;
+			if (this.#hasReportedTrouble) this.#deps.log.info(recovery);
+			this.#hasReportedTrouble = false;
+			this.#repairError = undefined;
+		}
+
+		const isUnreported = this.#state.trouble !== undefined && !this.#hasReportedTrouble;
+		if (isUnreported || this.#needsRepair() || this.#lateLoad === "seen") this.#deps.onMaintenanceDue();
+	}
+
+	/** Resolves when every reachable HAProxy has the latest state, or when the catalog is unknown after `timeoutMs`. */
 	async settled(timeoutMs: number): Promise<void> {
-		if (this.#deps.passive) return;
+		await this.start();
+		const backends = [...this.#disk.backends.values()];
+		await Promise.all(backends.map((each) => each.waiters.until(() => !!each.goal, timeoutMs, this.#abort.signal)));
 
-		const isSettled = () => {
-			const failed = this.#targets.map((target) => target.status()).filter(({ error }) => error !== undefined);
-			const unreachable = new Set(failed.map(({ socket }) => socket));
-			return [...this.#backends.values()].every((backend) => backend.isSettled(unreachable));
-		};
+		await this.#sync();
+		const canRepair = this.destination?.reloadedBy === "command" && !this.#state.isDue;
+		if (canRepair && this.#findTrouble()?.kind === "differs") await this.#repair();
+	}
 
-		await this.#waiters.until(isSettled, timeoutMs, this.#abort.signal);
+	/** Returns why the program is not ready, in words that reveal no data. */
+	problem(): string | undefined {
+		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
+		if (this.#repairError !== undefined) return "the reload of HAProxy has failed";
+
+		const lacksServers = this.#hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
+		return lacksServers ? "HAProxy does not have the current servers" : undefined;
 	}
 
 	status(): HaproxyStatus {
+		const { backends } = this.#connections.find(({ replies }) => replies)?.loaded ?? this.#disk;
+		const sockets = this.#socketNames();
 		return {
-			File: this.config.file ?? null,
-			Reloads: this.#reloader.count(),
-			Sockets: this.#targets.map((target) => socketStatus(target.status())),
-			Backends: [...this.#backends.values()].map((backend) => backend.status()),
+			File: this.#config.file ?? null,
+			Reloads: this.#reloads,
+			Sockets: this.#connections.map((connection) => connection.status()),
+			Backends: [...backends.values()].map((backend) => backend.status(sockets)),
 		};
 	}
 
 	async close(): Promise<void> {
 		this.#abort.abort();
-		for (const remove of this.#declaredCleanups) remove();
-		this.#waiters.wake();
-		const closing = this.#targets.map((target) => target.close());
-		await Promise.all([...this.#backgroundTasks, ...closing, this.#protection.closed()]);
+		await Promise.all([this.#started, ...this.#connections.map(({ target }) => target.close())]);
+		await this.#pool.close();
+		this.#rewriteTimer?.cancel();
 	}
-}
-
-function socketStatus({ socket, process, error, restored, commands, missingItems }: TargetStatus): SocketStatus {
-	return {
-		Socket: socket,
-		Version: process?.version ?? null,
-		Pid: process?.pid ?? null,
-		UptimeSeconds: process?.uptimeS ?? null,
-		Restored: restored,
-		Commands: commands,
-		Lacking: missingItems,
-		Error: error ?? null,
-	};
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { readFileLayout } from "./file-layout.ts";
-import { extractStructure, findUnmanagedServers, hasSection, sectionText } from "./section.ts";
+import { findSlotsReason, findUnmanagedServers, hashesServerIds, parseConfigFile } from "./file-layout.ts";
+import { extractStructure, sectionText } from "./section.ts";
 
 const lines = (backend: string, port = 80) =>
 	sectionText({
@@ -10,7 +10,7 @@ const lines = (backend: string, port = 80) =>
 		servers: [{ name: "a", address: "10.0.0.1", port, weight: 1, state: "ready" }],
 	});
 const accessOf = (socketLine: string, rest = `backend api\n${lines("api")}\n`) =>
-	readFileLayout(`global\n\t${socketLine}\n${rest}`).access;
+	parseConfigFile(`global\n\t${socketLine}\n${rest}`).access;
 const admin = "stats socket /run/a.sock level admin";
 
 it.each([
@@ -35,23 +35,33 @@ it.each([
 });
 
 it.each([
-	[`backend web\n${lines("api")}\n`, 'write haproxyServers "web=SERVICE"'],
-	[`backend api\n${lines("api")}\nbackend sockets\n${lines("api")}\n`, 'write haproxyServers "sockets=SERVICE"'],
-	[`backend api\n${lines("api")}\n${lines("api")}\n`, "twice"],
-])("refuses server lines that the Runtime API would not reach: %j", (rest, problem) => {
-	expect(accessOf(admin, rest)).toEqual({ problem: expect.stringContaining(problem) });
-});
-
-it.each([
-	["\tdefault-server check", true],
-	["dynamic-cookie-key secret", true],
-	["\t# default-server check", false],
-])("decides for %j whether slots are needed", (line, needsSlots) => {
-	expect(readFileLayout(`defaults\n${line}\n`).slotsReason !== undefined).toBe(needsSlots);
+	["defaults; backend api; @", "dynamic"],
+	["global; listen api; balance leastconn; server own 10.0.0.9:80; @", "dynamic"],
+	["backend api; @", "slots"],
+	["defaults; default-server check; backend api; @", "slots"],
+	["defaults; # default-server check; backend api; @", "dynamic"],
+	["defaults; default-server check; defaults; backend api; @", "dynamic"],
+	["defaults; backend web; default-server check; backend api; @", "dynamic"],
+	["defaults a; default-server ssl; defaults b; backend api from a; @", "slots"],
+	["defaults a; default-server ssl; defaults from a; backend api; @", "slots"],
+	["defaults a; defaults b; default-server ssl; backend api from a; @", "dynamic"],
+	["defaults; backend api; @; dynamic-cookie-key secret", "slots"],
+	["defaults; backend api; balance random(2); @", "ids"],
+	["defaults; hash-type consistent sdbm; backend api; @; balance hdr(host)", "ids"],
+	["defaults; balance source; backend api; @", "slots"],
+	["defaults; balance source; backend api; balance roundrobin; @", "dynamic"],
+	["defaults; backend api; balance random; @; server own 10.0.0.9:80", "slots"],
+	["defaults; hash-type consistent; backend api; balance first; @", "slots"],
+	['defaults; backend api; balance "$ALGORITHM"; @', "slots"],
+])("%s: %s", (outline, form) => {
+	const { homes } = parseConfigFile(outline.replaceAll("; ", "\n").replace("@", lines("api")));
+	const forms = homes.map((home) => (findSlotsReason(home) ? "slots" : hashesServerIds(home) ? "ids" : "dynamic"));
+	expect(forms).toEqual([form]);
 });
 
 it.each([
 	["CRLF", (section: string) => `backend api\r\n${section}\r\n\tserver own 10.0.0.9:80 weight 1\r\n`],
+	["a trimmed line end", (section: string) => `backend api${section}\nserver own 10.0.0.9:80 weight 1\n`],
 	["no indentation", (section: string) => `backend api\nbalance first\n${section}\nserver own 10.0.0.9:80 weight 1\n`],
 	["an indented header", (section: string) => `  listen api\n${section}\n    server own 10.0.0.9:80 weight 1\n`],
 ])("reads a template with %s like any other", (_name, around) => {
@@ -59,7 +69,6 @@ it.each([
 
 	expect(accessOf(admin, text)).toEqual({ socket: { path: "/run/a.sock" } });
 	expect(findUnmanagedServers(text)).toEqual(new Map([["api", new Set(["own"])]]));
-	expect([hasSection(text, "api"), hasSection(text, "ap")]).toEqual([true, false]);
 	expect(extractStructure(text)).toBe(extractStructure(around(lines("api", 81))));
 	expect(extractStructure(text)).toContain("server own");
 });

@@ -1,180 +1,198 @@
+import { resolve } from "node:path";
+import { crc32 } from "../../lib/checksum/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import type { HaproxyConfig } from "../config/index.ts";
+import { defaultHaproxyConfig, type HaproxyBackendConfig, type HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
-import { type ConfigFiles, createConfigFiles } from "./config-file.ts";
-import { createDriver, type Driver, type DriverDependencies } from "./driver.ts";
-import { type HaproxyStatus, isApplied } from "./status.ts";
-
-/** Manages the HAProxy processes of a configuration, with or without `haproxy` blocks. */
-export interface Haproxy {
-	/** Adopts the servers that HAProxy already has, and starts watching the catalog. */
-	start(): void;
-	/**
-	 * Returns the dependency that provides a backend's server lines for the configuration file. `text` is either the name
-	 * of a backend in a block, or `BACKEND=SERVICE` for a backend that exists only while a template uses it.
-	 * `destination` is that of the calling template. Error: `HAPROXY_BACKEND_UNKNOWN`.
-	 */
-	dependency(text: string, destination: string): Dependency;
-	/**
-	 * Returns the reason why the dependency with this ID has no data yet. Returns undefined if it has data, or was not
-	 * created by `dependency`.
-	 */
-	waitsFor(id: string): string | undefined;
-	readonly files: ConfigFiles;
-	/** Called when the reload command for these files has succeeded. */
-	notifyReloaded(destinations: readonly string[]): void;
-	/** Called when `-exec` has run its command, or has started or reloaded its program. */
-	notifyExecSucceeded(): void;
-	/** Returns whether HAProxy's state allows the program to report that it is ready. */
-	isApplied(): boolean;
-	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
-	settled(timeoutMs: number): Promise<void>;
-	/** Returns undefined if no HAProxy is managed. */
-	status(): readonly HaproxyStatus[] | undefined;
-	close(): Promise<void>;
-}
-
-export interface HaproxyDependencies extends Omit<DriverDependencies, "reload" | "follower"> {
-	/** Runs the `reload` command of a block. */
-	readonly reload: (config: HaproxyConfig) => Promise<void>;
-}
+import type { Lookup, Rendering } from "../runner/index.ts";
+import { type Destination, Driver, type DriverDependencies } from "./driver.ts";
+import { readRegularFile } from "./loaded-mark.ts";
+import type { PublishedBackend } from "./published-backend.ts";
+import { splitFile } from "./section.ts";
+import { backendNamePattern, type Call } from "./server-lines.ts";
+import { instancesDependency } from "./service-name.ts";
+import type { HaproxyStatus } from "./status.ts";
 
 /** Returns the dependency ID of a backend's server lines. The test data for `disco-template test` uses the same ID. */
 export function serversId(backend: string): string {
 	return `haproxy.servers(${backend})`;
 }
 
-/** Creates the drivers of all blocks. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
-export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDependencies): Haproxy {
-	const drivers = configs.map((config) =>
-		createDriver(config, {
-			...deps,
-			reload: config.reload === undefined || deps.passive ? undefined : () => deps.reload(config),
-		}),
-	);
-	const files = createConfigFiles();
+interface LinesDependency extends Dependency {
+	readonly call: Pick<Call, "backend" | "service">;
+}
 
-	function dependency(text: string): Dependency {
-		const { backend, service } = parseServersText(text);
-		const definingDriver = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
-		const driver = definingDriver ?? findDriverForUnlisted(drivers, backend, service);
-		if (driver.config.file === undefined) {
+/**
+ * Holds the drivers of a configuration: one for each `haproxy` block, and one for each other destination whose template
+ * calls `haproxyServers` or whose file has its lines. Other templates are not affected.
+ */
+export class Haproxy {
+	readonly #configs: readonly HaproxyConfig[];
+	readonly #deps: DriverDependencies;
+	readonly #blocks: ReadonlyMap<string, HaproxyBackendConfig>;
+	readonly #destinations = new Map<string, Destination>();
+	/** The drivers by destination, or by block if no template writes its file. */
+	readonly #drivers = new Map<string | HaproxyConfig, Driver>();
+	/** The backends whose lines are not known yet, by the ID of their dependency. */
+	readonly #awaited = new Map<string, PublishedBackend>();
+	#firstCaller: string | undefined;
+
+	/** Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
+	constructor(configs: readonly HaproxyConfig[], deps: DriverDependencies) {
+		this.#configs = configs;
+		this.#deps = deps;
+		this.#blocks = new Map(configs.flatMap(({ backends }) => backends.map((backend) => [backend.name, backend])));
+		for (const { service } of this.#blocks.values()) instancesDependency(service);
+	}
+
+	blockFor(destination: string): HaproxyConfig | undefined {
+		return this.#configs.find(({ file }) => file !== undefined && resolve(file) === resolve(destination));
+	}
+
+	/** Describes a template's destination, before `start`. */
+	attach(path: string, destination: Destination): void {
+		this.#destinations.set(path, destination);
+	}
+
+	/** Starts the drivers of all blocks and of the existing files. */
+	start(): void {
+		const { log, passive, once } = this.#deps;
+		for (const path of this.#destinations.keys()) {
+			const text = passive || once ? undefined : readRegularFile(path, log);
+			const hasLines = splitFile(text ?? "").sections.some(({ service }) => service !== undefined);
+			if (hasLines || this.blockFor(path) !== undefined) this.#provideDriver(path);
+		}
+
+		const written = new Set([...this.#destinations.keys()].map((path) => this.blockFor(path)));
+		for (const config of this.#configs.filter((each) => !written.has(each)))
+			this.#drivers.set(config, new Driver(config, undefined, this.#blocks, this.#deps));
+
+		for (const driver of this.#drivers.values()) void driver.start();
+	}
+
+	#provideDriver(path: string): Driver {
+		const known = this.#drivers.get(path);
+		if (known !== undefined) return known;
+
+		const defaults = defaultHaproxyConfig(path);
+		const { declared } = this.#configs.find(({ file }) => file !== undefined) ?? defaults;
+		const config = this.blockFor(path) ?? { ...defaults, declared };
+		const driver = new Driver(config, this.#destinations.get(path), this.#blocks, this.#deps);
+		this.#drivers.set(path, driver);
+		return driver;
+	}
+
+	/** The drivers that change a running HAProxy. */
+	get active(): readonly Driver[] {
+		return [...this.#drivers.values()].filter(({ isActive }) => isActive);
+	}
+
+	driverFor(destination: string): Driver | undefined {
+		return this.#drivers.get(destination);
+	}
+
+	/** Waits until HAProxy has loaded its files after `-exec`, or until `signal` is aborted. Returns the first failure. */
+	async confirmExec(signal: AbortSignal): Promise<DiscoError | undefined> {
+		try {
+			for (const driver of this.active.filter(({ isReloadedByExec }) => isReloadedByExec)) {
+				await driver.confirm(signal);
+				driver.applied();
+			}
+		} catch (error) {
+			if (!(error instanceof DiscoError)) throw error;
+			if (!signal.aborted) return error;
+		}
+		return undefined;
+	}
+
+	/** Returns the dependency of `haproxyServers TEXT` in the template of a destination. Error: `HAPROXY_BACKEND_UNKNOWN`. */
+	dependency(text: string, destination: string): LinesDependency {
+		const call = this.#parseCall(text);
+		const driver = this.#provideDriver(destination);
+
+		// Each file has its own lines. The first one has the plain ID, which `record` and `test` use.
+		this.#firstCaller ??= destination;
+		const id = destination === this.#firstCaller ? serversId(text) : `${serversId(text)} for ${destination}`;
+
+		return {
+			id,
+			call,
+			// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
+			local: true,
+			fetch: async (_context, { index, waitMs, signal }) => {
+				const backend = await driver.read(call.backend, call.service, signal);
+				const generation = () => backend.goal?.generation ?? 1;
+
+				// The first query must not block, so it returns no value if the lines are not known yet.
+				if (backend.goal === undefined) this.#awaited.set(id, backend);
+				if (index > 0) await backend.waiters.until(() => generation() > index, waitMs, signal);
+				if (backend.goal !== undefined || signal.aborted) this.#awaited.delete(id);
+
+				return { value: backend.lines, index: generation(), lastContactMs: 0 };
+			},
+		};
+	}
+
+	/** Parses `SERVICE`, `BACKEND=SERVICE` or the name of a `backend` block. Only service names can contain `=`. */
+	#parseCall(text: string): LinesDependency["call"] {
+		const equals = text.indexOf("=");
+		const service = text.slice(equals + 1);
+		// Any name will do here, because the lines get the name of the backend that they are in.
+		const impliedName = () => (backendNamePattern.test(text) ? text : `service-${crc32(Buffer.from(text))}`);
+		const backend = equals < 0 ? impliedName() : text.slice(0, equals);
+
+		const block = this.#configs.find(({ backends }) => backends.some(({ name }) => name === backend));
+		if (block !== undefined && block.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
 				`haproxyServers: the haproxy block of backend "${backend}" does not set "config"; set "config" to this template's destination`,
 			);
 		}
+		if (!backendNamePattern.test(backend) || service === "") {
+			throw new DiscoError(
+				"HAPROXY_BACKEND_UNKNOWN",
+				`haproxyServers: ${JSON.stringify(text)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
+			);
+		}
+		return { backend, service: this.#blocks.get(backend)?.service ?? service };
+	}
 
-		return linesDependency(serversId(text), driver, backend, async (signal) => {
-			if (definingDriver === undefined && service !== undefined) driver.declare(backend, service, signal);
+	/** Fits the server lines in a template's output to their backends. `source` is the template's name. */
+	complete(rendering: Rendering, lookup: Lookup, source: string, destination: string): Rendering {
+		const driver = this.#drivers.get(destination);
+		if (driver === undefined || rendering.missing.length > 0 || !("text" in rendering.result)) return rendering;
+
+		const dependencies = rendering.used.filter((each): each is LinesDependency => "call" in each);
+		const calls = dependencies.map((dependency): Call => {
+			const { id, call } = dependency;
+			const position = () =>
+				`${rendering.findSourceFile?.(id) ?? source}:${rendering.findUsePosition?.(id)?.line ?? 1}`;
+			return { backend: call.backend, service: call.service, lines: lookup(dependency)?.value as string, position };
 		});
+
+		try {
+			return { ...rendering, result: { text: driver.lines.complete(rendering.result.text, calls) } };
+		} catch (error) {
+			if (!(error instanceof DiscoError)) throw error;
+			return { ...rendering, result: { failed: error } };
+		}
 	}
 
-	return {
-		start() {
-			for (const driver of drivers) driver.start();
-		},
-
-		dependency,
-
-		waitsFor(id) {
-			const text = /^haproxy\.servers\((.*)\)$/s.exec(id)?.[1];
-			if (text === undefined) return undefined;
-			const { backend } = parseServersText(text);
-			return drivers.map((driver) => driver.waitsFor(backend)).find((reason) => reason !== undefined);
-		},
-
-		files: {
-			...files,
-			compare(destination, text, writeMarker) {
-				for (const driver of drivers) if (driver.config.file === destination) driver.beforeConfigWrite(text);
-				return files.compare(destination, text, writeMarker);
-			},
-		},
-
-		notifyReloaded(destinations) {
-			for (const driver of drivers) {
-				if (driver.config.file !== undefined && destinations.includes(driver.config.file)) driver.notifyReloaded();
-			}
-		},
-
-		notifyExecSucceeded() {},
-		isApplied: () => isApplied(drivers.map((driver) => driver.status())),
-
-		async settled(timeoutMs) {
-			await Promise.all(drivers.map((driver) => driver.settled(timeoutMs)));
-		},
-
-		status: () => drivers.map((driver) => driver.status()),
-		async close() {
-			await Promise.all(drivers.map((driver) => driver.close()));
-		},
-	};
-}
-
-/**
- * Returns the dependency on a backend's server lines. `declare` is called before the first read of each watch, with a
- * signal that is aborted when no template uses the lines any more.
- */
-export function linesDependency(
-	id: string,
-	driver: Driver,
-	backend: string,
-	declare: (signal: AbortSignal) => Promise<void>,
-): Dependency {
-	let declaredFor: AbortSignal | undefined;
-
-	return {
-		id,
-		// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
-		local: true,
-		async fetch(_context, { index, waitMs, signal }) {
-			if (declaredFor !== signal) {
-				declaredFor = signal;
-				await declare(signal);
-			}
-
-			// The first query must not block, so it returns no value if the lines are not known yet.
-			const lines = await driver.lines(backend, index, index === 0 ? 0 : waitMs, signal);
-			return { value: lines?.text, index: lines?.version ?? Math.max(1, index), lastContactMs: 0 };
-		},
-	};
-}
-
-/** Parses `BACKEND` or `BACKEND=SERVICE`. Backend names cannot contain `=`, but service names can. */
-export function parseServersText(text: string): { readonly backend: string; readonly service?: string } {
-	const equals = text.indexOf("=");
-	return equals < 0 ? { backend: text } : { backend: text.slice(0, equals), service: text.slice(equals + 1) };
-}
-
-/**
- * Returns the driver for a backend that a template declares as `BACKEND=SERVICE` and that no `haproxy` block defines.
- * Error: `HAPROXY_BACKEND_UNKNOWN`.
- */
-function findDriverForUnlisted(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
-	if (service === undefined) {
-		throw backendError(`no haproxy block defines backend "${backend}"; add backend "${backend}" { } to a block`);
+	/** Returns why the dependency with this ID has no data yet, if it is one of ours. */
+	waitsFor(id: string): string | undefined {
+		const feed = this.#awaited.get(id)?.feed;
+		return feed && (feed.error ?? "the agent has not returned the instances of the service yet");
 	}
-	validateDeclaration(backend, service);
 
-	const [driver, another] = drivers.filter(({ config }) => config.file !== undefined);
-	if (driver === undefined || another !== undefined) {
-		throw backendError(
-			`BACKEND=SERVICE requires exactly one haproxy block that sets "config"; add backend "${backend}" { } to a block`,
-		);
+	/** Returns why HAProxy keeps the program from being ready. */
+	problem(): string | undefined {
+		return this.active.map((driver) => driver.problem()).find((problem) => problem !== undefined);
 	}
-	return driver;
-}
 
-/** Error: `HAPROXY_BACKEND_UNKNOWN`. */
-export function validateDeclaration(backend: string, service: string): void {
-	if (/^[A-Za-z0-9_.:-]+$/.test(backend) && service !== "") return;
+	status(): readonly HaproxyStatus[] {
+		return this.active.map((driver) => driver.status());
+	}
 
-	throw backendError(
-		`${JSON.stringify(`${backend}=${service}`)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
-	);
-}
-
-function backendError(text: string): DiscoError {
-	return new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
+	async close(): Promise<void> {
+		await Promise.all([...this.#drivers.values()].map((driver) => driver.close()));
+	}
 }

@@ -4,7 +4,6 @@
  */
 
 export { RuntimeCertificates } from "./certificate-list.ts";
-export { createConfigFiles } from "./config-file.ts";
 export {
 	backendCountersCommand,
 	type Counters,
@@ -12,17 +11,19 @@ export {
 	frontendCountersCommand,
 	parseCounters,
 } from "./counters.ts";
+export type { Destination } from "./driver.ts";
 export { EmptyHold } from "./empty-hold.ts";
-export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
+export { findUnmanagedServers } from "./file-layout.ts";
+export { Haproxy, serversId } from "./haproxy.ts";
 export { describeLeftOut, selectInstances } from "./instances.ts";
+export { readRegularFile } from "./loaded-mark.ts";
 export { commandRefusedError, mapText, RuntimeMap } from "./map.ts";
 export { parseServers } from "./parse-replies.ts";
 export type { AppliedChange } from "./published-backend.ts";
-export { extractStructure, findUnmanagedServers, sectionText } from "./section.ts";
+export { extractStructure, sectionText, splitFile } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
 export { formatHaproxyStatus, type HaproxyStatus } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";
 export type { BackendGoal } from "./target-backend.ts";
 export { createWaiters, type Waiters } from "./waiters.ts";
-export { createHaproxyWithoutBlocks } from "./without-blocks.ts";

@@ -164,7 +164,7 @@ function planChanges(
 
 	// Only servers that should be ready get here. A draining server keeps its weight, because raising it before the drain
 	// would send it requests, and afterwards it has no effect.
-	if (goal.agentChecked) {
+	if (goal.agentChecked || current.agent !== "none") {
 		// If the server was draining when the file was written, its initial weight is 0. Agents report a percentage of the
 		// initial weight, so the weight would stay 0 until a reload.
 		if (weight > 0 && current.initialWeight === 0) unsettableWeights.push(`${name} weight ${weight}`);

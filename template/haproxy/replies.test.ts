@@ -90,7 +90,7 @@ async function conversation(send: (command: string) => Promise<string>) {
 		onApplied: (backend, generation) => told.push(`${backend} is at ${generation}`),
 		onAddRefused: (backend) => told.push(`${backend} refuses servers`),
 		onFailed: () => {},
-		onMissingItems: (lacking) => told.push(`lacks ${lacking.join()}`),
+		onPass: (lacking) => lacking.length > 0 && told.push(`lacks ${lacking.join()}`),
 	});
 
 	const idle = async () => {

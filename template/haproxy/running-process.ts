@@ -18,8 +18,10 @@ interface Options {
 	readonly clock: Clock;
 	/** Sends one command and returns the reply. Fails if there is no reply. */
 	readonly ask: (command: string) => Promise<string>;
+	/** Set if `ask` keeps its connection. HAProxy then replies to each command of a line separately. */
+	readonly disconnect?: () => void;
 	/** Returns the servers that we do not manage, by backend. Called when a new process is detected. */
-	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	readonly others?: (backends: readonly string[], pid: number) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }
 
 /** The HAProxy process that currently replies on a socket. Another process can replace it at any time. */
@@ -75,7 +77,7 @@ export class RunningProcess {
 		}
 
 		const backends = parseBackends(await ask("show backend"));
-		this.#unmanagedServers = (await others?.(backends)) ?? new Map();
+		this.#unmanagedServers = (await others?.(backends, info.pid)) ?? new Map();
 		const servers = await this.servers();
 
 		this.#info = info;
@@ -102,7 +104,11 @@ export class RunningProcess {
 	 */
 	async sendChange(command: string, { experimental }: { readonly experimental: boolean }): Promise<string> {
 		this.#commandCount++;
-		const prefix = experimental && this.#features.experimental ? "experimental-mode on; " : "";
-		return (await this.#options.ask(prefix + command)).trim();
+		const { ask, disconnect } = this.#options;
+		if (!experimental || !this.#features.experimental) return (await ask(command)).trim();
+		if (disconnect === undefined) return (await ask(`experimental-mode on; ${command}`)).trim();
+
+		await ask("experimental-mode on");
+		return (await ask(command)).trim();
 	}
 }

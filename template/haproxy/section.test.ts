@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { findUnmanagedServers } from "./file-layout.ts";
 import {
 	extractStructure,
-	findUnmanagedServers,
 	freeSlotAddress,
-	hasSections,
-	parseSections,
+	parseSectionServers,
 	type Section,
 	sectionText,
+	splitFile,
 } from "./section.ts";
 import type { Server } from "./server.ts";
 
@@ -29,6 +29,13 @@ const server: fc.Arbitrary<Server> = fc
 	);
 const section: fc.Arbitrary<Section> = fc.record({
 	backend: fc.stringMatching(/^[A-Za-z0-9_.:-]{1,12}$/),
+	service: fc.constantFrom(
+		undefined,
+		"blue.api@dc2",
+		'a" in 3 slots; each: ssl\nb',
+		"100%22 服务",
+		"# disco-template: end of a",
+	),
 	slots: fc.integer({ min: 0, max: 40 }),
 	options: fc.constantFrom(
 		"",
@@ -46,7 +53,8 @@ describe("server lines in HAProxy's file", () => {
 	it("are read as they were written", () => {
 		fc.assert(
 			fc.property(fc.array(section, { maxLength: 3 }), (sections) => {
-				expect(parseSections(file(sections))).toEqual(sections);
+				const found = splitFile(file(sections)).sections;
+				expect(found.map((one) => ({ ...one, servers: parseSectionServers(one) }))).toMatchObject(sections);
 			}),
 		);
 	});
@@ -95,6 +103,5 @@ frontend http
 	server b [::1]:80 weight 0 check cookie b
 	server api3 127.0.0.1:1 weight 1 check cookie api3 disabled
 	# disco-template: end of api`);
-		expect([hasSections(text), hasSections("backend api\n\tserver a 10.0.0.1:80\n")]).toEqual([true, false]);
 	});
 });

@@ -1,3 +1,4 @@
+import { unescape as decodePercents } from "node:querystring";
 import { agentWeightFactor } from "./instances.ts";
 import { endpointText, type Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
@@ -10,7 +11,7 @@ export const freeSlotAddress = { address: "127.0.0.1", port: 1 } as const;
  * that is reused for different instances. For example:
  *
  * ```
- * # disco-template: servers of api in 2 slots; each: check
+ * # disco-template: servers of api from "blue.api" in 2 slots; each: check
  * server api1 10.0.0.1:80 weight 1 check
  * server api2 127.0.0.1:1 weight 1 check disabled
  * # disco-template: end of api
@@ -18,6 +19,8 @@ export const freeSlotAddress = { address: "127.0.0.1", port: 1 } as const;
  */
 export interface Section {
 	readonly backend: string;
+	/** The service that the backend follows. The balancer's routes have none, and neither have the files of 0.7.0. */
+	readonly service?: string | undefined;
 	/** Number of slots; 0 if servers are added and removed at run time. */
 	readonly slots: number;
 	/** The text that follows the weight on each line. */
@@ -26,23 +29,38 @@ export interface Section {
 	readonly servers: readonly Server[];
 }
 
+/** A section in a file, whose server lines are not parsed yet. */
+export interface FoundSection extends Omit<Section, "servers"> {
+	/** The first marker. */
+	readonly marker: string;
+	/** The text from the first marker to the end of the second. */
+	readonly text: string;
+}
+
+/** A file, split at its sections. Each section follows the gap with the same index. */
+export interface SplitFile {
+	readonly sections: readonly FoundSection[];
+	readonly gaps: readonly string[];
+}
+
 const markerPrefix = "# disco-template: ";
-const beginPattern =
-	/^\s*# disco-template: servers of (?<backend>\S+)(?: in (?<slots>\d+) slots)?(?:; each: (?<options>.*))?$/;
-const endPattern = /^\s*# disco-template: end of (?<backend>\S+)\s*$/;
-const serverPattern = /^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) weight (?<weight>\d+)(?<rest>(?:\D.*)?)$/;
+const beginPrefix = `${markerPrefix}servers of `;
+const beginPattern = /^([^\s;]+)(?: from "([^"]*)")?(?: in (\d{1,6}) slots)?(?:; each: (.*))?\r?$/;
+const serverPattern =
+	/^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) weight (?<weight>\d+)(?<rest>(?: .*)?)\r?$/;
 
 /** Returns the section as text. Lines are indented by a tab, and the last one has no newline. */
-export function sectionText({ backend, slots, options, servers }: Section): string {
+export function sectionText({ backend, service, slots, options, servers }: Section): string {
+	const from = service === undefined ? "" : ` from "${service.replace(/["%\p{Cc}]/gu, encodeURIComponent)}"`;
 	const inSlots = slots > 0 ? ` in ${slots} slots` : "";
 	const optionsNote = options === "" ? "" : `; each: ${options}`;
 	const { fileText, agentChecked } = parseServerOptions(options);
 	const freeSlotWeight = agentChecked ? agentWeightFactor : 1;
 
 	return [
-		`# disco-template: servers of ${backend}${inSlots}${optionsNote}`,
+		`${beginPrefix}${backend}${from}${inSlots}${optionsNote}`,
 		...servers.map((server) => formatServerLine(server, server.options ?? fileText(server.name), freeSlotWeight)),
-		`# disco-template: end of ${backend}`,
+		endMarker(backend),
 	]
 		.map((line) => `\t${line}`)
 		.join("\n");
@@ -61,38 +79,51 @@ function formatServerLine(server: Server, options: string, freeSlotWeight: numbe
 		.join(" ");
 }
 
-/** Returns which marker a line is, or undefined if it neither begins nor ends a section. */
-function markerKind(line: string): "begin" | "end" | undefined {
-	if (!line.includes(markerPrefix)) return undefined;
-	if (beginPattern.test(line)) return "begin";
-	return endPattern.test(line) ? "end" : undefined;
+function endMarker(backend: string): string {
+	return `${markerPrefix}end of ${backend}`;
 }
 
-/** Parses the sections in a previously written file, and skips everything else. */
-export function parseSections(text: string): readonly Section[] {
-	const sections: Section[] = [];
-	let current: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
-	for (const line of text.split("\n")) {
-		const marker = markerKind(line);
-		const beginFields = marker === "begin" ? beginPattern.exec(line)?.groups : undefined;
-		if (beginFields !== undefined) {
-			const { backend = "", slots = "0", options = "" } = beginFields;
-			current = { backend, slots: Number(slots), options, servers: [] };
-			continue;
-		}
+/** Finds the sections by jumping from marker to marker, because a file can have megabytes of other lines. */
+export function splitFile(text: string): SplitFile {
+	const sections: FoundSection[] = [];
+	const gaps: string[] = [];
+	let gapStart = 0;
 
-		if (current === undefined) continue;
-		if (marker === "end" && endPattern.exec(line)?.groups?.["backend"] === current.backend) {
-			sections.push(current);
-			current = undefined;
-			continue;
-		}
+	for (let start = text.indexOf(beginPrefix); start >= 0; ) {
+		const lineEnd = text.indexOf("\n", start);
+		const nextMarkerAt = lineEnd < 0 ? -1 : text.indexOf(markerPrefix, lineEnd);
+		if (nextMarkerAt < 0) break;
 
-		const parsed = parseServerLine(line, current.options);
-		if (parsed !== undefined) current.servers.push(parsed);
+		const marker = text.slice(start, lineEnd);
+		const [, backend, encoded, slots = 0, options = ""] = beginPattern.exec(marker.slice(beginPrefix.length)) ?? [];
+		if (backend !== undefined && text.startsWith(endMarker(backend), nextMarkerAt)) {
+			gaps.push(text.slice(gapStart, start));
+			gapStart = nextMarkerAt + endMarker(backend).length;
+
+			const service = encoded && decodePercents(encoded);
+			sections.push({ backend, service, slots: Number(slots), options, marker, text: text.slice(start, gapStart) });
+		}
+		start = text.indexOf(beginPrefix, Math.max(nextMarkerAt, gapStart));
 	}
 
-	return sections;
+	return { sections, gaps: [...gaps, text.slice(gapStart)] };
+}
+
+/** Joins a file again, with a new text for each section. */
+export function joinFile(
+	{ sections, gaps }: SplitFile,
+	textFor: (section: FoundSection, at: number) => string,
+): string {
+	return sections.map((section, at) => gaps[at] + textFor(section, at)).join("") + gaps.at(-1);
+}
+
+/** Turns the markers of a section into ordinary comments, so that its servers change only by a reload. */
+export function withoutMarkers({ text }: FoundSection): string {
+	return text.replaceAll(markerPrefix, "# ");
+}
+
+export function parseSectionServers({ text, options }: FoundSection): readonly Server[] {
+	return text.split("\n").flatMap((line) => parseServerLine(line, options) ?? []);
 }
 
 /**
@@ -120,106 +151,6 @@ function parseServerLine(line: string, options: string): Server | undefined {
  * Returns the part of the file that can only be changed by a reload: everything except the server lines in our
  * sections.
  */
-export function extractStructure(text: string): string {
-	const kept: string[] = [];
-	let keptUntil = 0;
-	let isInSection = false;
-
-	// Outside of sections, jump to the next marker, because a file with thousands of routes has megabytes of other lines.
-	for (let start = 0; start < text.length; ) {
-		if (!isInSection) {
-			const markerAt = text.indexOf(markerPrefix, start);
-			if (markerAt < 0) break;
-			start = text.lastIndexOf("\n", markerAt) + 1;
-		}
-
-		const newlineAt = text.indexOf("\n", start);
-		const end = newlineAt < 0 ? text.length : newlineAt;
-		const line = text.slice(start, end);
-		const marker = markerKind(line);
-
-		if (marker !== undefined) isInSection = marker === "begin";
-		else if (isInSection && serverPattern.test(line)) {
-			// Drop the line with the newline before it. There is one, because the section's marker comes first.
-			kept.push(text.slice(keptUntil, start - 1));
-			keptUntil = end;
-		}
-		start = end + 1;
-	}
-
-	return [...kept, text.slice(keptUntil)].join("");
-}
-
-/** Returns whether the file has server lines that disco-template keeps in sync with the running state. */
-export function hasSections(text: string): boolean {
-	return text.includes("# disco-template: servers of ");
-}
-
-/** Returns whether the file has our server lines for this backend. */
-export function hasSection(text: string, backend: string): boolean {
-	const marker = `${markerPrefix}end of ${backend}`;
-	return text.endsWith(marker) || text.includes(`${marker}\n`) || text.includes(`${marker}\r`);
-}
-
-/**
- * Matches the start of an HAProxy section for proxies or with servers, and captures the name of a backend. Indentation
- * means nothing to HAProxy.
- */
-const serverHolderHeader =
-	/^\s*(?:(?:backend|listen)\s+["']?(?<name>[^\s"']+)|(?:frontend|defaults|peers|ring)(?:\s|$))/;
-
-/** Returns each of our sections. `home` is the backend that it is in, and is empty outside of backends. */
-export function findSectionHomes(text: string): readonly { readonly backend: string; readonly home: string }[] {
-	const homes: { backend: string; home: string }[] = [];
-	let home = "";
-
-	for (const line of text.split("\n")) {
-		const header = serverHolderHeader.exec(line);
-		if (header !== null) home = header.groups?.["name"] ?? "";
-
-		const backend = line.includes(markerPrefix) ? beginPattern.exec(line)?.groups?.["backend"] : undefined;
-		if (backend !== undefined) homes.push({ backend, home });
-	}
-
-	return homes;
-}
-
-/** Matches `server NAME` and `server-template PREFIX [FIRST-]LAST`, which declares a numbered range of servers. */
-const serverDeclaration = /^\s*(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
-/** Limits the number of names that a `server-template` line is expanded to. */
-const serverTemplateMax = 10_000;
-
-/**
- * Returns the names of the servers that users added by hand next to our lines (`server sorry ... backup`), by backend.
- * They are not instances, and we never change them. Backends that have none of our lines yet are skipped, because we
- * take over their servers when our lines are added.
- */
-export function findUnmanagedServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
-	const managedBackends = new Set<string>();
-	const found = new Map<string, Set<string>>();
-	if (!hasSections(text)) return found;
-
-	let backend = "";
-	let isInSection = false;
-	for (const line of text.split("\n")) {
-		const header = serverHolderHeader.exec(line);
-		if (header !== null) backend = header.groups?.["name"] ?? "";
-		const marker = markerKind(line);
-		if (marker !== undefined) isInSection = marker === "begin";
-		if (marker === "begin") managedBackends.add(beginPattern.exec(line)?.groups?.["backend"] ?? "");
-
-		const groups = isInSection ? undefined : serverDeclaration.exec(line)?.groups;
-		if (groups === undefined) continue;
-
-		const names = found.get(backend) ?? new Set();
-		found.set(backend, names);
-		const { kind, name = "", first = "1", last = "1" } = groups;
-		if (kind === "server") names.add(name);
-		else {
-			const to = Math.min(Number(last), Number(first) + serverTemplateMax);
-			for (let number = Number(first); number <= to; number++) names.add(`${name}${number}`);
-		}
-	}
-
-	return new Map([...found].filter(([name]) => managedBackends.has(name)));
+export function extractStructure(text: string, split = splitFile(text)): string {
+	return joinFile(split, ({ marker, backend }) => `${marker}\n\t${endMarker(backend)}`);
 }

@@ -1,3 +1,4 @@
+import { crc32 } from "../../lib/checksum/index.ts";
 import { escapeSocketWord } from "./map.ts";
 
 /**
@@ -24,10 +25,27 @@ export interface ServerOptions {
 	 * sent.
 	 */
 	readonly notOnSocket: string | undefined;
+	/** The reason why a server with these options must be in the file, instead of being added at run time. */
+	readonly slotsReason: string | undefined;
 }
 
 /** Placeholder for the server's name, as in `cookie {name}`. */
 const namePlaceholder = "{name}";
+
+/** The option that gives a server the same number in every process, on every machine. */
+export const stableIdOption = "id {id}";
+
+/** Derives a server's number from its name. HAProxy's hash ring uses only 20 bits of it. */
+export function serverId(name: string): number {
+	return 1 + (crc32(Buffer.from(name)) % (2 ** 20 - 1));
+}
+
+function fillPlaceholders(text: string, server: string): string {
+	return text.replaceAll(namePlaceholder, server).replace("{id}", () => String(serverId(server)));
+}
+
+/** The options that depend on the servers' order, or on defaults that HAProxy 2.6 does not give to added servers. */
+const fileOnlyOptions = ["backup", "maxconn", "minconn", "observe", "proto", "alpn"];
 
 /**
  * Parses options. `text` has the syntax of HAProxy's configuration file: quotes, backslashes, variables in double
@@ -37,16 +55,19 @@ export function parseServerOptions(text: string): ServerOptions {
 	const { words, problem } = splitConfigWords(text);
 	const hasUnsendableWord = words.some((word) => word === "" || lineBreakOrNul.test(word));
 	const notOnSocket = problem ?? (hasUnsendableWord ? "it contains an empty word or a line break" : undefined);
+	const fileOnlyOption = words.find((word) => fileOnlyOptions.includes(word));
+	const obstacle = notOnSocket ?? (fileOnlyOption && `"${fileOnlyOption}" works differently there`);
 
 	return {
 		checked: words.includes("check"),
 		agentChecked: words.includes("agent-check"),
-		fileText: (server) => text.replaceAll(namePlaceholder, server),
+		fileText: (server) => fillPlaceholders(text, server),
 		socketText: (server) =>
 			notOnSocket === undefined
-				? words.map((word) => escapeSocketWord(word.replaceAll(namePlaceholder, server))).join(" ")
+				? words.map((word) => escapeSocketWord(fillPlaceholders(word, server))).join(" ")
 				: undefined,
 		notOnSocket,
+		slotsReason: obstacle && `server_line cannot be sent to a running HAProxy: ${obstacle}`,
 	};
 }
 

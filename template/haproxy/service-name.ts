@@ -62,19 +62,35 @@ export function instancesDependency(service: string): Dependency {
 const printableNamePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
- * Returns a dependency on the instances, in every state, of the service with exactly this name. If the name contains
- * characters that cannot be used in a request, the dependency yields no instances instead of failing, so that one badly
- * named service does not prevent the file from being written.
+ * Like `instancesDependency`, for a text that a template may have taken from the catalog. Once a service has had exactly
+ * this name, the text never selects another one. A name that cannot be used in a request has no instances, so that it
+ * does not prevent the file from being written.
  */
-export function namedInstancesDependency(name: string): Dependency {
-	const dependency = namedServiceDependency(`any|${name}`);
-	if (printableNamePattern.test(name)) return dependency;
+export function calledInstancesDependency(text: string): Dependency {
+	const named = namedServiceDependency(`any|${text}`);
+	if (!printableNamePattern.test(text)) {
+		return {
+			id: named.id,
+			async fetch({ clock }, { index, waitMs, signal }) {
+				if (index > 0) await pause(waitMs, clock, signal);
+				return { value: [], index: 1, lastContactMs: 0 };
+			},
+		};
+	}
+	if (!/[.@~]/.test(text) || text.includes("|") || /^[@~]/.test(text)) return named;
 
+	const selected = instancesDependency(text);
+	let isName = false;
 	return {
-		id: dependency.id,
-		async fetch({ clock }, { index, waitMs, signal }) {
-			if (index > 0) await pause(waitMs, clock, signal);
-			return { value: [], index: 1, lastContactMs: 0 };
+		get id() {
+			return (isName ? named : selected).id;
+		},
+		async fetch(context, query) {
+			if (isName) return named.fetch(context, query);
+
+			const result = await named.fetch(context, { ...query, index: 0, waitMs: 0 });
+			isName = Array.isArray(result.value) && result.value.length > 0;
+			return isName ? result : selected.fetch(context, query);
 		},
 	};
 }

@@ -37,7 +37,7 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 		onAddRefused: (backend, reply) => told.push(`refused ${backend}: ${reply}`),
 		onFailed: () => {},
 		canReload: true,
-		onMissingItems: (lacking) => told.push(`lacking ${lacking.join()}`),
+		onPass: (lacking) => lacking.length > 0 && told.push(`lacking ${lacking.join()}`),
 	});
 
 	target.start();

@@ -41,7 +41,7 @@ export interface TargetSettings {
 	/** Returns the desired state of each backend, by name. */
 	readonly goals: () => ReadonlyMap<string, BackendGoal>;
 	/** Returns the servers that we do not manage, by backend. Called when a new process is found. */
-	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	readonly others?: (backends: readonly string[], pid: number) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 	/** Called when a new process is found behind the socket, including the first one. */
 	readonly onProcess?: (info: ProcessInfo, features: Features) => void;
 	/** Called before `onProcess` with the servers that the process had when it was found. */
@@ -60,11 +60,6 @@ export interface TargetSettings {
 	 * Whether a reload command is available. Without one, a weight that cannot be changed at runtime keeps its old value.
 	 */
 	readonly canReload: boolean;
-	/**
-	 * Called when the running process is missing backends or servers that require a reload. It is not called while a
-	 * requested reload may still be in progress.
-	 */
-	readonly onMissingItems?: (missingItems: readonly string[]) => void;
 	/**
 	 * Called after each successful pass with the items that the process lacks. While a requested reload may still be in
 	 * progress, it is called only if there are none.
@@ -89,6 +84,8 @@ export interface Target {
 	start(): void;
 	/** Requests a pass. `backend` is the backend whose goal has changed, if any. */
 	wake(backend?: string): void;
+	/** Requests a pass, and resolves when it has succeeded or failed. */
+	sync(): Promise<void>;
 	/**
 	 * Called after a reload was requested. Checks the process immediately, and then frequently until a new process
 	 * replies.
@@ -141,6 +138,8 @@ class PolledTarget implements Target {
 	/** Whether the next pass must compare all backends. */
 	#isAllDirty = true;
 	#isPassDue = false;
+	/** The callers of `sync` whose pass has not begun. */
+	readonly #syncs: (() => void)[] = [];
 	#isCheckDue = false;
 	#pollsSinceComparison = 0;
 	#nextPollAtMs = Number.NEGATIVE_INFINITY;
@@ -169,6 +168,7 @@ class PolledTarget implements Target {
 		const { clock, pollMs, idle } = this.#settings;
 
 		while (!this.#isClosed) {
+			const syncs = this.#syncs.splice(0);
 			let pauseMs = pollMs;
 			try {
 				await this.#runPass();
@@ -180,6 +180,7 @@ class PolledTarget implements Target {
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
 			}
 			this.#settings.disconnect?.();
+			for (const resolve of syncs) resolve();
 
 			// While a reload is in progress, poll frequently, so that the new process gets its servers as soon as possible.
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
@@ -188,7 +189,7 @@ class PolledTarget implements Target {
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#endHandover();
 
 			const hasWorkNow = this.#hasPendingWork() && this.#error === undefined;
-			if (this.#isClosed || hasWorkNow) continue;
+			if (this.#isClosed || hasWorkNow || this.#syncs.length > 0) continue;
 
 			this.#pauseAbort = new AbortController();
 			if (idle === undefined) await pause(pauseMs, clock, this.#pauseAbort.signal);
@@ -198,13 +199,14 @@ class PolledTarget implements Target {
 
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #runPass(): Promise<void> {
-		const { clock, goals: currentGoals, pollMs, idle, onMissingItems, onPass } = this.#settings;
+		const { clock, goals: currentGoals, pollMs, idle, beforeServers, onPass } = this.#settings;
 		const { pollsPerComparison = pollsPerComparisonDefault } = this.#settings;
 
 		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#nextPollAtMs;
+		this.#isCheckDue = false;
+		const found = isPollDue || this.#settings.disconnect !== undefined ? await this.#checkProcess() : undefined;
+
 		if (isPollDue) {
-			this.#isCheckDue = false;
-			await this.#checkProcess();
 			this.#nextPollAtMs = clock.monotonicMs() + pollMs;
 
 			this.#pollsSinceComparison++;
@@ -215,10 +217,10 @@ class PolledTarget implements Target {
 				this.#pollsSinceComparison = 0;
 				this.#isAllDirty = true;
 			}
-		} else if (this.#settings.disconnect !== undefined) await this.#checkProcess();
+		}
 
 		this.#isPassDue = false;
-		await this.#settings.beforeServers?.();
+		await beforeServers?.();
 
 		const goals = currentGoals();
 		for (const name of this.#backends.keys()) if (!goals.has(name)) this.#backends.delete(name);
@@ -226,9 +228,11 @@ class PolledTarget implements Target {
 		this.#isAllDirty = false;
 		this.#dirty.clear();
 
+		// The servers of a new process are not read again if no other command or process can have come in between.
+		const isFoundCurrent = this.#settings.disconnect !== undefined && beforeServers === undefined;
 		let rejection: string | undefined;
 		try {
-			rejection = await this.#convergeBackends(names);
+			rejection = await this.#convergeBackends(names, isFoundCurrent ? found : undefined);
 			await this.#settings.afterServers?.();
 			if (isPollDue) await this.#removeUnused();
 		} catch (thrown) {
@@ -239,7 +243,6 @@ class PolledTarget implements Target {
 		const missingItems = this.#collectMissingItems();
 		// Do not report missing items while a reload is in progress, because the new process may have them.
 		const isMissingFinal = missingItems.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs;
-		if (isPollDue && isMissingFinal) onMissingItems?.(missingItems);
 
 		if (rejection === undefined) {
 			if (missingItems.length === 0 || isMissingFinal) onPass?.(missingItems);
@@ -251,15 +254,15 @@ class PolledTarget implements Target {
 	}
 
 	/**
-	 * Checks whether a new process has taken over the socket. If so, forgets what was learned about the old one, and
-	 * marks all backends for comparison.
+	 * Checks whether a new process has taken over the socket. If so, forgets what was learned about the old one, marks
+	 * all backends for comparison, and returns its servers.
 	 */
-	async #checkProcess(): Promise<void> {
+	async #checkProcess(): Promise<ServersByBackend | undefined> {
 		const { onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
 		const servers = await this.#process.detectNewProcess();
 		const { info, features } = this.#process;
-		if (servers === undefined || info === undefined) return;
+		if (servers === undefined || info === undefined) return undefined;
 
 		this.#isAllDirty = true;
 		this.#handoverUntilMs = Number.NEGATIVE_INFINITY;
@@ -272,16 +275,17 @@ class PolledTarget implements Target {
 
 		onServers?.(servers);
 		onProcess?.(info, features);
+		return servers;
 	}
 
-	/** Brings these backends to their goals. Returns the first error message, if any. */
-	async #convergeBackends(names: readonly string[]): Promise<string | undefined> {
+	/** Brings these backends to their goals. `found` has servers that were just read. Returns the first error, if any. */
+	async #convergeBackends(names: readonly string[], found: ServersByBackend | undefined): Promise<string | undefined> {
 		const known = names.filter((name) => this.#process.hasBackend(name));
 		for (const name of names) if (!this.#process.hasBackend(name)) this.#getOrCreateBackend(name).markMissing();
 		if (known.length === 0) return undefined;
 
 		const readsIndividually = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
-		const allServers = readsIndividually ? undefined : await this.#process.servers();
+		const allServers = found ?? (readsIndividually ? undefined : await this.#process.servers());
 
 		let rejection: string | undefined;
 		for (const name of known) {
@@ -352,8 +356,9 @@ class PolledTarget implements Target {
 		// A recently started process is the new one, which was found before the reload command finished, so there is
 		// nothing to warn about.
 		if ((this.#process.info?.uptimeS ?? 0) * 1000 <= handoverMs + startToleranceMs) return;
-		this.#settings.log.warn(
-			`haproxy at ${this.#settings.socket}: the old process is still responding after the reload command; does the command reload this HAProxy?`,
+		this.#log(
+			"warn",
+			"the old process is still responding after the reload command; does the command reload this HAProxy?",
 		);
 	}
 
@@ -371,6 +376,12 @@ class PolledTarget implements Target {
 		if (backend === undefined) this.#isPassDue = true;
 		else this.#dirty.add(backend);
 		this.#pauseAbort.abort();
+	}
+
+	async sync(): Promise<void> {
+		if (this.#isClosed) return;
+		this.wake();
+		await new Promise<void>((resolve) => this.#syncs.push(resolve));
 	}
 
 	get isCheckDue(): boolean {
@@ -401,5 +412,6 @@ class PolledTarget implements Target {
 		this.#isClosed = true;
 		this.#pauseAbort.abort();
 		await this.#running;
+		for (const resolve of this.#syncs.splice(0)) resolve();
 	}
 }

@@ -1,54 +1,35 @@
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { passAllVariables } from "../../lib/process/environment.ts";
-import { runCommand } from "../../lib/process/run-command.ts";
 import type { BalancerDependencies } from "../balancer/dependencies.ts";
 import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import {
-	type AppliedChange,
-	createConfigFiles,
-	createHaproxy,
-	createHaproxyWithoutBlocks,
-	type Haproxy,
-} from "../haproxy/index.ts";
+import { type AppliedChange, Haproxy } from "../haproxy/index.ts";
+import type { Supervisor } from "../process/supervisor.ts";
+import type { Runner } from "../runner/index.ts";
 import type { VariablesFor } from "./child-variables.ts";
 import type { Dependencies } from "./session-parts.ts";
 
 export function createHaproxyDriver(
 	{ config, client, withHiddenReadCheck, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
-	variablesFor: VariablesFor,
-	onReloadDue: () => void,
+	runner: () => Runner | undefined,
 ): Haproxy {
-	const deps = {
+	return new Haproxy(config.haproxy, {
 		client: withHiddenReadCheck(client),
 		clock: nodeClock,
 		random: nodeRandom,
 		log,
 		waitMs: config.blockQueryWaitMs,
-		passive: config.dry || config.noCommands,
+		passive: config.dry || config.noCommands || config.parseOnly,
 		once: config.once,
 		...(times === undefined ? {} : { onApplied: (change: AppliedChange) => times.recordApplied(change) }),
-	};
-
-	if (config.haproxy.length === 0) {
-		const otherFiles = config.routes === undefined ? undefined : createConfigFiles();
-		const passive = deps.passive || config.parseOnly;
-		return createHaproxyWithoutBlocks({
-			...deps,
-			passive,
-			hasExec: config.exec !== undefined,
-			otherFiles,
-			onReloadDue,
-		});
-	}
-
-	return createHaproxy(config.haproxy, {
-		...deps,
-		async reload({ reload, reloadTimeoutMs }) {
-			if (reload === undefined) return;
-			await runCommand(reload, { environment: variablesFor(passAllVariables), timeoutMs: reloadTimeoutMs });
-		},
+		onRenderDue: () => runner()?.refresh(),
+		onMaintenanceDue: () => runner()?.wake(),
 	});
+}
+
+/** Passes a rendering on to `-exec`, or to the balancer that controls it. Resolves with the error of a command. */
+export function notifyExec(changed: boolean, program: Supervisor, balancer: Balancer | undefined) {
+	return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
 }
 
 /** Returns whether a balancer only reads routes, without running a proxy. */

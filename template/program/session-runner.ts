@@ -6,6 +6,7 @@ import { createRunner, type Runner, type RunnerTemplate } from "../runner/index.
 import { createSharing, type Sharing } from "../sources/sharing.ts";
 import type { Unit } from "../units/unit.ts";
 import { visibleVariables } from "./child-variables.ts";
+import { notifyExec } from "./proxies.ts";
 import { type Dependencies, type PreparedSession, reloadsTemplates, type SessionOptions } from "./session-parts.ts";
 import { formatWaitLines, reasonFor } from "./session-status.ts";
 import { createSessionWatches } from "./session-watches.ts";
@@ -31,6 +32,9 @@ export function createRunnerAndWatches(
 	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
 	const sharing = createSessionSharing(deps, templates, () => runner);
 
+	const programEnd = new AbortController();
+	void program.ended.then(() => programEnd.abort());
+
 	let hasRendered = false;
 	const runner = createRunner({
 		clock: nodeClock,
@@ -50,14 +54,13 @@ export function createRunnerAndWatches(
 			if (isFirst)
 				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 
-			if (config.once) await haproxy.settled(haproxySyncTimeoutMs);
+			if (config.once) await Promise.all(haproxy.active.map((driver) => driver.settled(haproxySyncTimeoutMs)));
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
 
-			const error = await (balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program));
+			const error = await notifyExec(changed, program, balancer);
 			const hasRun = (isFirst || changed) && !isSkipped;
-			if (hasRun && error === undefined) haproxy.notifyExecSucceeded();
-			return error;
+			return hasRun && error === undefined ? haproxy.confirmExec(programEnd.signal) : error;
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;

@@ -10,12 +10,14 @@ import type { PreparedSession } from "./session-parts.ts";
 export function buildStatus(session: PreparedSession, { listsBackends = true } = {}): Status {
 	const { client, secrets, haproxy, balancer, health, runner, units, watches } = session;
 	const reports = runner.report();
-	const blocks = listsBackends ? haproxy.status() : undefined;
+	const blocks = listsBackends ? haproxy.status() : [];
+	const haproxyProblem = haproxy.problem();
 	const routes = balancer?.status();
 	const expiries = secrets.expiries();
 
 	const status: Status = {
-		Ready: reports.every(({ state }) => state === "rendered") && haproxy.isApplied() && routes?.Ready !== false,
+		Ready:
+			reports.every(({ state }) => state === "rendered") && haproxyProblem === undefined && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
@@ -23,7 +25,8 @@ export function buildStatus(session: PreparedSession, { listsBackends = true } =
 		Templates: reports.map((report, position) =>
 			templateStatus(report, describeDestination(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
 		),
-		...(blocks === undefined ? {} : { Haproxy: blocks }),
+		...(blocks.length === 0 && balancer === undefined ? {} : { Haproxy: blocks }),
+		...(haproxyProblem === undefined ? {} : { HaproxyProblem: haproxyProblem }),
 		...(expiries.length === 0 ? {} : { Expiries: expiries }),
 		Balancer: routes,
 	};

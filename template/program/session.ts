@@ -3,7 +3,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { createHiddenEntriesWarner } from "../../lib/tools/hidden-entries.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { createSupervisor } from "../process/supervisor.ts";
+import { createSupervisor, type Supervisor } from "../process/supervisor.ts";
 import { createLeftovers } from "../publish/leftovers.ts";
 import { keySnapshot } from "../render/key-snapshot.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
@@ -15,7 +15,7 @@ import { createRunnerTemplate, type UnitDependencies } from "../units/unit.ts";
 import { createAnnouncedTool, isAnnounced } from "./announced-tool.ts";
 import { balancerVariables, buildChildVariables, type VariablesFor, visibleVariables } from "./child-variables.ts";
 import { vaultVariables } from "./process-secrets.ts";
-import { createBalancer, createHaproxyDriver, isPassive } from "./proxies.ts";
+import { createBalancer, createHaproxyDriver, isPassive, notifyExec } from "./proxies.ts";
 import { runSession } from "./run-session.ts";
 import { type Dependencies, type PreparedSession, reloadsTemplates, type SessionOptions } from "./session-parts.ts";
 import { createRunnerAndWatches } from "./session-runner.ts";
@@ -61,16 +61,14 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const connectionVariables = { ...source.variables, ...vaultVariables(config), ...balancerVariables(config) };
 	const variablesFor: VariablesFor = (filter) => buildChildVariables(config, connectionVariables, filter);
 
-	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, variablesFor, () =>
-		session?.runner.refresh(),
-	);
+	const haproxy = createHaproxyDriver({ config, log, client, withHiddenReadCheck, times }, () => session?.runner);
 	const balancer = await createBalancer(config, variablesFor, {
 		client: withHiddenReadCheck(client),
 		activity,
 		log,
 		onPartialsChanged: () => session?.hotReload?.reloadAll(),
 		onLoaded(file) {
-			haproxy.notifyReloaded([file]);
+			haproxy.driverFor(file)?.notifyReloaded();
 			options.onProxyLoaded?.();
 		},
 	});
@@ -81,7 +79,8 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		nowMs: nodeClock.nowMs,
 		log,
 		compat: config.compat,
-		haproxyServers: haproxy.dependency,
+		haproxyServers: (text, destination) => haproxy.dependency(text, destination),
+		completeServers: (...args) => haproxy.complete(...args),
 		routes: balancer?.functions,
 		dry: (config.dry || config.parseOnly) && !config.compat,
 		isolatesPartials: balancer !== undefined && !isPassive(config),
@@ -89,17 +88,17 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	// A unit is a standalone template, or a group of templates whose files are written together.
 	const loaded = await loadUnits(config, renderingDeps, { strict: options.strict, reloads: reloadsTemplates(config) });
 
-	const unitDependencies = createUnitDependencies(dependencies, variablesFor, options.print);
-	const templates = loaded.units.map((unit) => {
-		const template = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
-		return times?.withTiming(template, describeDestination(unit)) ?? template;
-	});
-
 	const program = createSupervisor(config.exec, {
 		variablesFor,
 		log,
 		explainsExit: !config.once && !config.compat,
 		onLateFailure: async (error) => session?.runner.execFailed(error),
+	});
+
+	const unitDependencies = createUnitDependencies(dependencies, variablesFor, program, options.print);
+	const templates = loaded.units.map((unit) => {
+		const template = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
+		return times?.withTiming(template, describeDestination(unit)) ?? template;
 	});
 
 	const runnerParts = createRunnerAndWatches(dependencies, loaded.units, templates, program, options);
@@ -120,8 +119,9 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 }
 
 function createUnitDependencies(
-	{ config, log, client, haproxy }: Dependencies,
+	{ config, log, client, haproxy, balancer }: Dependencies,
 	variablesFor: VariablesFor,
+	program: Supervisor,
 	print: SessionOptions["print"],
 ): UnitDependencies {
 	// With `-parse-only`, nothing is written or printed.
@@ -144,6 +144,14 @@ function createUnitDependencies(
 			log.info(`removed ${path}, a temporary file left behind by a killed disco-template process`),
 		),
 		snapshot: (used, valueFor) => keySnapshot(client, log, used, valueFor),
-		haproxy,
+		proxy: {
+			haproxy,
+			exec: config.exec,
+			isBalancer: balancer !== undefined,
+			async runExec() {
+				const error = await notifyExec(/* changed */ true, program, balancer);
+				if (error !== undefined) throw error;
+			},
+		},
 	};
 }

@@ -16,6 +16,8 @@ export interface RenderingDependencies {
 	/** The log for messages from templates. */
 	readonly log: Logger;
 	readonly haproxyServers?: FunctionContext["haproxyServers"];
+	/** Fits the lines of `haproxyServers` to the backends around them. */
+	readonly completeServers?: (rendering: Rendering, lookup: Lookup, source: string, destination: string) => Rendering;
 	readonly routes?: FunctionContext["routes"];
 	/**
 	 * If set, a partial that fails or is waiting for data does not fail or delay the template that includes it. A

@@ -35,7 +35,7 @@ const serviceQueryPattern = /^(?:[\w=:.-]+\.)?(?:("(?:[^"\\]|\\.)*")|([\w-]+))(@
  * secrets.
  */
 export function announcedState(
-	{ Ready, Templates, Balancer }: Status,
+	{ Ready, Templates, Balancer, HaproxyProblem }: Status,
 	reports: readonly TemplateReport[],
 	includesDiffs: boolean,
 ): ReturnType<AnnouncedTool["state"]> {
@@ -43,7 +43,7 @@ export function announcedState(
 	const files = Templates.slice(0, filesMax);
 	return {
 		Ready,
-		Summary: Balancer?.Problems[0] ?? `Templates up to date: ${rendered} of ${Templates.length}`,
+		Summary: Balancer?.Problems[0] ?? HaproxyProblem ?? `Templates up to date: ${rendered} of ${Templates.length}`,
 		Files: files.map((template, position) => toToolFile(template, reports[position], includesDiffs)),
 		...(Balancer && { Routes: Balancer.Routes, Problems: Balancer.Causes }),
 	};

@@ -60,6 +60,8 @@ export interface Status {
 	readonly Expiries?: readonly Expiry[];
 	/** Absent if no HAProxy is managed. */
 	readonly Haproxy?: readonly HaproxyStatus[];
+	/** The reason why HAProxy keeps the program from being ready. */
+	readonly HaproxyProblem?: string;
 	/** Absent if the configuration has no `routes` block. */
 	readonly Balancer?: BalancerStatus | undefined;
 }
@@ -133,6 +135,8 @@ export function formatStatus(status: Status): string {
 	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`expires   ${Name} at ${EndsAt}  (${Kind})`);
 	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
 	for (const route of Balancer?.Routes ?? []) lines.push(...formatRouteLines(route));
+
+	if (status.HaproxyProblem !== undefined) lines.push(`problem   ${status.HaproxyProblem}`);
 
 	return `${[...lines, ...formatHaproxyStatus(Haproxy)].join("\n")}\n`;
 }

@@ -143,7 +143,10 @@ export class TemplateCommands {
 		if (spec?.commandKey === undefined) return undefined;
 
 		for (const { attempts } of batch) await attempts.begin();
-		return this.#runAndReportError(spec.runCommand, batch);
+		return this.#runAndReportError(async () => {
+			await spec.runCommand();
+			for (const state of batch) await state.spec.confirm?.();
+		}, batch);
 	}
 
 	/** Verifies the files after their command has run, and then keeps them or rolls them back. */

@@ -15,7 +15,7 @@ interface ExecOptions {
 export class ExecRuns {
 	readonly #settings: RunnerSettings;
 	readonly #options: ExecOptions;
-	readonly #retry: Retry;
+	readonly retry: Retry;
 	#attempts: CommandAttempts | undefined;
 	// The progress of the first run: it has not begun (`none`), is in progress (`first`), or is over (`done`).
 	#stage: "none" | "first" | "done" = "none";
@@ -23,7 +23,7 @@ export class ExecRuns {
 	constructor(settings: RunnerSettings, options: ExecOptions) {
 		this.#settings = settings;
 		this.#options = options;
-		this.#retry = new Retry(settings.clock, options.onDue);
+		this.retry = new Retry(settings.clock, options.onDue);
 	}
 
 	get hasStarted(): boolean {
@@ -35,7 +35,7 @@ export class ExecRuns {
 	 * still count as waiting.
 	 */
 	report(): { readonly error: DiscoError | undefined; readonly isAwaited: boolean } {
-		return { error: this.#retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
+		return { error: this.retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
 	}
 
 	/**
@@ -45,7 +45,7 @@ export class ExecRuns {
 	async run(hasChanged: boolean, texts: readonly string[]): Promise<boolean> {
 		const { clock, retriesCommands, execMark, onRendered } = this.#settings;
 		const isFirst = this.#stage === "none";
-		const isDue = hasChanged || this.#retry.isDue;
+		const isDue = hasChanged || this.retry.isDue;
 
 		if (isFirst || hasChanged) {
 			this.#attempts = new CommandAttempts({ clock, retries: retriesCommands, record: execMark?.recordFor(texts) });
@@ -59,7 +59,7 @@ export class ExecRuns {
 
 		if (error !== undefined) await this.failed(error);
 		else if (isFirst || isDue) {
-			this.#retry.reset();
+			this.retry.reset();
 			await execMark?.clear();
 		}
 		return error === undefined;
@@ -71,7 +71,7 @@ export class ExecRuns {
 		this.#options.onError(error);
 
 		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : classifyCommandError(error));
-		this.#retry.failed(error, isStopping ? undefined : pauseMs);
+		this.retry.failed(error, isStopping ? undefined : pauseMs);
 		if (pauseMs === undefined && !isStopping) this.#settings.onError(lastAttemptError("exec"));
 	}
 
@@ -84,7 +84,7 @@ export class ExecRuns {
 		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: not running the command because ${reason}`);
 
 		this.#stage = "done";
-		this.#retry.failed(error, undefined);
+		this.retry.failed(error, undefined);
 		this.#settings.onError(error);
 
 		await this.#settings.onRendered(/* changed */ false, /* isSkipped */ true);
@@ -92,6 +92,6 @@ export class ExecRuns {
 	}
 
 	close(): void {
-		this.#retry.reset();
+		this.retry.reset();
 	}
 }

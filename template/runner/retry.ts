@@ -1,5 +1,7 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
+import { classifyCommandError } from "../../lib/process/attempts.ts";
+import type { CommandProgress } from "./types.ts";
 
 /** Remembers that a command has failed, and signals when to run it again. */
 export class Retry {
@@ -36,6 +38,16 @@ export class Retry {
 		this.#error = error;
 		this.#isDue = true;
 		this.#onDue();
+	}
+
+	/** Makes one more attempt due immediately, if the last one has certainly failed. */
+	hasten(): void {
+		if (this.#error !== undefined && classifyCommandError(this.#error) === "failed") this.retryNow(this.#error);
+	}
+
+	progress(hasStarted: boolean): CommandProgress {
+		if (this.#error !== undefined) return "failed";
+		return hasStarted ? "succeeded" : "unstarted";
 	}
 
 	/** Records that an attempt has started. The error is kept until an attempt succeeds. */

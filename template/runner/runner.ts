@@ -160,6 +160,21 @@ class PassRunner implements Runner {
 
 		await this.#commands.run(this.#findTemplatesWithDueCommand());
 		if (this.#end === undefined) await this.#afterPass();
+		await this.#maintain();
+	}
+
+	async #maintain(): Promise<void> {
+		for (const state of this.#states) {
+			if (this.#end !== undefined || this.#commands.blocks(state)) continue;
+
+			const command = state.commandRetry.progress(state.text !== undefined);
+			const exec = this.#exec.retry.progress(this.#exec.hasStarted);
+			const shouldRetry = await state.spec.maintain?.({ command, exec });
+			if (!shouldRetry || !this.#settings.retriesCommands) continue;
+
+			state.commandRetry.hasten();
+			this.#exec.retry.hasten();
+		}
 	}
 
 	/**
@@ -411,6 +426,10 @@ class PassRunner implements Runner {
 
 	refresh(): void {
 		for (const state of this.#states) state.makeDirty();
+		this.#requestPass();
+	}
+
+	wake(): void {
 		this.#requestPass();
 	}
 

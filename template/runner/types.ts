@@ -5,6 +5,9 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Template } from "./template.ts";
 import type { Watches } from "./watches.ts";
 
+/** The outcome of a command for the current file. */
+export type CommandProgress = "unstarted" | "failed" | "succeeded";
+
 /** A template, together with the functions that write its text and run its command. */
 export interface RunnerTemplate {
 	readonly template: Template;
@@ -51,6 +54,16 @@ export interface RunnerTemplate {
 	readonly markPath?: string;
 	/** Runs the command of a changed template. Throws a DiscoError. */
 	readonly runCommand: () => Promise<void>;
+	/** Observes that the command has taken effect. Its DiscoError counts as a failure of the command. */
+	readonly confirm?: () => Promise<void>;
+	/**
+	 * Called after each pass for work that must not overlap with a write or a command, even if the template has failed.
+	 * Returns true if a failed command should be retried now.
+	 */
+	readonly maintain?: (progress: {
+		readonly command: CommandProgress;
+		readonly exec: CommandProgress;
+	}) => Promise<boolean>;
 	/** Checks after the command whether the new file works. Throws a DiscoError if not. */
 	readonly verify?: () => Promise<void>;
 	/** Called when the command and `verify` have succeeded after a change. */
@@ -187,6 +200,8 @@ export interface Runner {
 	 * this program must query.
 	 */
 	refresh(): void;
+	/** Requests a pass, so that `maintain` is called. */
+	wake(): void;
 	/** Reports whether the last read of the dependency succeeded. */
 	readFinished(id: string, succeeded: boolean): void;
 	/** Reports a dependency that will not be read again. */

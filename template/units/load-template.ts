@@ -56,7 +56,11 @@ async function parseTemplate(config: TemplateConfig, deps: RenderingDependencies
 	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, deps.log);
 
 	const { name, text, recorder, render } = renderer;
-	return { name, text, execute: (lookup, pacer) => recorder.render(lookup, () => render(null, pacer)) };
+	const execute: Template["execute"] = async (lookup, pacer) => {
+		const rendering = await recorder.render(lookup, () => render(null, pacer));
+		return deps.completeServers?.(rendering, lookup, name, config.destination) ?? rendering;
+	};
+	return { name, text, execute };
 }
 
 async function loadRenderer(config: TemplateConfig, deps: RenderingDependencies): Promise<Renderer> {

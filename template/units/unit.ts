@@ -8,7 +8,6 @@ import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import type { ActionsConfig, TemplateConfig, WaitConfig } from "../config/index.ts";
 import { bytesOfText, bytesToText } from "../gotmpl/index.ts";
-import type { Haproxy } from "../haproxy/index.ts";
 import { changeExcerpt, unifiedDiff } from "../publish/diff.ts";
 import type { Leftovers } from "../publish/leftovers.ts";
 import { publicChange } from "../publish/public-change.ts";
@@ -20,6 +19,7 @@ import { checkLimits } from "../render/limits.ts";
 import { createOwnership, type Ownership } from "../render/pruning.ts";
 import { formatCommand, logRendered } from "../report/progress-log.ts";
 import type { Lookup, Pacer, Rendering, RunnerTemplate, Template } from "../runner/index.ts";
+import { HaproxyFiles, type ProxySettings } from "./haproxy-files.ts";
 
 /** The maximum number of diff lines to log for a rejected change. */
 const excerptLines = 12;
@@ -68,18 +68,11 @@ export interface UnitDependencies {
 	 * not use it.
 	 */
 	readonly snapshot: NonNullable<RunnerTemplate["snapshot"]>;
-	/** Decides whether HAProxy must reload a file, and is notified when it has done so. */
-	readonly haproxy?: Pick<Haproxy, "files" | "notifyReloaded"> | undefined;
+	readonly proxy: ProxySettings;
 }
 
-/**
- * How a new text compares with the file that HAProxy has loaded: `same` if no reload is needed, `other` if one is, and
- * `foreign` if the file has no server lines that we manage.
- */
-type Comparison = "foreign" | "same" | "other";
-
-/** The comparison for each destination. */
-type Comparisons = ReadonlyMap<string, Comparison>;
+/** Whether HAProxy must be reloaded, for each destination with server lines that we manage. */
+type Comparisons = ReadonlyMap<string, { readonly needsReload: boolean }>;
 
 /** Adapts a unit to the runner, by implementing how its files are written, activated, verified and rolled back. */
 export function createRunnerTemplate(original: Unit, deps: UnitDependencies): RunnerTemplate {
@@ -100,7 +93,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const ownerships = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
-	let lastWrite: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
+	let lastWrite: Publication | undefined;
 
 	function splitIntoFiles(text: string): readonly BundledFile[] {
 		if (isBundle) return parseBundle(text);
@@ -141,20 +134,23 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	}
 
 	const runsCommands = !deps.dry && !deps.noCommands;
-	const { haproxy } = deps;
+	const hasCommand = runsCommands && command !== undefined;
+	const runOwnCommand = () => runAction("", command, actions.commandTimeoutMs);
 	// The marker file records that the command is still due, so that it runs even if we are killed after writing.
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const pendingMark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
-	/** Compares the new text of each destination with the file that HAProxy has loaded. */
-	async function compareWithLoaded(files: readonly BundledFile[]): Promise<Comparisons> {
-		const writesMarker = command !== undefined && runsCommands;
-		const comparisons = new Map<string, Comparison>();
-		for (const { destination, text } of files) {
-			comparisons.set(destination, (await haproxy?.files.compare(destination, text, writesMarker)) ?? "foreign");
-		}
-		return comparisons;
-	}
+	const steps = {
+		members: unit.members.map(({ config }) => config),
+		waitMs: wait?.maxMs ?? 0,
+		commandTimeoutMs: actions.commandTimeoutMs,
+		runCommand: command && runOwnCommand,
+		rewrite: async (file: BundledFile) => {
+			// The text may be from an earlier run, whose secrets this process does not know.
+			await publishFiles([{ ...toPublishedFile(file), isSecret: true }], checkFile, fileCache);
+		},
+	};
+	const haproxy = new HaproxyFiles(deps.proxy, steps, deps.log);
 
 	/** Returns the destinations of the files that use secrets, each with the index of its member. */
 	function findSecretMembers(files: readonly BundledFile[]): ReadonlyMap<string, number> {
@@ -186,14 +182,17 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			// A marker that exists before our first write was left by an earlier process whose command did not succeed.
 			const isPending = lastWrite === undefined && pendingMark?.exists() === true;
 			await claimFiles(ownerships, destinations);
-			const comparisons = await compareWithLoaded(files);
+			const comparisons = await haproxy.prepareWrite(files);
 
 			const publication = await publishFiles(files.map(toPublishedFile), checkFile, fileCache, async (changing) => {
 				// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
 				// anyway.
 				if (changing.some((file) => !file.isStream && needsReload(file.destination, comparisons)))
 					await pendingMark?.set();
+				for (const { before } of comparisons.values()) await before?.();
 			});
+			for (const { after } of comparisons.values()) after();
+
 			const changedPaths = publication.changed.map(({ destination }) => destination);
 			logRendered(deps.log, changedPaths);
 
@@ -203,7 +202,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			const prunedPaths = await pruneFiles(ownerships, destinations);
 			if (prunedPaths.length > 0) await pendingMark?.set();
 			for (const path of prunedPaths) deps.log.info(`removed ${path}`);
-			lastWrite = { publication, files: files.map(({ destination }) => destination) };
+			lastWrite = publication;
 
 			const { changed, silent } = classifyWrite(changedPaths, prunedPaths, comparisons);
 			const changedWithoutSecrets = publication.changed.filter(({ destination }) => !secretMembers.has(destination));
@@ -217,33 +216,32 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	/** Records that the files of the last write are active, so the command is no longer due. */
 	async function onChangeApplied(): Promise<void> {
 		if (!runsCommands) return;
-		const files = lastWrite?.files ?? [];
-
-		await haproxy?.files.loaded(files);
-		if (command !== undefined) haproxy?.notifyReloaded(files);
+		haproxy.applied();
 		await pendingMark?.clear();
 	}
 
 	/** Restores the files that the last write replaced. With `runsCommand`, also runs the command to activate them. */
 	const rollBack: NonNullable<RunnerTemplate["rollBack"]> = async ({ runsCommand }) => {
 		if (lastWrite === undefined) return;
-		const { publication, files } = lastWrite;
+		const publication = lastWrite;
 		const { changed } = publication;
 
-		await publication.rollBack();
-		lastWrite = undefined;
-		deps.log.warn(`${label}: restored the old ${changed.length === 1 ? "file" : "files"}`);
-		if (!runsCommand) return;
-
-		// If no previous file existed, there is no need to run the command again.
-		if (changed.some(({ previous }) => previous !== undefined)) {
+		const restore = async () => {
+			await publication.rollBack();
+			lastWrite = undefined;
+			deps.log.warn(`${label}: restored the old ${changed.length === 1 ? "file" : "files"}`);
+		};
+		const reload = async () => {
+			// If no previous file existed, there is no need to run the command again.
+			if (!runsCommand || changed.every(({ previous }) => previous === undefined)) return;
 			await runAction("after restoring the old file: ", command, actions.commandTimeoutMs);
-		}
-		await haproxy?.files.loaded(files, /* wasRolledBack */ true);
-		await pendingMark?.clear();
+			await haproxy.confirm();
+		};
+
+		await haproxy.rollBack(restore, reload);
+		if (runsCommand) await pendingMark?.clear();
 	};
 
-	const hasCommand = runsCommands && command !== undefined;
 	const verifies = runsCommands && verify !== undefined;
 	const rollsBack = runsCommands && actions.onFail !== "keep";
 
@@ -259,7 +257,9 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 			markPath: pendingMark.path,
 			recordFor: (text: string) => attemptRecord(pendingMark, actions, text),
 		}),
-		runCommand: () => runAction("", command, actions.commandTimeoutMs),
+		runCommand: runOwnCommand,
+		confirm: () => haproxy.confirm(),
+		maintain: (progress) => haproxy.maintain(progress),
 		onChangeApplied,
 		...(verifies && { verify: () => runAction("verify: ", verify, actions.verifyTimeoutMs) }),
 		...(rollsBack && { rollBack }),
@@ -268,7 +268,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 /** Returns whether a changed file requires the command to run. It does unless HAProxy needs no reload for it. */
 function needsReload(destination: string, comparisons: Comparisons): boolean {
-	return comparisons.get(destination) !== "same";
+	return comparisons.get(destination)?.needsReload ?? true;
 }
 
 /** Returns whether a write counts as a change, and whether it is `silent`, which means that no command has to run. */
@@ -279,7 +279,7 @@ function classifyWrite(
 ): { readonly changed: boolean; readonly silent: boolean } {
 	// HAProxy may need a reload even if no file has changed now, because an earlier process may have been killed after
 	// writing the file but before running the command.
-	const hasUnloadedFile = [...comparisons.values()].includes("other");
+	const hasUnloadedFile = [...comparisons.values()].some((comparison) => comparison.needsReload);
 	if (hasUnloadedFile || prunedPaths.length > 0) return { changed: true, silent: false };
 
 	const needsCommand = changedPaths.some((path) => needsReload(path, comparisons));

@@ -98,25 +98,19 @@ test("default-server applies to instances that come later", async () => {
 	// Only the check keeps requests from a dead instance.
 	site.edit("haproxy.ctmpl", (text) => text.replace("retries 3", "retries 0"));
 	await startWithOneInstance(site);
-	await eventually("slots", () => site.reloads() === 2);
 
 	const second = await site.addInstance("b");
 	await site.serves(["a", "b"]);
 	second.kill();
 	await site.serves(["a"]);
-	expect(site.reloads()).toBe(2);
+	expect(site.reloads()).toBe(1);
 });
 
 describe("when something fails", () => {
 	test.each([
 		["no socket", /\tstats socket.*\n/, "", 'it has no "stats socket" line'],
 		["a socket that only reads", " level admin", "", 'lacks "level admin"'],
-		[
-			"lines in another backend",
-			'(print .SafeName "_backend=" .Name)',
-			".Name",
-			'write haproxyServers "api_backend=SERVICE"',
-		],
+		["a changed result", '"_backend=" .Name)', '$& | replaceAll "weight 1" "weight 2"', "changes the result"],
 	])("%s makes each change reload, and is reported once", async (_name, from, to, cause) => {
 		const site = prepareExampleSite(agent);
 		site.edit("haproxy.ctmpl", (text) => text.replace(from, to));

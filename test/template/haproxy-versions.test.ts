@@ -124,6 +124,7 @@ describe.each(routeHaproxies())("%s", (program) => {
 
 		await register("n3", { port: three, service: "shop.a=b@c" });
 		await runs("shop.a_b_c", [three]);
+		await eventually("the end of the reload", () => !existsSync(path(".haproxy.cfg.pending")));
 		const reloads = balancer.reloads();
 		await renderer.stop("SIGKILL");
 		await register("n1", { port: one, service: "shop" });

@@ -1,10 +1,6 @@
+import { parseConfigFile } from "../../../template/haproxy/file-layout.ts";
 import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/parse-replies.ts";
-import {
-	extractStructure,
-	findUnmanagedServers,
-	parseSections,
-	sectionText,
-} from "../../../template/haproxy/section.ts";
+import { extractStructure, parseSectionServers, sectionText } from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
 
@@ -31,9 +27,8 @@ export const target: Target = {
 			catchExpected(() => parse(text), withCode("HAPROXY_ANSWER"));
 		}
 		parseServerOptions(text);
-		parseSections(text);
-		findUnmanagedServers(text);
-		const structure = extractStructure(text);
+		const { sections, structure } = parseConfigFile(text);
+		for (const section of sections) parseSectionServers(section);
 		if (extractStructure(structure) !== structure) throw new Error("the structure has another structure");
 	},
 };

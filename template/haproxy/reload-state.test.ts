@@ -1,0 +1,68 @@
+import { expect, it } from "vitest";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { ReloadState, type Trouble } from "./reload-state.ts";
+
+function start() {
+	const clock = new FakeClock();
+	const state = new ReloadState(clock);
+	state.applied("one");
+
+	/** Polls once a second, and returns the seconds at which a repair has run. */
+	async function suffer(kind: Trouble["kind"], seconds: number, { text = "one", reload = () => {} } = {}) {
+		const repairs: number[] = [];
+		for (let second = 0; second < seconds; second++, clock.advance(1_000)) {
+			state.observe({ kind, text: "trouble" });
+			if (!state.needsRepair(text)) continue;
+			repairs.push(second);
+			await state.repair(text, async () => reload());
+		}
+		return repairs;
+	}
+	return { clock, state, suffer };
+}
+
+it("starts a dead HAProxy with growing pauses, even if each start seems to succeed", async () => {
+	const { clock, state, suffer } = start();
+	const repairs = await suffer("down", 1_000, { reload: () => state.processReplaced() });
+	expect(repairs.slice(0, 9)).toEqual([1, 2, 4, 8, 16, 32, 64, 124, 184]);
+	expect(repairs.at(-1)).toBe(964);
+
+	clock.advance(200_000);
+	state.observe(undefined);
+	expect(await suffer("down", 5)).toEqual([1, 2, 4]);
+});
+
+it("keeps the pauses while HAProxy replies only briefly", async () => {
+	const { state, suffer } = start();
+	await suffer("down", 17);
+	state.observe(undefined);
+	expect(await suffer("down", 10)).toEqual([]);
+});
+
+it("ignores single failures, and leaves a due reload to the template", async () => {
+	const { state, suffer } = start();
+	expect(await suffer("down", 1)).toEqual([]);
+	state.observe(undefined);
+	expect(await suffer("down", 1)).toEqual([]);
+	state.isDue = true;
+	expect(await suffer("down", 100)).toEqual([]);
+});
+
+it("reloads once for each text if the socket has never worked", async () => {
+	const { suffer } = start();
+	expect(await suffer("unseen", 100)).toEqual([]);
+	expect(await suffer("unseen", 100, { text: "two" })).toEqual([0]);
+	expect(await suffer("unseen", 100, { text: "one" })).toEqual([0]);
+});
+
+it("reloads a serving HAProxy until it is replaced, but at most ten times for a text", async () => {
+	const { state, suffer } = start();
+	expect(await suffer("differs", 1_000)).toHaveLength(10);
+	expect(await suffer("differs", 1_000, { text: "two", reload: () => state.processReplaced() })).toEqual([0]);
+});
+
+it("retries a repair that has failed", async () => {
+	const { state, suffer } = start();
+	await expect(state.repair("two", () => Promise.reject(new Error("busy")))).rejects.toThrow("busy");
+	expect(await suffer("unseen", 100, { text: "two" })).toEqual([1]);
+});

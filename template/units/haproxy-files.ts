@@ -1,0 +1,137 @@
+import type { Logger } from "../../lib/log/index.ts";
+import type { ExecConfig, TemplateConfig } from "../config/index.ts";
+import { type Destination, extractStructure, type Haproxy, readRegularFile, splitFile } from "../haproxy/index.ts";
+import type { BundledFile } from "../render/bundle.ts";
+import type { CommandProgress } from "../runner/index.ts";
+
+/** A new HAProxy has a third of the command's timeout to reply, but at least this long. */
+const loadTimeoutMsMin = 10_000;
+
+/** Describes how a configuration reaches its HAProxy processes. */
+export interface ProxySettings {
+	readonly haproxy: Haproxy;
+	readonly exec: ExecConfig | undefined;
+	readonly isBalancer: boolean;
+	/** Runs the `-exec` command, or reloads its program. */
+	readonly runExec: () => Promise<void>;
+}
+
+interface UnitSteps {
+	readonly members: readonly TemplateConfig[];
+	readonly waitMs: number;
+	readonly commandTimeoutMs: number;
+	/** Undefined if the unit has no command. */
+	readonly runCommand: (() => Promise<void>) | undefined;
+	readonly rewrite: (file: BundledFile) => Promise<void>;
+}
+
+/** Connects the steps of a unit to the drivers of its files with `haproxyServers`. It ignores all other files. */
+export class HaproxyFiles {
+	readonly #settings: ProxySettings;
+	readonly #paths: readonly string[];
+	readonly #log: Logger;
+	/** The structure on the disk of each file whose servers belong to the balancer's routes. */
+	readonly #routeStructures = new Map<string, string>();
+
+	constructor(settings: ProxySettings, steps: UnitSteps, log: Logger) {
+		this.#settings = settings;
+		this.#paths = steps.members.map(({ destination }) => destination);
+		this.#log = log;
+
+		for (const [member, { destination, forEach }] of steps.members.entries()) {
+			if (forEach !== undefined) continue;
+			const rewrite = (text: string) => steps.rewrite({ member, destination, text });
+			settings.haproxy.attach(destination, {
+				...findReload(destination, settings, steps),
+				waitMs: steps.waitMs,
+				rewrite,
+			});
+		}
+	}
+
+	get #drivers() {
+		return this.#paths.flatMap((path) => this.#settings.haproxy.driverFor(path) ?? []);
+	}
+
+	get #active() {
+		return this.#drivers.filter(({ isActive }) => isActive);
+	}
+
+	/** Returns whether each of HAProxy's files needs a reload, and the steps before and after they are replaced. */
+	async prepareWrite(files: readonly BundledFile[]) {
+		const writes = new Map<string, { needsReload: boolean; before?(): Promise<void>; after(): void }>();
+		for (const { destination, text } of files) {
+			const driver = this.#settings.haproxy.driverFor(destination);
+			const write = driver?.isActive ? await driver.prepareWrite(text) : this.#prepareRoutes(destination, text);
+			if (write !== undefined) writes.set(destination, write);
+		}
+		return writes;
+	}
+
+	#prepareRoutes(path: string, text: string) {
+		if (!this.#settings.isBalancer) return undefined;
+		const split = splitFile(text);
+		const hasOnlyRoutes = split.sections.length > 0 && split.sections.every(({ service }) => service === undefined);
+		if (!hasOnlyRoutes) {
+			this.#routeStructures.delete(path);
+			return undefined;
+		}
+
+		const previous = this.#routeStructures.get(path) ?? extractStructure(readRegularFile(path, this.#log) ?? "");
+		const structure = extractStructure(text, split);
+		return { needsReload: structure !== previous, after: () => void this.#routeStructures.set(path, structure) };
+	}
+
+	/** Waits until HAProxy has loaded the files after the unit's command. Error: `HAPROXY_NOT_LOADED`. */
+	async confirm(): Promise<void> {
+		for (const driver of this.#active) if (driver.destination?.reloadedBy === "command") await driver.confirm();
+	}
+
+	applied(): void {
+		for (const driver of this.#active) if (!driver.isReloadedByExec) driver.applied();
+	}
+
+	/** Runs the two steps of a rollback. */
+	async rollBack(restore: () => Promise<void>, reload: () => Promise<void>): Promise<void> {
+		for (const driver of this.#active) await driver.beforeRollback();
+		await restore();
+		this.#routeStructures.clear();
+
+		try {
+			for (const driver of this.#active) await driver.afterRollback();
+			await reload();
+		} finally {
+			// If this reload fails too, the driver notices the difference and repairs it.
+			for (const driver of this.#active) driver.applied();
+		}
+	}
+
+	/** Implements `RunnerTemplate.maintain`. */
+	async maintain(progress: { readonly command: CommandProgress; readonly exec: CommandProgress }): Promise<boolean> {
+		let isLoadedLate = false;
+		for (const driver of this.#drivers) {
+			const awaitsExec = driver.isReloadedByExec && progress.command === "succeeded";
+			if (await driver.maintain(awaitsExec ? progress.exec : progress.command)) isLoadedLate = true;
+		}
+		return isLoadedLate;
+	}
+}
+
+/** Finds the last step that can reload HAProxy. With both a command and `-exec`, either may be the one that does. */
+function findReload(
+	path: string,
+	{ haproxy, exec, isBalancer, runExec }: ProxySettings,
+	{ runCommand, commandTimeoutMs }: UnitSteps,
+): Pick<Destination, "reloadedBy" | "reload" | "loadTimeoutMs"> {
+	const block = haproxy.blockFor(path);
+	const usesExec = exec !== undefined && exec.reloadSignal !== "none" && block?.reload === undefined;
+	const loadTimeoutMs = Math.max(loadTimeoutMsMin, (usesExec ? exec.timeoutMs : commandTimeoutMs) / 3);
+	if (!usesExec) return { reloadedBy: runCommand && "command", reload: runCommand, loadTimeoutMs };
+
+	const reload = async () => {
+		await runCommand?.();
+		await runExec();
+	};
+	if (!isBalancer) return { reloadedBy: "exec", reload, loadTimeoutMs };
+	return { reloadedBy: "balancer", reload: block === undefined ? reload : undefined, loadTimeoutMs };
+}

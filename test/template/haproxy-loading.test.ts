@@ -1,0 +1,148 @@
+import { rmSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { eventually, succeed } from "../support/programs.ts";
+import { prepareExampleSite, readmeWords } from "./example-site.ts";
+
+// Tests which file HAProxy is known to have loaded, and the calls of `haproxyServers` that people write.
+
+let agent: DevAgent;
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, newHost());
+});
+afterAll(() => agent.stop());
+
+const call = (text: string) => `{{ haproxyServers "${text}" }}`;
+
+/** Prepares a site with the instance `a` of `api`, and `w` of `web`. Its backend's lines begin in line 10. */
+async function prepare(lines: string) {
+	const site = prepareExampleSite(agent);
+	const head = `global\nstats socket unix@haproxy.sock level admin expose-fd listeners\ndefaults\nmode http
+timeout connect 2s\nfrontend http\nbind ${site.host}:8080\ndefault_backend site\nbackend site\n`;
+	const save = (text: string) => site.edit("haproxy.ctmpl", () => `${head}${text}\n`);
+	save(lines);
+	await site.addInstance("a");
+	await site.addInstance("w", { service: "web" });
+
+	const http = `${site.host}:9480`;
+	return {
+		...site,
+		head,
+		save,
+		start: (words = readmeWords) => site.start([...words, "-http", http]),
+		isReady: (wanted: boolean) =>
+			eventually(`ready: ${wanted}`, async () => (await fetch(`http://${http}/ready`)).ok === wanted),
+		logs: (text: string) => eventually(text, () => site.output().includes(text)),
+		reloadByHand: () => succeed("./reload", [], { cwd: site.path("") }),
+	};
+}
+
+test("a reload that only exits with 0 has failed, and the loaded file is followed even after a restart", async () => {
+	const site = await prepare(call("api"));
+	const tool = site.start();
+	await site.isReady(true);
+
+	const script = site.read("bin/reload");
+	site.edit("bin/reload", () => "#!/bin/sh\n");
+	site.save(call("web"));
+	tool.child.kill("SIGHUP");
+	await site.logs("HAProxy has not loaded the file");
+	await site.isReady(false);
+	await tool.stop("SIGINT");
+
+	await site.addInstance("b");
+	site.start();
+	await site.serves(["a", "b"]);
+	await site.isReady(false);
+
+	site.edit("bin/reload", () => script);
+	await site.reloadByHand();
+	await site.serves(["w"]);
+	await site.isReady(true);
+	expect(site.read(".haproxy.cfg.reload")).toBe("");
+});
+
+test("a dead HAProxy is not ready until it is back", async () => {
+	const site = await prepare(call("api"));
+	site.start();
+	await site.isReady(true);
+
+	site.edit("bin/reload", () => "#!/bin/sh\necho >>reloads\n");
+	process.kill(Number(site.read("haproxy.pid")), "SIGKILL");
+	await eventually("two repairs", () => site.reloads() >= 3);
+	await site.isReady(false);
+
+	rmSync(site.path("haproxy.pid"));
+	await site.reloadByHand();
+	await site.isReady(true);
+});
+
+test("a file of 0.7.0 is followed while the reload fails", async () => {
+	const site = await prepare(call("site=api"));
+	const section = "\t# disco-template: servers of site\n\t# disco-template: end of site\n";
+	site.edit("haproxy.cfg", () => site.head + section);
+	await site.reloadByHand();
+
+	site.edit("bin/reload", () => "#!/bin/sh\nexit 1\n");
+	site.start();
+	await site.logs("non-zero status");
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+});
+
+test("a file can move its socket, and an edit by hand lasts until the next change", async () => {
+	const site = await prepare(call("api"));
+	const tool = site.start();
+	await site.isReady(true);
+	site.edit("haproxy.ctmpl", (text) => text.replace("haproxy.sock", "moved.sock"));
+	tool.child.kill("SIGHUP");
+	await eventually("the reload", () => site.reloads() === 2);
+	await site.isReady(true);
+
+	site.edit("haproxy.cfg", (text) => text.replace('from "api"', 'from "web"'));
+	await site.reloadByHand();
+	await site.serves(["w"]);
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	expect(site.output()).not.toMatch(/WARN|ERR/);
+});
+
+test.each(["blue.api", "site=blue.api@dc1"])("%s selects a tag without a block", async (text) => {
+	const site = await prepare(call(text));
+	await site.addInstance("b", { Tags: ["blue"] });
+	site.start();
+	await site.isReady(true);
+	await site.addInstance("c", { Tags: ["blue"] });
+	await site.serves(["b", "c"]);
+	expect(site.reloads()).toBe(1);
+});
+
+test.each([
+	[`${call("site=api")}\n${call("site=web")}`, "haproxy.ctmpl:11: haproxyServers: backend site cannot follow"],
+	[`${call("web")} ssl`, "haproxy.ctmpl:10: the text after haproxyServers"],
+])("the edit %j is refused, and the file keeps following", async (lines, message) => {
+	const site = await prepare(call("api"));
+	const tool = site.start();
+	await site.isReady(true);
+
+	site.save(lines);
+	tool.child.kill("SIGHUP");
+	await site.logs(message);
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	await site.fileLists(["a", "b"]);
+	await site.isReady(false);
+});
+
+test.each([
+	[`${call("api")} check`, ["a", "b"]],
+	[`${call("api")}\n${call("web")}`, ["a", "b", "w"]],
+])("%j, which 0.7.0 accepted, works with a warning", async (lines, served) => {
+	const site = await prepare(lines);
+	site.start();
+	await site.isReady(true);
+	await site.addInstance("b");
+	await site.serves(served);
+	expect(site.output()).toMatch(/WARN.*haproxy.ctmpl:10: /);
+});
