@@ -45,6 +45,7 @@ function expectTexts(read: (name: string) => unknown, except: readonly string[] 
 const checks: Readonly<Record<string, Check>> = {
 	"haproxy/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"haproxy/plain.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
+	"haproxy/haproxy.hbs": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"blue-green/haproxy.ctmpl": { ...haproxy, serves: "server good-web 10.9.9.9:87 weight 100" },
 	"etcd/haproxy.ctmpl": { ...haproxy, serves: "server good 10.9.9.9:80" },
 	"nginx/nginx.ctmpl": { accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80;" },
@@ -109,7 +110,7 @@ c = configparser.ConfigParser(interpolation=None); c.read(sys.argv[1]); print(js
 };
 
 const templates = readdirSync("examples", { recursive: true, encoding: "utf8" }).filter((name) =>
-	name.endsWith(".ctmpl"),
+	/\.(ctmpl|hbs)$/.test(name),
 );
 
 describe("awkward registrations and keys", () => {
