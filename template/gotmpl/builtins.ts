@@ -12,15 +12,20 @@ import { type GoFunction, type GoValue, goFunc, rawOf, Typed, typeText } from ".
 
 const comparisonSignature = "func(reflect.Value, reflect.Value) bool";
 
+/** Returns a function that picks its first argument with this truth value, or else its last argument. */
+function firstWithTruth(truth: boolean): (...values: GoValue[]) => GoValue {
+	return (...values) => values.reduce((chosen, next) => (isTrue(chosen) === truth ? chosen : next));
+}
+
 /**
  * Go's built-in functions by name.
  *
- * `and`, `or` and `call` are listed only for their signatures, and the executor evaluates them itself. `and` and `or`
- * must short-circuit, and `call` needs the source text of its first argument for its error messages.
+ * The executor evaluates `and`, `or` and `call` itself. `and` and `or` must short-circuit, and `call` needs the source
+ * text of its first argument for its error messages. Handlebars uses the functions in this table.
  */
 export const builtins: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
-	["and", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", (first: GoValue) => first)],
-	["or", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", (first: GoValue) => first)],
+	["and", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", firstWithTruth(false))],
+	["or", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", firstWithTruth(true))],
 	["not", goFunc("func(reflect.Value) bool", (value: GoValue) => !isTrue(value))],
 	["eq", goFunc("func(reflect.Value, ...reflect.Value) bool", (a: GoValue, ...b: GoValue[]) => equalsAny(a, b))],
 	["ne", goFunc(comparisonSignature, (a: GoValue, b: GoValue) => !equalsAny(a, [b]))],

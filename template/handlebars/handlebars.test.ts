@@ -103,6 +103,8 @@ describe("Handlebars templates", () => {
 		],
 		['{{#*inline "x"}}<{{this}}>{{/inline}}{{> x "a"}}', "<a>"],
 		["{{#each (loop 3)}}{{this}}{{/each}}", "012"],
+		['{{or "" "a" "b"}} {{or "" 0}} {{or missing "c"}}', "a 0 c"],
+		['{{and "a" "b"}} {{and "a" 0 "b"}}{{#if (and true false)}} wrong{{/if}}', "b 0"],
 		['{{join "-" (split "," "a,b")}}', "a-b"],
 		["[{{unknownField}}]", "[]"],
 		["{{{{raw}}}}a {{name}} {{#if x}}{{{{/raw}}}}", "a {{name}} {{#if x}}"],
