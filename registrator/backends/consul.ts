@@ -33,13 +33,13 @@ export function createConsulBackend(client: Client, { isLongRunning } = { isLong
 		ping: async () => {
 			await client.status.leader();
 		},
-		register: (service) =>
+		register: (service, predecessor) =>
 			withOneRetry(async () => {
 				const expected = expectedCheckIds(service).filter((id) => isLongRunning || id.startsWith(healthCheckPrefix));
 				const obsolete = (checkIdsByService.get(service.id) ?? []).filter((id) => !expected.includes(id));
 				// Remember both sets until the obsolete checks are gone, so that a retry after a failure still removes them.
 				checkIdsByService.set(service.id, [...expected, ...obsolete]);
-				await client.agent.registerService(registrationBody(service));
+				await client.agent.registerService(registrationBody(await withInheritedStatus(service, predecessor, client)));
 
 				// A leftover check would probe an old address and keep the service critical.
 				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreNotFound);
@@ -115,6 +115,22 @@ function healthCheckId(serviceId: string): string {
 function expectedCheckIds({ id, check, health }: WantedService): readonly string[] {
 	if (health === undefined) return check === undefined ? [] : [`service:${id}`];
 	return check === undefined ? [healthCheckId(id)] : [`service:${id}:1`, healthCheckId(id)];
+}
+
+/**
+ * Lets a service's check start with the status that it has under the service's previous ID. Otherwise a renamed
+ * container would be critical until the check's first result.
+ */
+async function withInheritedStatus(
+	service: WantedService,
+	predecessor: RegistryEntry | undefined,
+	client: Client,
+): Promise<WantedService> {
+	if (predecessor === undefined || service.check === undefined) return service;
+
+	const checks = await client.agent.checks();
+	const previous = checks[`service:${predecessor.id}`] ?? checks[`service:${predecessor.id}:1`];
+	return previous === undefined ? service : { ...service, check: { ...service.check, Status: previous.Status } };
 }
 
 function buildCheckFields({ id, check, health }: WantedService) {

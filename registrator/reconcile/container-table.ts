@@ -15,6 +15,8 @@ import type {
 interface Claim {
 	readonly service: WantedService;
 	readonly entry: RegistryEntry;
+	/** Identifies a service in one run of a container. Unlike the service's ID, it survives `docker rename`. */
+	readonly instance: string;
 }
 
 /** The claim that determines an entry. If several containers claim the same entry, the one that started last wins. */
@@ -172,7 +174,11 @@ export class ContainerTable {
 			epoch: record.nextEpoch,
 			stopSignal: response.stopSignal,
 			drainingSinceMs: isSameRun ? drainingSinceMs : undefined,
-			claims: response.services.map((service) => ({ service, entry: this.#options.toRegistryEntry(service) })),
+			claims: response.services.map((service) => ({
+				service,
+				entry: this.#options.toRegistryEntry(service),
+				instance: [containerId, response.startedAtMs, service.name, service.address, service.innerPort].join(" "),
+			})),
 		});
 	}
 

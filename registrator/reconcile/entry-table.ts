@@ -37,6 +37,8 @@ interface KnownEntry {
 	readonly epoch: number;
 	/** The generation (see `Generations`) of our last write. Listings that began before it are ignored for this entry. */
 	readonly generation: number;
+	/** The instance for which we registered the entry (see `Claim.instance`). Unknown for an entry that we found. */
+	readonly instance?: string;
 }
 
 /** The condition of an entry for which we have not written one. */
@@ -98,7 +100,7 @@ export class EntryTable {
 			if (this.#inProgress.has(key) || (known !== undefined && known.generation > listingGeneration)) continue;
 
 			if (known !== undefined || claims.has(key)) {
-				this.#known.set(key, { entry, epoch: known?.epoch ?? foundEpoch, generation: known?.generation ?? 0 });
+				this.#known.set(key, { epoch: foundEpoch, generation: 0, ...known, entry });
 				const condition = this.#conditions.get(key) ?? noCondition;
 				if (draining !== undefined) this.#conditions.set(key, { ...condition, draining: draining.has(key) });
 			} else if (this.#options.ownContainerName(entry) !== undefined && this.#recordUnclaimed(entry))
@@ -155,19 +157,23 @@ export class EntryTable {
 		claims: ReadonlyMap<string, Winner>,
 		containers: { readonly isListed: boolean; namesWithUnknownServices(): ReadonlySet<string> },
 	): readonly Operation[] {
+		const unclaimed = [...this.#known.values()].filter(({ entry }) => !claims.has(entry.key));
+
 		// Register the claimed entries that are missing or outdated, and update their conditions.
 		const operations: Operation[] = [];
 		for (const winner of claims.values()) {
 			if (operations.length >= operationsMax) break;
-			const operation = this.#planCorrection(winner);
+			const operation = this.#planCorrection(winner, unclaimed);
 			if (operation !== undefined) operations.push(operation);
 		}
 
 		// Remove the entries that no container claims.
 		const unknownContainers = containers.namesWithUnknownServices();
-		for (const [key, { entry, epoch }] of this.#known) {
+		const awaited = unclaimed.length === 0 ? [] : [...claims.values()].filter((winner) => this.#isAwaited(winner));
+		for (const known of unclaimed) {
+			const { entry, epoch } = known;
 			if (operations.length >= operationsMax) break;
-			if (claims.has(key) || this.#inProgress.has(key) || this.#rejectedEpochs.get(key) === removalEpoch) continue;
+			if (this.#inProgress.has(entry.key) || this.#rejectedEpochs.get(entry.key) === removalEpoch) continue;
 			// Until Docker's containers have been listed, an entry from a previous run may still turn out to be claimed.
 			if (epoch === foundEpoch && !containers.isListed) continue;
 
@@ -175,6 +181,9 @@ export class EntryTable {
 			// entry.
 			const container = this.#options.ownContainerName(entry);
 			if (container !== undefined && (unknownContainers.has(container) || unknownContainers.has(unknownName))) continue;
+
+			// A renamed container keeps its old entry until it has the new one, so that clients always find it.
+			if (awaited.some((winner) => mayBeSameInstance(known, winner))) continue;
 			operations.push({ kind: "deregister", entry });
 		}
 
@@ -182,12 +191,21 @@ export class EntryTable {
 		return operations;
 	}
 
+	/** Returns whether the registry may lack a claimed entry, and is still expected to accept it. */
+	#isAwaited({ entry: { key, fingerprint }, epoch }: Winner): boolean {
+		if (this.#rejectedEpochs.get(key) === epoch) return false;
+
+		const known = this.#known.get(key);
+		const isPresent = known?.entry.fingerprint === fingerprint && known.epoch !== unconfirmedEpoch;
+		return !isPresent || this.#inProgress.get(key)?.kind === "deregister";
+	}
+
 	/**
 	 * Returns the operation that a claimed entry needs, or undefined if the entry is up to date, was rejected, or is
 	 * already being changed.
 	 */
-	#planCorrection(winner: Winner): Operation | undefined {
-		const { entry, service, epoch } = winner;
+	#planCorrection(winner: Winner, unclaimed: readonly KnownEntry[]): Operation | undefined {
+		const { entry, service, epoch, instance } = winner;
 		if (this.#inProgress.has(entry.key)) return undefined;
 
 		const known = this.#known.get(entry.key);
@@ -195,7 +213,9 @@ export class EntryTable {
 		if (isRepeat && known.epoch >= epoch) return this.#planConditionWrite(winner);
 
 		if (this.#rejectedEpochs.get(entry.key) === epoch) return undefined;
-		return { kind: "register", entry, service, epoch, isRepeat };
+
+		const predecessor = unclaimed.find((other) => other.instance === instance)?.entry;
+		return { kind: "register", entry, service, epoch, instance, predecessor, isRepeat };
 	}
 
 	/** Returns the operation that writes a registered entry's condition, or undefined if there is nothing to write. */
@@ -238,7 +258,11 @@ export class EntryTable {
 		}
 	}
 
-	#finishRegistration({ entry, epoch }: Operation & { kind: "register" }, outcome: Outcome, generation: number): void {
+	#finishRegistration(
+		{ entry, epoch, instance }: Operation & { kind: "register" },
+		outcome: Outcome,
+		generation: number,
+	): void {
 		const { key } = entry;
 		this.#rejectedEpochs.delete(key);
 		this.#foundRemovals.delete(key);
@@ -246,9 +270,9 @@ export class EntryTable {
 		// the current condition must be written again.
 		this.#markConditionDue(key);
 
-		if (outcome === "done") this.#known.set(key, { entry, epoch, generation });
+		if (outcome === "done") this.#known.set(key, { entry, epoch, generation, instance });
 		else if (outcome === "unreachable" && this.#options.repair) {
-			this.#known.set(key, { entry, epoch: unconfirmedEpoch, generation });
+			this.#known.set(key, { entry, epoch: unconfirmedEpoch, generation, instance });
 		} else this.#rejectedEpochs.set(key, epoch);
 	}
 
@@ -283,4 +307,9 @@ export class EntryTable {
 			} as const;
 		});
 	}
+}
+
+/** Returns whether an entry may belong to a claim. One that we found may belong to any instance of its service. */
+function mayBeSameInstance({ entry, instance }: KnownEntry, winner: Winner): boolean {
+	return instance === undefined ? entry.name === winner.entry.name : instance === winner.instance;
 }

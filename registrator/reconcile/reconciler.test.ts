@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createHostReconciler, registration, toRegistryEntry } from "./testing/registrations.ts";
-import type { Operation, Reconciler } from "./types.ts";
+import type { Inspection, Operation, Reconciler } from "./types.ts";
 
 /** Returns `+id@port` for a registration and `-id` for a removal. */
 function text(operation: Operation): string {
@@ -158,7 +158,8 @@ describe("with repair", () => {
 			toRegistryEntry(registration("other", 80, "otherhost:other:80")),
 			toRegistryEntry(registration("plain", 80, "plain-id")),
 		]);
-		expect(settle(reconciler)).toEqual(["+host:a:80@8001", "+host:b:80@8002", "-host:left:80"]);
+		expect(settle(reconciler)).toEqual(["+host:a:80@8001", "+host:b:80@8002"]);
+		expect(settle(reconciler)).toEqual(["-host:left:80"]);
 	});
 
 	test("removes nothing before Docker was listed, or while the container is being inspected", () => {
@@ -242,5 +243,66 @@ describe("without repair", () => {
 			toRegistryEntry(registration("gone", 1, "otherhost:gone:80")),
 		]);
 		expect(settle(reconciler)).toEqual(["-host:a:81", "-host:gone:80"]);
+	});
+});
+
+describe("a renamed container", () => {
+	function rename(reconciler: Reconciler, name: string) {
+		const response = { name, startedAtMs: 1, services: [registration(name, 8001)] };
+		reconciler.recordInspection(reconciler.changed("a") as Inspection, response);
+	}
+
+	function renamed(): Reconciler {
+		const reconciler = createHostReconciler(true);
+		start(reconciler, "a", 1, 8001);
+		settle(reconciler);
+		rename(reconciler, "b");
+		return reconciler;
+	}
+
+	test("keeps its old ID until the new one is confirmed", () => {
+		const reconciler = renamed();
+		const operations = reconciler.plan(100);
+		expect(operations).toMatchObject([{ kind: "register", predecessor: { id: "host:a:80" } }]);
+		expect(reconciler.plan(100)).toEqual([]);
+
+		reconciler.recordOutcome(operations[0] as Operation, "unreachable");
+		expect([settle(reconciler), settle(reconciler)]).toEqual([["+host:b:80@8001"], ["-host:a:80"]]);
+	});
+
+	test("keeps an ID if it is renamed back during the removal", () => {
+		const reconciler = renamed();
+		settle(reconciler);
+		const [removal] = reconciler.plan(100);
+		rename(reconciler, "a");
+		expect(reconciler.plan(100)).toEqual([]);
+
+		reconciler.recordOutcome(removal as Operation, "done");
+		expect([settle(reconciler), settle(reconciler)]).toEqual([["+host:a:80@8001"], ["-host:b:80"]]);
+	});
+
+	test("keeps an ID if it was renamed while no registrator ran", () => {
+		const reconciler = createHostReconciler(true);
+		reconciler.dockerListed(reconciler.beginListing(), [], { missedEvents: false });
+		start(reconciler, "b", 1, 8001);
+		reconciler.registryListed(reconciler.beginListing(), [toRegistryEntry(registration("a", 8001))]);
+		expect([settle(reconciler), settle(reconciler)]).toEqual([["+host:b:80@8001"], ["-host:a:80"]]);
+	});
+
+	test.each(["exits", "is refused"])("loses its old ID if it %s", (event) => {
+		const reconciler = renamed();
+		const [register] = reconciler.plan(1);
+		if (event === "exits") reconciler.recordDeath("a", 2, false);
+		else reconciler.recordOutcome(register as Operation, "refused");
+		expect(settle(reconciler)).toEqual(["-host:a:80"]);
+	});
+
+	test("is not confused with a new container at the same address", () => {
+		const reconciler = createHostReconciler(true);
+		start(reconciler, "a", 1, 8001);
+		settle(reconciler);
+		reconciler.recordDeath("a", 2, false);
+		start(reconciler, "b", 3, 8001);
+		expect(reconciler.plan(100)).toMatchObject([{ kind: "register", predecessor: undefined }, { kind: "deregister" }]);
 	});
 });

@@ -23,6 +23,10 @@ export type Operation =
 			readonly service: WantedService;
 			/** The sequence number of the container's start. A later start has a higher epoch. */
 			readonly epoch: number;
+			/** See `Claim.instance`. */
+			readonly instance: string;
+			/** The entry that the same instance has under its previous ID, if its container was renamed. */
+			readonly predecessor: RegistryEntry | undefined;
 			/** True if, as far as we know, the registry already has this entry. */
 			readonly isRepeat: boolean;
 	  }

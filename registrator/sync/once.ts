@@ -43,10 +43,15 @@ export async function computeDifference(options: SyncOptions, signal: AbortSigna
 	reconciler.registryListed(generation, entries);
 	const present = new Set(entries.map(({ key }) => key));
 
+	// Some removals are planned only after the registrations have succeeded.
+	const first = reconciler.plan(Number.POSITIVE_INFINITY);
+	for (const operation of first) reconciler.recordOutcome(operation, "done");
+	const operations = [...first, ...reconciler.plan(Number.POSITIVE_INFINITY)];
+
 	// Leave out condition updates, and registrations that would rewrite an identical entry.
-	const changes = reconciler
-		.plan(Number.POSITIVE_INFINITY)
-		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.isRepeat));
+	const changes = operations.filter(
+		(change) => change.kind === "deregister" || (change.kind === "register" && !change.isRepeat),
+	);
 	const lines = changes
 		.sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
 		.map((change) => formatChange(change, present.has(change.entry.key)));
