@@ -5,6 +5,7 @@ import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseBool } from "../lib/options/flags.ts";
+import { forwardedSignals } from "../lib/process/forwarded-signals.ts";
 import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
@@ -14,7 +15,6 @@ import { exitCode, exitCodeForError } from "./exit-code.ts";
 import { findIneffectiveSettings } from "./ineffective-settings.ts";
 import { readInheritedVariables } from "./inherited-variables.ts";
 import { type Runner, startRunner } from "./runner.ts";
-import { forwardedSignals } from "./signal-name.ts";
 
 /** Runs disco-env with the given arguments and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -168,7 +168,7 @@ function withLegacyToken(env: Readonly<Record<string, string | undefined>>): Rec
 
 function listenToSignals(runner: Runner, config: Config, reload: () => Promise<void>): void {
 	const configuredSignals = [config.killSignal, config.reloadSignal].filter((signal) => signal !== undefined);
-	for (const signal of new Set([...forwardedSignals, ...configuredSignals])) {
+	for (const signal of new Set([...forwardedSignals(), ...configuredSignals])) {
 		try {
 			onSignal(signal, () => {
 				if (signal === config.reloadSignal) void reload();

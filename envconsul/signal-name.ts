@@ -2,21 +2,6 @@ import { constants } from "node:os";
 import { DiscoError, type ErrorCode } from "../lib/errors.ts";
 import { tryParseSignal } from "../lib/process/signal-name.ts";
 
-/** Signals that are forwarded to the child, unless disco-env handles them itself. */
-export const forwardedSignals = [
-	"SIGTERM",
-	"SIGINT",
-	"SIGHUP",
-	"SIGQUIT",
-	"SIGUSR1",
-	"SIGUSR2",
-	"SIGWINCH",
-	"SIGCONT",
-	"SIGALRM",
-	"SIGIO",
-	"SIGPWR",
-] as const satisfies readonly NodeJS.Signals[];
-
 /**
  * Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. The error has this code, and names the option or key
  * `origin`.

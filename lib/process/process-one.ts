@@ -27,7 +27,7 @@ exec 3<&0
 program=$!
 exec 3<&-
 pass() { came=1; kill -s "$1" "$program" 2>/dev/null; }
-for signal in TERM INT QUIT HUP USR1 USR2 WINCH CONT ALRM IO PWR; do trap "pass $signal" $signal; done
+for signal in TERM INT QUIT HUP USR1 USR2 WINCH CONT ALRM IO PWR TTIN TTOU TSTP; do trap "pass $signal" $signal; done
 if [ -t 0 ]; then trap came=1 WINCH ${forwardsInterrupt ? "" : "INT"}; fi
 code=0
 while came=; wait "$program"; now=$?; [ "$now" = 127 ] && [ "$code" != 0 ] || code=$now; [ -n "$came" ]; do :; done

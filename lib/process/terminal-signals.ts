@@ -86,7 +86,8 @@ async function isHangup(): Promise<boolean> {
 	return isFromTerminal;
 }
 
-function hasTerminal(): boolean {
+/** Returns whether this process has a controlling terminal. */
+export function hasTerminal(): boolean {
 	try {
 		closeSync(openSync("/dev/tty", constants.O_RDONLY | constants.O_NONBLOCK));
 		return true;

@@ -1,21 +1,6 @@
+import { forwardedSignals } from "../../lib/process/forwarded-signals.ts";
 import { onSignal } from "../../lib/process/terminal-signals.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-
-/**
- * The signals that are forwarded to the supervised program. Node does not support SIGPROF and similar signals, and
- * SIGCHLD and SIGURG only concern this process.
- */
-const forwardedSignals: readonly NodeJS.Signals[] = [
-	"SIGHUP",
-	"SIGINT",
-	"SIGQUIT",
-	"SIGTERM",
-	"SIGUSR1",
-	"SIGUSR2",
-	"SIGALRM",
-	"SIGCONT",
-	"SIGWINCH",
-];
 
 /** Creates a queue of signals, so that no signal is lost while another one is being handled. */
 export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
@@ -23,7 +8,7 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	const configuredSignals = [killSignal, reloadSignal].flatMap((signal) =>
 		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
 	);
-	const handled = new Set([...forwardedSignals, ...configuredSignals]);
+	const handled = new Set([...forwardedSignals(), ...configuredSignals]);
 
 	const queue: NodeJS.Signals[] = [];
 	let resolveNext: ((signal: NodeJS.Signals) => void) | undefined;

@@ -58,7 +58,8 @@ describe("disco-env as process 1", () => {
 	});
 
 	test("passes several signals on to the child, and returns its exit code", async () => {
-		const line = 'trap "echo usr1" USR1; trap "echo term; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
+		const line =
+			'trap "echo usr1" USR1; trap "echo ttin" TTIN; trap "echo ttou" TTOU; trap "echo term; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
 		const running = background("unshare", [...inNamespace, "-prefix", "app", "sh", "-c", line], { env: env() });
 		await eventually("ready", () => running.output().includes("ready"));
 
@@ -68,6 +69,8 @@ describe("disco-env as process 1", () => {
 		for (const [signal, said] of [
 			["SIGUSR1", "usr1\n"],
 			["SIGUSR1", "usr1\nusr1\n"],
+			["SIGTTIN", "ttin"],
+			["SIGTTOU", "ttou"],
 			["SIGTERM", "term"],
 		] as const) {
 			process.kill(first, signal);
