@@ -21,6 +21,8 @@ export interface DesiredVariables {
 	 * instead.
 	 */
 	readonly forCache: Variables | undefined;
+	/** The IDs of the required sources that have no keys. Absent if `forCache` is undefined. */
+	readonly emptySources?: readonly string[];
 	/** Identifies the sources' responses (see `responsesVersion`). */
 	readonly version: string;
 }
@@ -86,17 +88,23 @@ export class VariableResolver {
 		return this.#build(this.#withoutDefaults(inFile ?? new Map(), config), config).child;
 	}
 
-	/** Returns why the first responses must not be used: a source is empty, and saved values would be lost. */
+	/** Returns why the first responses must not be used: a source is empty, and its saved values would be lost. */
 	#findRefusal(responses: readonly SourceResponse[], desired: DesiredVariables, startup: Startup): string | undefined {
 		const { config } = startup;
-		const [empty] = config.compat ? [] : findUnexpectedlyEmpty(responses);
-		if (empty === undefined) return undefined;
 
-		const path = findEndangeredPath(this.#saved(startup), desired, config);
-		if (path === undefined) return undefined;
+		for (const [position, empty] of responses.entries()) {
+			const { id } = empty.source;
+			if (!desired.emptySources?.includes(id)) continue;
 
-		const option = empty.kind === "prefix" ? "use -optional-prefix or " : "";
-		return `not replacing the values in ${path}, because the agent has no ${describeSource(empty.source)}; check the spelling and the agent's data, or ${option}delete the file if that is intended`;
+			const overriding = buildVariables(responses.slice(position + 1), config.names);
+			const path = findEndangeredPath(this.#saved(startup), desired, { id, overriding }, config);
+			if (path === undefined) continue;
+
+			const option = empty.kind === "prefix" ? "use -optional-prefix or " : "";
+			return `not replacing the values in ${path}, because the agent has no ${describeSource(empty.source)}; check the spelling and the agent's data, or ${option}delete the file if that is intended`;
+		}
+
+		return undefined;
 	}
 
 	#saved(startup: Startup): SavedVariables {
@@ -142,6 +150,7 @@ export class VariableResolver {
 		return {
 			...this.#build(loaded, config),
 			forCache: config.cachePath === undefined ? loaded : buildVariables(cacheable, config.names),
+			emptySources: config.compat ? [] : findUnexpectedlyEmpty(responses).map(({ source }) => source.id),
 			version: responsesVersion(responses),
 		};
 	}

@@ -3,6 +3,7 @@ import type { Logger } from "../lib/log/index.ts";
 import { writeCache } from "./cache.ts";
 import type { Config } from "./config.ts";
 import { type DesiredVariables, isCached } from "./desired-variables.ts";
+import { writeEmptyRecord } from "./empty-record.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
@@ -41,7 +42,7 @@ export class Outputs {
 	/** Writes the file and the cache, each only if its content has changed since it was last written. */
 	async write(desired: DesiredVariables, config: Config): Promise<void> {
 		await this.#writeFile(desired, config, { isPending: false });
-		await this.#writeCache(desired, config);
+		await this.#commit(desired, config);
 	}
 
 	/**
@@ -56,7 +57,7 @@ export class Outputs {
 			write: () => this.#writeFile(desired, config, { isPending: true }),
 			commit: async () => {
 				await file?.mark.clear();
-				await this.#writeCache(desired, config);
+				await this.#commit(desired, config);
 			},
 			rollBack: async () => {
 				if (file === undefined || previous === undefined) return undefined;
@@ -128,7 +129,27 @@ export class Outputs {
 		this.#lastWritten = { path, content };
 	}
 
-	async #writeCache({ forCache: variables }: DesiredVariables, config: Config): Promise<void> {
+	/** Saves the data for the next start, once the file's content is final. Fallback values are not saved. */
+	async #commit(desired: DesiredVariables, config: Config): Promise<void> {
+		if (desired.forCache === undefined) return;
+
+		const file = await this.#openFile(config);
+		if (file !== undefined && !file.isStream()) await this.#recordEmptySources(file.path, desired);
+		await this.#writeCache(desired, config);
+	}
+
+	async #recordEmptySources(path: string, { emptySources = [] }: DesiredVariables): Promise<void> {
+		try {
+			await writeEmptyRecord(path, emptySources);
+		} catch (error) {
+			this.#logger.warn(
+				`failed to record which sources of ${path} are empty: ${errorMessage(error)}; use -optional-prefix for them`,
+			);
+		}
+	}
+
+	async #writeCache(desired: DesiredVariables, config: Config): Promise<void> {
+		const variables = desired.forCache;
 		const path = config.cachePath;
 		if (path === undefined || variables === undefined) return;
 		if (this.#lastCached?.path === path && sameVariables(this.#lastCached.variables, variables)) return;
@@ -137,6 +158,7 @@ export class Outputs {
 		try {
 			await writeCache(path, sourceIds, variables);
 			this.#lastCached = { path, variables };
+			await this.#recordEmptySources(path, desired);
 		} catch (error) {
 			this.#logger.warn(`cache ${path} cannot be written: ${errorMessage(error)}`);
 		}

@@ -3,6 +3,7 @@ import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { readCache } from "./cache.ts";
 import type { Config } from "./config.ts";
+import { readEmptyRecord } from "./empty-record.ts";
 import { includesVariables, type Variables } from "./environment.ts";
 import { parseVariables } from "./parse-variables.ts";
 
@@ -18,14 +19,24 @@ export function readSavedVariables({ file, cachePath }: Config, logger: Logger):
 	return { inFile: readVariablesFile(file, logger), inCache: readAnyCache(cachePath, logger) };
 }
 
-/** Returns the path of the file or cache in which `next` would remove or change a variable, if there is one. */
+/**
+ * Returns the path of the file or cache in which `next` would remove or change a value that may be from a source that
+ * is now empty. `overriding` has the variables of the sources that take precedence over that source.
+ */
 export function findEndangeredPath(
 	{ inFile, inCache }: SavedVariables,
 	next: { readonly forFile: Variables; readonly forCache: Variables | undefined },
+	empty: { readonly id: string; readonly overriding: Variables },
 	{ file, cachePath }: Config,
 ): string | undefined {
-	if (inFile === undefined || !includesVariables(next.forFile, inFile)) return file?.path;
-	return includesVariables(next.forCache ?? inCache, inCache) ? undefined : cachePath;
+	const isEndangered = (path: string, saved: Variables | undefined, replacement: Variables) => {
+		const atRisk = saved && new Map([...saved].filter(([name]) => !empty.overriding.has(name)));
+		const losesValue = atRisk === undefined || !includesVariables(replacement, atRisk);
+		return losesValue && !readEmptyRecord(path).includes(empty.id);
+	};
+
+	if (file !== undefined && isEndangered(file.path, inFile, next.forFile)) return file.path;
+	return cachePath !== undefined && isEndangered(cachePath, inCache, next.forCache ?? inCache) ? cachePath : undefined;
 }
 
 function readVariablesFile(file: Config["file"], logger: Logger): Variables | undefined {

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
@@ -117,6 +117,41 @@ describe("a source without keys", () => {
 
 		expect(await once("-optional-prefix", "none", "-file", "app.env")).toMatchObject({ exitCode: 0 });
 		expect(read("app.env")).toBe("");
+	});
+
+	test.each([
+		"-prefix none -prefix app -cache saved",
+		"-prefix app -prefix none -cache saved",
+		"-prefix app -prefix none -file saved",
+	])("does not hold back the other sources until it has had keys: %s", async (line) => {
+		const run = () => once(...line.split(" "), "sh", "-c", "echo $A $B");
+		await put("app/B", "obsolete");
+		await run();
+
+		await put("app/A", "new");
+		await agent.client.kv.delete("app/B");
+		expect(await run()).toMatchObject({ exitCode: 0, stdout: "new\n" });
+
+		await put("none/B", "first");
+		await run();
+		expect(readdirSync(dir)).toEqual(["saved"]);
+		await agent.client.kv.delete("none/B");
+		expect((await run()).stderr).toContain("not replacing the values in saved");
+	});
+
+	test("is not blamed for a change in a source that overrides it", async () => {
+		writeFileSync(join(dir, "app.env"), "A=old\n");
+		await once("-prefix", "none", ...toFile);
+		expect(read("app.env")).toBe("A=good\n");
+
+		await agent.client.kv.delete("app/A");
+		expect((await once("-prefix", "none", ...toFile)).stderr).toContain("the agent has no keys under app/");
+	});
+
+	test("does not empty a file that was filled after its last run", async () => {
+		await once("-prefix", "typo", "-file", "app.env");
+		writeFileSync(join(dir, "app.env"), "A=restored\n");
+		expect(await once("-prefix", "typo", "-file", "app.env")).toMatchObject({ exitCode: 14 });
 	});
 
 	test("lets the command start with the cache", async () => {
