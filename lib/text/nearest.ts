@@ -22,7 +22,7 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
 }
 
 /** Returns the Levenshtein distance. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
 	let previous = Array.from({ length: b.length + 1 }, (_, index) => index);
 	for (let i = 1; i <= a.length; i++) {
 		const current = [i];

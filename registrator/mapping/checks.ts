@@ -60,7 +60,7 @@ const kinds: readonly CheckKind[] = [
 	{ key: "check_grpc", isProbe: true, hasCompatTimeout: true, define: grpcCheck },
 ];
 
-export const checkKinds = kinds.map(({ key }) => key);
+const checkKinds = kinds.map(({ key }) => key);
 const probeKinds = kinds.filter(({ isProbe }) => isProbe).map(({ key }) => key);
 
 /** The keys that adjust a check, each with the kinds that use it. */
@@ -76,6 +76,8 @@ export const checkOptions: ReadonlyMap<string, readonly string[]> = new Map([
 	["check_grpc_use_tls", ["check_grpc"]],
 	["check_tls_skip_verify", ["check_https", "check_grpc"]],
 ]);
+
+export const checkKeys = [...checkKinds, ...checkOptions.keys(), "check_docker"];
 
 const intervalDefault = "10s";
 

@@ -1,6 +1,9 @@
+import type { Container } from "../docker/container.ts";
 import type { BuiltService } from "./build-service.ts";
 import { metadataValue } from "./metadata.ts";
+import { findMisspeltSettings } from "./misspelt-settings.ts";
 import type { MappingOptions } from "./options.ts";
+import { explainMissingNetwork } from "./resolve-addresses.ts";
 import { listRouteProblems } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 import { findOptOut, type Settings } from "./settings.ts";
@@ -8,6 +11,7 @@ import { unusedSettings } from "./unused-settings.ts";
 
 /** Returns all warnings about a container. Each appears only once, even if several ports cause it. */
 export function diagnose(
+	container: Container,
 	settings: Settings,
 	ports: PortSelection,
 	services: readonly BuiltService[],
@@ -21,23 +25,34 @@ export function diagnose(
 	]);
 
 	const routeWarnings = settings.routes?.warnings ?? [];
-	return [...new Set([...routeWarnings, ...settingWarnings(settings, ports, options), ...serviceWarnings])];
+	return [...new Set([...routeWarnings, ...settingWarnings(container, settings, ports, options), ...serviceWarnings])];
 }
 
 /** Explains why a container has no services. `refusals` lists the reasons why its usable ports were not registered. */
-export function explainNoServices({ all, usable }: PortSelection, refusals: readonly string[]): string {
+export function explainNoServices(
+	container: Container,
+	{ all, usable }: PortSelection,
+	refusals: readonly string[],
+): string {
 	if (usable.length > 0) return [...new Set(refusals)].join("; ");
+	if (container.networkMode === "none") return explainMissingNetwork(container);
 	if (all.length === 0) return "it exposes no port; set SERVICE_REGISTER=ip to register it without a port";
 	return `it publishes none of its ports (${listPorts(all)}); publish one, or register its own address with -internal or -network`;
 }
 
 /** Returns warnings about settings that have no effect, unless the container has opted out. */
-function settingWarnings({ metadata }: Settings, ports: PortSelection, options: MappingOptions): readonly string[] {
+function settingWarnings(
+	container: Container,
+	settings: Settings,
+	ports: PortSelection,
+	options: MappingOptions,
+): readonly string[] {
+	const { metadata } = settings;
 	// No key refers to port 0, so this yields the settings that were written without a port.
 	const general = metadata.forPort(0);
 	if (options.compat || findOptOut(general, options.compat) !== undefined) return [];
 
-	const unused = unusedSettings(metadata, ports);
+	const unused = unusedSettings(metadata, ports, findMisspeltSettings(container, settings), options);
 
 	// Normally, the message about a skipped container says that it exposes no port. With -explicit, most containers are
 	// skipped, so disco-edge does not log those messages, and this mistake needs its own warning.

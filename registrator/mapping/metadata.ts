@@ -6,7 +6,16 @@ import type { Container } from "../docker/container.ts";
  * The keys that control the registration rather than describe the service. Check settings are recognized by their
  * prefix instead.
  */
-const settingKeys = new Set(["drain", "enable_tag_override", "id", "ignore", "name", "network", "register", "tags"]);
+export const settingKeys: ReadonlySet<string> = new Set([
+	"drain",
+	"enable_tag_override",
+	"id",
+	"ignore",
+	"name",
+	"network",
+	"register",
+	"tags",
+]);
 
 /** Returns whether a key controls the registration. All other keys become Meta. */
 export function isSetting(key: string): boolean {

@@ -18,21 +18,29 @@ export interface ResolvedPort extends SelectedPort {
 /** The reason why a port does not get a service. */
 interface Refusal {
 	readonly refusal: string;
+	/** True if the port's settings ask for a service, so that the refusal deserves a warning. */
+	readonly isFailure?: boolean;
 }
 
 /**
  * Resolves the address of each port that gets a service, and collects the reasons why the other ports do not get one.
+ * `failures` has the reasons that concern a port whose settings ask for a service.
  */
 export function resolveAddresses(
 	ports: readonly SelectedPort[],
 	container: Container,
 	peer: Container | undefined,
 	options: MappingOptions,
-): { readonly resolved: readonly ResolvedPort[]; readonly refusals: readonly string[] } {
+): {
+	readonly resolved: readonly ResolvedPort[];
+	readonly refusals: readonly string[];
+	readonly failures: readonly string[];
+} {
 	const results = ports.map((port) => rejectOptedOut(port, options) ?? resolveAddress(port, container, peer, options));
 	return {
 		resolved: results.flatMap((result) => ("refusal" in result ? [] : result)),
 		refusals: results.flatMap((result) => ("refusal" in result ? result.refusal : [])),
+		failures: results.flatMap((result) => ("refusal" in result && result.isFailure ? result.refusal : [])),
 	};
 }
 
@@ -40,17 +48,18 @@ export function resolveAddresses(
  * Rejects a port that has opted out of registration. With `-explicit`, also rejects a port that has not opted in with a
  * name, a route or `SERVICE_REGISTER`.
  */
-function rejectOptedOut(
-	{ metadata, isRouted }: SelectedPort,
-	{ compat, explicit }: MappingOptions,
-): Refusal | undefined {
-	const optOut = findOptOut(metadata, compat);
+function rejectOptedOut(port: SelectedPort, { compat, explicit }: MappingOptions): Refusal | undefined {
+	const optOut = findOptOut(port.metadata, compat);
 	if (optOut !== undefined) return { refusal: optOut };
 
+	if (!explicit || hasOptedIn(port, compat)) return undefined;
+	return { refusal: "-explicit is set, and it has no SERVICE_NAME" };
+}
+
+function hasOptedIn({ metadata, isRouted }: SelectedPort, compat: boolean): boolean {
 	const hasName = metadataValue(metadata, "name") !== undefined;
 	const hasRegister = !compat && metadataValue(metadata, "register") !== undefined;
-	if (!explicit || hasName || hasRegister || isRouted) return undefined;
-	return { refusal: "-explicit is set, and it has no SERVICE_NAME" };
+	return hasName || hasRegister || isRouted;
 }
 
 function resolveAddress(
@@ -67,12 +76,13 @@ function resolveAddress(
 		internal: baseOptions.internal || needsOwnAddress(selected, baseOptions),
 	};
 
+	const isFailure = hasOptedIn(selected, options.compat);
 	const endpoint = resolveEndpoint(container, port, peer, network, options);
 	if (endpoint === undefined)
-		return { refusal: `port ${port.innerPort} has no address, because ${explainMissingNetwork(container)}` };
+		return { refusal: `port ${port.innerPort} has no address, because ${explainMissingNetwork(container)}`, isFailure };
 
 	const highest = Math.max(endpoint.port, port.innerPort);
-	if (!options.compat && highest > portMax) return { refusal: `port ${highest} is greater than ${portMax}` };
+	if (!options.compat && highest > portMax) return { refusal: `port ${highest} is greater than ${portMax}`, isFailure };
 
 	const requestedNetwork = metadataValue(metadata, "network");
 	const warnings = options.compat
@@ -108,7 +118,10 @@ function findAddressProblem(
 	return isGuess ? options.hostAddressWarning : undefined;
 }
 
-function explainMissingNetwork({ networkMode }: Container): string {
+export function explainMissingNetwork({ networkMode }: Container): string {
+	if (networkMode === "none")
+		return "the container has no network; remove --network none, or network_mode: none in Compose";
+
 	return networkMode.startsWith("container:")
 		? "the container whose network it shares is not running or has no address; if the network's owner was restarted, restart this container too"
 		: "the container has no network";

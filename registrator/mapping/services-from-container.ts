@@ -44,12 +44,13 @@ export function servicesFromContainer(
 
 	const settings = parseSettings(container, options);
 	const ports = selectPorts(container, settings, options);
-	const { resolved, refusals } = resolveAddresses(ports.usable, container, peer, options);
+	const { resolved, refusals, failures } = resolveAddresses(ports.usable, container, peer, options);
 	const named = nameServices(resolved, container, options);
 	const built = named.map((each) => buildService(each, container, forcedTags, options));
 
-	const warnings = diagnose(settings, ports, built, options).map((text) => `container ${container.name}: ${text}`);
-	if (built.length === 0) return { ...skip(container, explainNoServices(ports, refusals)), warnings };
+	const problems = [...failures, ...diagnose(container, settings, ports, built, options)];
+	const warnings = problems.map((text) => `container ${container.name}: ${text}`);
+	if (built.length === 0) return { ...skip(container, explainNoServices(container, ports, refusals)), warnings };
 	return { services: built.map(({ service }) => service), warnings };
 }
 

@@ -150,3 +150,57 @@ it.each<ContainerDraft>([
 it("registers a task of docker compose run with -compat", () => {
 	expect(endpoints({ published, labels: { "com.docker.compose.oneoff": "True" } }, { compat: true })).toHaveLength(1);
 });
+
+const edge = { internal: true, explicit: true };
+
+it.each([
+	["SERVICE_NAME_5000", "SERVICE_5000_NAME"],
+	["SERVICE_CHECK_HTTP_5000", "SERVICE_5000_CHECK_HTTP"],
+	["service_5000_name", "SERVICE_5000_NAME"],
+	["service_53_udp_name", "SERVICE_53_UDP_NAME"],
+	["service.5000.name", "SERVICE_5000_NAME"],
+	["disco.service.name.5000", "SERVICE_5000_NAME"],
+	["SERVICE5000_NAME", "SERVICE_5000_NAME"],
+	["SERVICES_5000_NAME", "SERVICE_5000_NAME"],
+	["SERVICE_5000_NAMES", "SERVICE_5000_NAME"],
+	["SERVICE_5000_TAG", "SERVICE_5000_TAGS"],
+	["SERVICE_NMAE", "SERVICE_NAME"],
+])("suggests the right spelling of %s, and nothing else", (name, suggestion) => {
+	const settings = { [name]: "secret" };
+	for (const draft of [{ environment: settings }, { labels: settings }, { labels: settings, published }])
+		expect(map(draft, edge).warnings).toEqual([`container web: ${name} is not a setting; did you mean ${suggestion}?`]);
+
+	expect(map({ labels: { ...settings, SERVICE_IGNORE: "true" } }, edge).warnings).toEqual([]);
+	expect(map({ labels: settings }, { compat: true }).warnings).toEqual([]);
+});
+
+it.each<[ContainerDraft, RegExp]>([
+	[{ labels: { service_name: "api" }, published }, /did you mean SERVICE_NAME\?/],
+	[{ labels: { service_5000_route: "shop.test" } }, /use SERVICE_5000_ROUTE/],
+	[{ labels: { SERVICE_5000_TITLE: "api" } }, /no service; set SERVICE_5000_NAME$/],
+])("says how to register %j", (draft, advice) => {
+	expect(map(draft, edge).warnings).toEqual([expect.stringMatching(advice)]);
+});
+
+it.each<ContainerDraft>([
+	{ environment: { SERVICE_NAMES: "a", SERVICE_TAG: "v1", SERVICE_GAME: "go", service_name: "a" } },
+	{ environment: { SERVICE_NAME_2: "a", SERVICE_URL_5000: "a", DEVICE_100_NAME: "a", SERVICE_NAME_5000: "" } },
+	{ environment: { SERVICE_5000_name: "a", SERVICE_5000_DOMAIN: "a", SERVICE_5000_DATE: "a", SERVICE_5000_IP: "a" } },
+	{ labels: { "service.name": "a", service_id: "1", "disco.service.5000.name": "a" } },
+	{ labels: { SERVICE_5000_NAME: "a", service_name: "a", SERVICE_5000_NAMES: "a,b" } },
+	{ labels: { SERVICE_5000_ROUTE: "shop.test", service_name: "a" } },
+])("does not mistake %j for misspelt settings", (draft) => {
+	expect(map({ ...draft, published }, edge).warnings).toEqual([]);
+});
+
+it("warns about a container without a network only if it asks for a service", () => {
+	const isolated = { networkMode: "none", addresses: {}, exposed: ["5000/tcp"] };
+	const advice = /has no network; .*--network none/;
+
+	for (const environment of [{ SERVICE_5000_NAME: "api" }, { SERVICE_5000_ROUTE: "shop.test" }])
+		expect(map({ ...isolated, environment }, edge).warnings).toEqual([expect.stringMatching(advice)]);
+
+	expect(map(isolated).skipped).toMatch(advice);
+	expect(map(isolated, { internal: true }).warnings).toEqual([]);
+	expect(map({ ...isolated, labels: { SERVICE_NAME: "a", SERVICE_IGNORE: "true" } }, edge).warnings).toEqual([]);
+});

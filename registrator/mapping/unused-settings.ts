@@ -1,23 +1,41 @@
 import { nearest } from "../../lib/text/nearest.ts";
-import { checkKinds, checkOptions } from "./checks.ts";
+import { checkKeys, checkOptions } from "./checks.ts";
 import type { ContainerMetadata, WrittenSetting } from "./metadata.ts";
+import type { MisspeltSetting } from "./misspelt-settings.ts";
 import { isRouteKey } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
-
-const checkKeys = [...checkKinds, ...checkOptions.keys(), "check_docker"];
 
 /**
  * Returns a warning for each setting that has no effect. Route keys are skipped, because the route code reports them.
  */
-export function unusedSettings(metadata: ContainerMetadata, selection: PortSelection): readonly string[] {
-	return metadata.written.flatMap((setting) => {
+export function unusedSettings(
+	metadata: ContainerMetadata,
+	selection: PortSelection,
+	misspelt: readonly MisspeltSetting[],
+	{ explicit }: { readonly explicit: boolean },
+): readonly string[] {
+	// With -explicit, exposing a port is not enough to register it.
+	const lacksName =
+		explicit &&
+		!metadata.written.some(({ key }) => key === "name" || key === "register") &&
+		!selection.all.some(({ isRouted }) => isRouted);
+
+	const unused = metadata.written.flatMap((setting) => {
 		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
+		if (misspelt.some(({ fullKey }) => fullKey === setting.fullKey)) return [];
 
 		const applies = ({ port }: Candidate) => metadata.appliesTo(setting, port);
+		const missingName = lacksName ? `${metadata.spelling.prefix}${setting.ports}_NAME` : undefined;
 		const problem =
-			findPortProblem(setting, applies, selection) ?? findCheckProblem(setting, selection.usable.filter(applies));
+			findPortProblem(setting, applies, selection, missingName) ??
+			findCheckProblem(setting, selection.usable.filter(applies));
 		return problem === undefined ? [] : [`${setting.variable} ${problem}`];
 	});
+
+	return [
+		...misspelt.map(({ name, suggestion }) => `${name} is not a setting; did you mean ${suggestion}?`),
+		...unused,
+	];
 }
 
 /** Returns why a setting for specific ports applies to no service, as text that follows the setting's name. */
@@ -25,6 +43,7 @@ function findPortProblem(
 	{ ports, variable, key }: WrittenSetting,
 	applies: (candidate: Candidate) => boolean,
 	{ all, usable }: PortSelection,
+	missingName: string | undefined,
 ): string | undefined {
 	if (ports === undefined || usable.some(applies)) return undefined;
 
@@ -37,8 +56,10 @@ function findPortProblem(
 	const publishedAtThatPort = all.find(
 		({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports),
 	);
-	if (publishedAtThatPort === undefined)
+	if (publishedAtThatPort === undefined) {
+		if (missingName !== undefined) return `is ignored, because port ${ports} has no service; set ${missingName}`;
 		return `is ignored, because the container has no such port; expose or publish ${ports}`;
+	}
 
 	const suggestion = variable.replace(`_${ports}_`, `_${publishedAtThatPort.port.innerPort}_`);
 	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${suggestion}`;
