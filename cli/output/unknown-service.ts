@@ -1,4 +1,5 @@
 import type { Client, ReadOptions } from "../../client/index.ts";
+import { missingServiceAdvice } from "../../lib/catalog/missing-service.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { oneLine } from "./columns.ts";
@@ -51,5 +52,8 @@ export async function describeMissingService(
 	if (names.some((each) => each.toLowerCase() === name.toLowerCase())) return undefined;
 
 	const advice = suggestService(name, names) ?? fallbackAdvice ?? "run disco services to list them all";
-	return `no service "${oneLine(name)}" is ${filteredByAcls ? "visible to this token" : "registered"}; ${advice}`;
+	const message = `no service "${oneLine(name)}" is ${filteredByAcls ? "visible to this token" : "registered"}; ${advice}`;
+	if (filteredByAcls || advice === fallbackAdvice) return message;
+
+	return `${message}${message.endsWith("?") ? "" : "."} ${missingServiceAdvice}`;
 }

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/index.ts";
+import { missingServiceAdvice } from "../../lib/catalog/missing-service.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nearest } from "../../lib/text/nearest.ts";
@@ -30,8 +31,10 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 
 			const suggestion = nearest(service, names);
 			const advice =
-				suggestion === undefined ? "run disco services to check the name" : `did you mean "${suggestion}"?`;
-			log.warn(`service ${JSON.stringify(service)} is not registered, so the template sees no instances; ${advice}`);
+				suggestion === undefined ? "run disco services to check the name." : `did you mean "${suggestion}"?`;
+			log.warn(
+				`service ${JSON.stringify(service)} is not registered, so the template sees no instances; ${advice} ${missingServiceAdvice}`,
+			);
 		} catch (error) {
 			log.debug(`failed to check whether service ${service} exists: ${errorMessage(error)}`);
 		}
