@@ -12,7 +12,7 @@ import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark
 import type { AppliedChange, PublishedBackend } from "./published-backend.ts";
 import { ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
-import { joinFile } from "./section.ts";
+import { type FoundSection, joinFile } from "./section.ts";
 import { reloadsWarning, ServerLines } from "./server-lines.ts";
 import { type HaproxyStatus, isApplied } from "./status.ts";
 import { createWaiters, type Waiters } from "./waiters.ts";
@@ -297,21 +297,20 @@ export class Driver {
 
 		this.#rewriteTimer ??= this.#deps.clock.after(destination.waitMs + rewriteDelayMs, () => {
 			this.#rewriteTimer = undefined;
-			this.#isRewriteDue = this.#currentText() !== this.#disk.file.text;
+			this.#isRewriteDue = this.#disk.file.sections.some((section) => this.#currentLines(section) !== section.text);
 			if (this.#isRewriteDue) this.#deps.onMaintenanceDue();
 		});
 	}
 
-	#currentText(): string {
-		const { file, backends } = this.#disk;
-		return joinFile(file, ({ backend, service, text }) => (service && backends.get(backend)?.section) || text);
+	#currentLines({ backend, service, text }: FoundSection): string {
+		return (service && this.#disk.backends.get(backend)?.section) || text;
 	}
 
 	/** Puts the current servers into the file on the disk, unless the user has edited it. */
 	async #rewrite(): Promise<void> {
 		this.#isRewriteDue = false;
 		const { file } = this.#disk;
-		const text = this.#currentText();
+		const text = joinFile(file, (section) => this.#currentLines(section));
 		const actual = this.#readFile().text;
 		if (actual === text || (actual !== file.text && actual !== "")) return;
 

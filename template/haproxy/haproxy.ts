@@ -90,7 +90,7 @@ export class Haproxy {
 		return this.#drivers.get(destination);
 	}
 
-	/** Waits until HAProxy has loaded its files after `-exec`, or until `signal` is aborted. Returns the first failure. */
+	/** Waits until HAProxy has loaded its files after `-exec`, or until `signal` is aborted. Returns any failure. */
 	async confirmExec(signal: AbortSignal): Promise<DiscoError | undefined> {
 		try {
 			for (const driver of this.active.filter(({ isReloadedByExec }) => isReloadedByExec)) {
@@ -104,7 +104,7 @@ export class Haproxy {
 		return undefined;
 	}
 
-	/** Returns the dependency of `haproxyServers TEXT` in the template of a destination. Error: `HAPROXY_BACKEND_UNKNOWN`. */
+	/** Returns the dependency of `haproxyServers TEXT` for a destination. Error: `HAPROXY_BACKEND_UNKNOWN`. */
 	dependency(text: string, destination: string): LinesDependency {
 		const call = this.#parseCall(text);
 		const driver = this.#provideDriver(destination);

@@ -34,7 +34,7 @@ interface Options {
 }
 
 /**
- * Completes the output of a template. `haproxyServers` cannot see the backend around it, so it returns plain lines. They
+ * Completes a template's output. `haproxyServers` cannot see the backend around it, so it returns plain lines. They
  * are replaced here by the form that this backend needs. Nothing in this class affects the running HAProxy.
  */
 export class ServerLines {
@@ -74,6 +74,7 @@ export class ServerLines {
 			return call && this.#fitBackend(file.homes[at] as ProxyLayout, call.service);
 		});
 		this.rendered = backends.filter((backend) => backend !== undefined);
+		if (file.sections.every((section, at) => section.text === backends[at]?.section)) return file.text;
 		return joinFile(file, (section, at) => backends[at]?.section ?? section.text);
 	}
 

@@ -62,7 +62,7 @@ export function instancesDependency(service: string): Dependency {
 const printableNamePattern = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
- * Like `instancesDependency`, for a text that a template may have taken from the catalog. Once a service has had exactly
+ * Like `instancesDependency`, for a text that a template may take from the catalog. Once a service has had exactly
  * this name, the text never selects another one. A name that cannot be used in a request has no instances, so that it
  * does not prevent the file from being written.
  */

@@ -182,6 +182,7 @@ export class TargetBackend {
 	}
 
 	#recordStopped(unneeded: readonly string[], current: readonly RunningServer[]): void {
+		if (unneeded.length === 0 && !this.hasUnneeded) return;
 		const nowMs = this.#options.clock.monotonicMs();
 		const inMaintenance = new Set(current.filter(({ state }) => state === "maint").map(({ name }) => name));
 		const stopped = unneeded.filter((server) => inMaintenance.has(server));
@@ -249,6 +250,10 @@ export class TargetBackend {
 		this.#cannotAdd = true;
 		log.warn(`haproxy at ${socket}: ${text}`);
 		onAddRefused(reason);
+	}
+
+	get hasUnneeded(): boolean {
+		return this.#stoppedAtMs.size > 0;
 	}
 
 	/** Returns the unneeded servers that have been in maintenance for at least `delayMs`. */

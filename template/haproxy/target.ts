@@ -320,9 +320,9 @@ class PolledTarget implements Target {
 
 	async #removeUnused(): Promise<void> {
 		const { removalDelayMs = removalDelayMsDefault } = this.#settings;
-		const unused = [...this.#backends.values()].flatMap((backend) =>
-			backend.removable(removalDelayMs).map((server) => ({ backend, server })),
-		);
+		const unused = [...this.#backends.values()]
+			.filter(({ hasUnneeded }) => hasUnneeded)
+			.flatMap((backend) => backend.removable(removalDelayMs).map((server) => ({ backend, server })));
 
 		for (const { backend, server } of unused.slice(0, removalsMax)) {
 			// Pending changes are more urgent than removals.
