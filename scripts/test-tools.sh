@@ -44,7 +44,7 @@ packages=(
 	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
 	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server" "age age"
 )
-if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry" "qemu-aarch64 qemu-user"); fi
+if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry" "qemu-aarch64 qemu-user" "/usr/bin/flask python3-flask"); fi
 if [ "$suite" = bench ]; then packages+=("wrk wrk" "dnsperf dnsperf" "h2load nghttp2-client"); fi
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
 zookeeper_jar=/usr/share/java/zookeeper.jar
