@@ -358,7 +358,7 @@ export function helpText(): string {
 		"  Render configuration files from services, keys and secrets, and run a command when a file changes. Templates are Go templates, or",
 		'  Handlebars if their names end in ".hbs" or ".handlebars".',
 		"",
-		"  disco-template -template 'haproxy.ctmpl:/etc/haproxy/haproxy.cfg:systemctl reload haproxy'",
+		"  disco-template -template 'haproxy.ctmpl:haproxy.cfg:./reload'",
 		"",
 		"Commands:",
 		"  balancer [options]       Run HAProxy and route the domains in services' labels, with HTTPS",
