@@ -1,56 +1,23 @@
-import type { Client } from "../../client/index.ts";
-import type { Clock, Random, Timer } from "../../lib/env/index.ts";
+import type { Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { formatSocketAddress, type SocketAddress } from "../../lib/haproxy/index.ts";
-import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { CommandProgress } from "../runner/index.ts";
 import { BackendPool, type FileVersion } from "./backend-pool.ts";
 import { Connection } from "./connection.ts";
 import { type ConfigFile, parseConfigFile } from "./file-layout.ts";
 import { LoadedMark, type LoadedStructure, readRegularFile } from "./loaded-mark.ts";
-import type { AppliedChange, PublishedBackend } from "./published-backend.ts";
+import type { PublishedBackend } from "./published-backend.ts";
 import { ReloadState, type Trouble } from "./reload-state.ts";
 import type { ServersByBackend } from "./running-process.ts";
 import { type FoundSection, joinFile } from "./section.ts";
 import { reloadsWarning, ServerLines } from "./server-lines.ts";
+import type { Destination, DriverDependencies } from "./settings.ts";
 import { type HaproxyStatus, isApplied } from "./status.ts";
 import { createWaiters, type Waiters } from "./waiters.ts";
 
 /** How long after its `wait` a template may take to write new servers. They are then written into its previous text. */
 const rewriteDelayMs = 1_000;
-
-export interface DriverDependencies {
-	readonly client: Client;
-	readonly clock: Clock;
-	readonly random: Random;
-	readonly log: Logger;
-	readonly waitMs: number;
-	/** If set, the running HAProxy is left alone (`-dry`, `-no-commands`). */
-	readonly passive: boolean;
-	/** Set if the program exits after one rendering (`-once`). */
-	readonly once: boolean;
-	/** Called when every HAProxy has applied a change. The change's `receivedMs` comes from the clock's `monotonicMs`. */
-	readonly onApplied?: (change: AppliedChange) => void;
-	/** Called when the templates must be executed again, although their data has not changed. */
-	readonly onRenderDue: () => void;
-	/** Called when `maintain` has work to do. */
-	readonly onMaintenanceDue: () => void;
-}
-
-/** Describes how a template's file is written and loaded. */
-export interface Destination {
-	/** The step that reloads HAProxy. The balancer observes its reloads itself, and may postpone them. */
-	readonly reloadedBy: "command" | "exec" | "balancer" | undefined;
-	/** How long a new process may take to reply after the reload. */
-	readonly loadTimeoutMs: number;
-	/** The longest `wait` of the template. */
-	readonly waitMs: number;
-	/** Reloads HAProxy with the file as it is. */
-	readonly reload: (() => Promise<void>) | undefined;
-	/** Replaces the file, with the template's checks but without its command. */
-	readonly rewrite: (text: string) => Promise<void>;
-}
 
 /**
  * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
@@ -79,6 +46,8 @@ export class Driver {
 	#newest = this.#disk.file;
 	/** The mark of an earlier run, while we start. */
 	#inherited: LoadedStructure | undefined;
+	/** The last structure that HAProxy has not loaded although the reload seemed to succeed. */
+	#ignoredStructure: string | undefined;
 	#rewriteTimer: Timer | undefined;
 	#isRewriteDue = false;
 	#lateLoad: "none" | "possible" | "seen" = "none";
@@ -191,6 +160,24 @@ export class Driver {
 		if (structure !== undefined) this.#mark.set({ pids, structure });
 	}
 
+	/**
+	 * Refuses to load a file while one of its new ports cannot be opened, because each attempt would make HAProxy pause
+	 * all of its ports for two seconds. Error: `HAPROXY_NOT_LOADED`.
+	 */
+	async checkPorts(): Promise<void> {
+		const connection = this.#connections.find((each) => each.replies && this.#isOutdated(each));
+		if (connection?.loaded === undefined) return;
+
+		const obstacle = await this.#deps.findBlockedPort({
+			text: this.#disk.file.structure,
+			loadedText: connection.loaded.file.structure,
+			pid: connection.status().Pid ?? 0,
+			hasFailed: this.#disk.file.structure === this.#ignoredStructure,
+		});
+		if (obstacle !== undefined)
+			throw new DiscoError("HAPROXY_NOT_LOADED", `${this.#config.file}: not reloading HAProxy, because ${obstacle}`);
+	}
+
 	/** Waits for a new process on each socket that worked before the reload. Error: `HAPROXY_NOT_LOADED`. */
 	async confirm(signal = this.#abort.signal): Promise<void> {
 		const timeoutMs = this.destination?.loadTimeoutMs ?? 0;
@@ -206,6 +193,7 @@ export class Driver {
 
 		const failed = pending().find((connection) => this.#isOutdated(connection));
 		if (failed !== undefined) {
+			this.#ignoredStructure = this.#disk.file.structure;
 			throw new DiscoError(
 				"HAPROXY_NOT_LOADED",
 				`${this.#config.file}: HAProxy has not loaded the file, because no new process replies on ${failed.name} after the reload; see HAProxy's log, and check that the command reloads this HAProxy`,

@@ -8,6 +8,8 @@ export interface ProxyLayout {
 	readonly name: string;
 	balance: string;
 	isConsistent: boolean;
+	/** Whether its `cookie` line needs a `cookie` option on each server. */
+	needsServerCookies: boolean;
 	/** The reason why HAProxy treats an added server differently from one in the file. */
 	difference: string | undefined;
 	/** The servers outside of our sections (`server sorry ... backup`). We never change them. */
@@ -48,12 +50,12 @@ export function findUnmanagedServers(text: string): ReadonlyMap<string, Readonly
 const socketLinePattern = /^[ \t]*stats[ \t]+socket[ \t]+([^#\n]*)/gm;
 /** Matches the lines that `findHomes` reads. Indentation means nothing to HAProxy. */
 const keywordLinePattern =
-	/^[ \t]*(global|defaults|backend|listen|frontend|peers|ring|balance|hash-type|default-server|dynamic-cookie-key|server|server-template)(?![^\s#])([^#\n]*)/gm;
+	/^[ \t]*(global|defaults|backend|listen|frontend|peers|ring|balance|hash-type|cookie|default-server|dynamic-cookie-key|server|server-template)(?![^\s#])([^#\n]*)/gm;
 /** Limits the number of names that a `server-template` line is expanded to. */
 const serverTemplateMax = 10_000;
 
 function findHomes({ gaps }: SplitFile): readonly ProxyLayout[] {
-	const builtIn = { balance: "roundrobin", isConsistent: false, difference: undefined };
+	const builtIn = { balance: "roundrobin", isConsistent: false, needsServerCookies: false, difference: undefined };
 	const unknown = { ...builtIn, difference: "its defaults are in another file" };
 	/** The `defaults` sections by name. The latest one is also stored without a name. */
 	const defaults = new Map<string, Omit<ProxyLayout, "name" | "unmanaged">>();
@@ -71,11 +73,12 @@ function findHomes({ gaps }: SplitFile): readonly ProxyLayout[] {
 
 	const homes = gaps.map((gap) => {
 		for (const [, keyword = "", rest = ""] of gap.matchAll(keywordLinePattern)) {
-			const words = rest.match(/[^\s"']+/g) ?? [];
+			const words: readonly string[] = rest.match(/[^\s"']+/g) ?? [];
 			const [first = ""] = words;
 
 			if (keyword === "balance") proxy.balance = first || builtIn.balance;
 			else if (keyword === "hash-type") proxy.isConsistent = first === "consistent";
+			else if (keyword === "cookie") proxy.needsServerCookies = !words.includes("dynamic");
 			else if (keyword === "server") proxy.unmanaged.add(first);
 			else if (keyword === "server-template") for (const name of expandTemplate(words)) proxy.unmanaged.add(name);
 			else if (keyword !== "default-server" && keyword !== "dynamic-cookie-key") beginSection(keyword, words);

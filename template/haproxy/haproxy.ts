@@ -2,19 +2,24 @@ import { resolve } from "node:path";
 import { crc32 } from "../../lib/checksum/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { defaultHaproxyConfig, type HaproxyBackendConfig, type HaproxyConfig } from "../config/index.ts";
-import type { Dependency } from "../dependencies/index.ts";
+import { type Dependency, isServiceText } from "../dependencies/index.ts";
 import type { Lookup, Rendering } from "../runner/index.ts";
-import { type Destination, Driver, type DriverDependencies } from "./driver.ts";
+import { Driver } from "./driver.ts";
 import { readRegularFile } from "./loaded-mark.ts";
 import type { PublishedBackend } from "./published-backend.ts";
 import { splitFile } from "./section.ts";
 import { backendNamePattern, type Call } from "./server-lines.ts";
 import { instancesDependency } from "./service-name.ts";
+import type { Destination, DriverDependencies } from "./settings.ts";
 import type { HaproxyStatus } from "./status.ts";
 
 /** Returns the dependency ID of a backend's server lines. The test data for `disco-template test` uses the same ID. */
 export function serversId(backend: string): string {
 	return `haproxy.servers(${backend})`;
+}
+
+function callError(text: string): DiscoError {
+	return new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
 }
 
 interface LinesDependency extends Dependency {
@@ -90,15 +95,20 @@ export class Haproxy {
 		return this.#drivers.get(destination);
 	}
 
-	/** Waits until HAProxy has loaded its files after `-exec`, or until `signal` is aborted. Returns any failure. */
-	async confirmExec(signal: AbortSignal): Promise<DiscoError | undefined> {
+	/** Runs `-exec`, and waits until HAProxy has loaded its files or `signal` is aborted. Returns any failure. */
+	async aroundExec(run: () => Promise<DiscoError | undefined>, signal: AbortSignal): Promise<DiscoError | undefined> {
+		const drivers = this.active.filter(({ isReloadedByExec }) => isReloadedByExec);
 		try {
-			for (const driver of this.active.filter(({ isReloadedByExec }) => isReloadedByExec)) {
+			for (const driver of drivers) await driver.checkPorts();
+			const error = await run();
+			if (error !== undefined) return error;
+
+			for (const driver of drivers) {
 				await driver.confirm(signal);
 				driver.applied();
 			}
 		} catch (error) {
-			if (!(error instanceof DiscoError)) throw error;
+			if (!(error instanceof DiscoError && error.code === "HAPROXY_NOT_LOADED")) throw error;
 			if (!signal.aborted) return error;
 		}
 		return undefined;
@@ -137,22 +147,22 @@ export class Haproxy {
 		const equals = text.indexOf("=");
 		const service = text.slice(equals + 1);
 		// Any name will do here, because the lines get the name of the backend that they are in.
-		const impliedName = () => (backendNamePattern.test(text) ? text : `service-${crc32(Buffer.from(text))}`);
+		const impliedName = () =>
+			backendNamePattern.test(text) || !isServiceText(text) ? text : `service-${crc32(Buffer.from(text))}`;
 		const backend = equals < 0 ? impliedName() : text.slice(0, equals);
 
 		const block = this.#configs.find(({ backends }) => backends.some(({ name }) => name === backend));
-		if (block !== undefined && block.file === undefined) {
-			throw new DiscoError(
-				"HAPROXY_BACKEND_UNKNOWN",
-				`haproxyServers: the haproxy block of backend "${backend}" does not set "config"; set "config" to this template's destination`,
+		if (block === undefined && equals < 0 && this.#blocks.size > 0)
+			throw callError(`no haproxy block defines backend "${text}"; add a backend block, or write BACKEND=SERVICE`);
+		if (block !== undefined && block.file === undefined)
+			throw callError(
+				`the haproxy block of backend "${backend}" does not set "config"; set "config" to this template's destination`,
 			);
-		}
-		if (!backendNamePattern.test(backend) || service === "") {
-			throw new DiscoError(
-				"HAPROXY_BACKEND_UNKNOWN",
-				`haproxyServers: ${JSON.stringify(text)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
+		if (!backendNamePattern.test(backend) || service === "")
+			throw callError(
+				`${JSON.stringify(text)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
 			);
-		}
+
 		return { backend, service: this.#blocks.get(backend)?.service ?? service };
 	}
 

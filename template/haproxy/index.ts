@@ -11,7 +11,6 @@ export {
 	frontendCountersCommand,
 	parseCounters,
 } from "./counters.ts";
-export type { Destination } from "./driver.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { findUnmanagedServers } from "./file-layout.ts";
 export { Haproxy, serversId } from "./haproxy.ts";
@@ -23,6 +22,7 @@ export type { AppliedChange } from "./published-backend.ts";
 export { extractStructure, sectionText, splitFile } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
+export type { Destination, PlannedReload } from "./settings.ts";
 export { formatHaproxyStatus, type HaproxyStatus } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";
 export type { BackendGoal } from "./target-backend.ts";

@@ -12,6 +12,10 @@ import { parseServerOptions, stableIdOption } from "./server-options.ts";
 export const backendNamePattern = /^[\w.:-]+$/;
 export const reloadsWarning = "cannot change servers through the Runtime API, so each change needs a reload";
 
+/** Matches the lines of a call that is commented out. HAProxy would ignore only the first of them. */
+const commentedCallPattern =
+	/^([ \t]*##?[ \t]*)\t# disco-template: servers of \S+ from .*(?:\n\tserver .*)*\n\t# disco-template: end of \S+(?:\n\tserver \S+ \S+ weight \d+ init-addr last,libc,none)*/gm;
+
 /** A call of `haproxyServers` in one execution of a template. */
 export interface Call {
 	readonly backend: string;
@@ -58,8 +62,11 @@ export class ServerLines {
 	}
 
 	/** Returns the text for the file. Error: `TEMPLATE_EXECUTE`. */
-	complete(text: string, allCalls: readonly Call[]): string {
-		const calls = indexCalls(allCalls);
+	complete(rendered: string, allCalls: readonly Call[]): string {
+		const text = rendered.replace(commentedCallPattern, "$1");
+		const calls = indexCalls(
+			text === rendered ? allCalls : allCalls.filter(({ lines }) => text.includes(firstLine(lines))),
+		);
 		const callFor = ({ backend, service }: FoundSection) => (service === undefined ? undefined : calls.get(backend));
 
 		const output = parseConfigFile(text, this.output);
@@ -82,6 +89,12 @@ export class ServerLines {
 	#needsReloads(file: ConfigFile, at: number, call: Call | undefined): boolean {
 		if (call === undefined) return false;
 		if (hasTrailingText(file, at)) this.#objectToTrailingText(call, file.homes[at]?.name);
+
+		if (file.homes[at]?.needsServerCookies && !this.#settings(call.backend).serverLine.includes("cookie")) {
+			this.#warnOnce(
+				`${call.position()}: sessions are not sticky, because these servers have no cookie; add "dynamic" to the "cookie" line, and a line "dynamic-cookie-key SECRET"`,
+			);
+		}
 
 		const obstacle = this.#findObstacle(file, at, call);
 		if (obstacle !== undefined) this.#warnOnce(`${call.position()}: ${reloadsWarning}: ${obstacle}`);
@@ -171,6 +184,10 @@ function indexCalls(calls: readonly Call[]): ReadonlyMap<string, Call> {
 		);
 	}
 	return byBackend;
+}
+
+function firstLine(text: string): string {
+	return text.slice(0, text.indexOf("\n")).trim();
 }
 
 function hasTrailingText({ gaps }: ConfigFile, at: number): boolean {

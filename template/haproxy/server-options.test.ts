@@ -3,6 +3,15 @@ import { parseServerOptions } from "./server-options.ts";
 
 describe("server_line", () => {
 	it.each([
+		["check inter 2s agent-check agent-send ssl cookie {name}", false],
+		["check ssl verify none", true],
+		["agent-check send-proxy", true],
+		["inter 2s maxconn 5", true],
+	])("%s needs slots: %s", (line, needsSlots) => {
+		expect(parseServerOptions(line).slotsReason !== undefined).toBe(needsSlots);
+	});
+
+	it.each([
 		["check inter 2s", "check inter 2s"],
 		["  check   inter\t2s ", "check inter 2s"],
 		['check sni "str(a b)"', "check sni str(a\\ b)"],

@@ -44,8 +44,23 @@ function fillPlaceholders(text: string, server: string): string {
 	return text.replaceAll(namePlaceholder, server).replace("{id}", () => String(serverId(server)));
 }
 
-/** The options that depend on the servers' order, or on defaults that HAProxy 2.6 does not give to added servers. */
-const fileOnlyOptions = ["backup", "maxconn", "minconn", "observe", "proto", "alpn"];
+/**
+ * The options that are known to work alike in an added server. Many others do not. For example, its checks ignore `ssl`
+ * and `send-proxy`, and HAProxy 2.6 gives it no defaults for `observe`.
+ */
+const addableFlags = ["check", "agent-check"];
+const addableSettings = /^(?:(?:fast|down)?inter|rise|fall|port|slowstart|cookie|(?:agent|pool)-.*)$/;
+
+function findFileOnlyOption(words: readonly string[]): string | undefined {
+	for (let at = 0; at < words.length; at++) {
+		const word = words[at] ?? "";
+		if (addableFlags.includes(word)) continue;
+		if (!addableSettings.test(word)) return word;
+		// Skip the setting's value.
+		at++;
+	}
+	return undefined;
+}
 
 /**
  * Parses options. `text` has the syntax of HAProxy's configuration file: quotes, backslashes, variables in double
@@ -55,8 +70,8 @@ export function parseServerOptions(text: string): ServerOptions {
 	const { words, problem } = splitConfigWords(text);
 	const hasUnsendableWord = words.some((word) => word === "" || lineBreakOrNul.test(word));
 	const notOnSocket = problem ?? (hasUnsendableWord ? "it contains an empty word or a line break" : undefined);
-	const fileOnlyOption = words.find((word) => fileOnlyOptions.includes(word));
-	const obstacle = notOnSocket ?? (fileOnlyOption && `"${fileOnlyOption}" works differently there`);
+	const fileOnlyOption = findFileOnlyOption(words);
+	const obstacle = notOnSocket ?? (fileOnlyOption && `"${fileOnlyOption}" may work differently there`);
 
 	return {
 		checked: words.includes("check"),

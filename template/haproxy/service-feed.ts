@@ -1,3 +1,4 @@
+import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -16,6 +17,14 @@ interface Options extends Omit<CatalogSettings, "signal" | "onError" | "onInstan
 	readonly log: Logger;
 	/** Undefined if the user has chosen the service in a `backend` block, which then serves all of its instances. */
 	readonly protection: ProtectionFilter | undefined;
+}
+
+/** A draining server keeps its sticky sessions, which must end when its instance stops working. */
+function hasFailedInMaintenance({ Status, Checks }: ServiceInstanceRecord): boolean {
+	return (
+		Status === "maintenance" &&
+		Checks.some((check) => check.Status === "critical" && !isMaintenanceCheck(check.CheckID))
+	);
 }
 
 /** Watches the instances of a service for all backends that follow it. */
@@ -45,7 +54,7 @@ export class ServiceFeed {
 				const isUnknown = this.#records === undefined && records.length === 0 && options.protection !== undefined;
 				if (isUnknown) this.#warn(`no service is named ${JSON.stringify(options.service)} yet`);
 
-				this.#records = records;
+				this.#records = records.filter((record) => !hasFailedInMaintenance(record));
 				this.index = index;
 				this.filter();
 			},

@@ -4,6 +4,7 @@ import {
 	isServiceText,
 	listedServiceDependency,
 	namedServiceDependency,
+	type ServiceInstanceRecord,
 	type ServiceNameRecord,
 	serviceDependency,
 	servicesDependency,
@@ -77,9 +78,14 @@ export function calledInstancesDependency(text: string): Dependency {
 			},
 		};
 	}
-	if (!/[.@~]/.test(text) || text.includes("|") || /^[@~]/.test(text)) return named;
 
-	const selected = instancesDependency(text);
+	const [, selector, filter = "any"] = /^([^@~|][^|]*)(?:\|([a-z,]+))?$/.exec(text) ?? [];
+	if (selector === undefined || !/[.@~|]/.test(text)) return named;
+
+	// A filter can only leave out more: critical instances never get requests, and those in maintenance always drain.
+	const statuses = [...filter.split(","), "maintenance"];
+	const isSelected = ({ Status }: ServiceInstanceRecord) => statuses.includes("any") || statuses.includes(Status);
+	const selected = instancesDependency(selector);
 	let isName = false;
 	return {
 		get id() {
@@ -90,7 +96,10 @@ export function calledInstancesDependency(text: string): Dependency {
 
 			const result = await named.fetch(context, { ...query, index: 0, waitMs: 0 });
 			isName = Array.isArray(result.value) && result.value.length > 0;
-			return isName ? result : selected.fetch(context, query);
+			if (isName) return result;
+
+			const all = await selected.fetch(context, query);
+			return { ...all, value: (all.value as readonly ServiceInstanceRecord[]).filter(isSelected) };
 		},
 	};
 }

@@ -6,6 +6,7 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { type AppliedChange, Haproxy } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { Runner } from "../runner/index.ts";
+import { findBlockedPort } from "./blocked-port.ts";
 import type { VariablesFor } from "./child-variables.ts";
 import type { Dependencies } from "./session-parts.ts";
 
@@ -22,6 +23,7 @@ export function createHaproxyDriver(
 		passive: config.dry || config.noCommands || config.parseOnly,
 		once: config.once,
 		...(times === undefined ? {} : { onApplied: (change: AppliedChange) => times.recordApplied(change) }),
+		findBlockedPort,
 		onRenderDue: () => runner()?.refresh(),
 		onMaintenanceDue: () => runner()?.wake(),
 	});

@@ -58,9 +58,9 @@ export function createRunnerAndWatches(
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
 
-			const error = await notifyExec(changed, program, balancer);
-			const hasRun = (isFirst || changed) && !isSkipped;
-			return hasRun && error === undefined ? haproxy.confirmExec(programEnd.signal) : error;
+			const notify = () => notifyExec(changed, program, balancer);
+			const runs = (isFirst || changed) && !isSkipped;
+			return runs ? haproxy.aroundExec(notify, programEnd.signal) : notify();
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;

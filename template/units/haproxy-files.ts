@@ -82,6 +82,11 @@ export class HaproxyFiles {
 		return { needsReload: structure !== previous, after: () => void this.#routeStructures.set(path, structure) };
 	}
 
+	/** Called before the unit's command. Error: `HAPROXY_NOT_LOADED`. */
+	async checkPorts(): Promise<void> {
+		for (const driver of this.#active) await driver.checkPorts();
+	}
+
 	/** Waits until HAProxy has loaded the files after the unit's command. Error: `HAPROXY_NOT_LOADED`. */
 	async confirm(): Promise<void> {
 		for (const driver of this.#active) if (driver.destination?.reloadedBy === "command") await driver.confirm();

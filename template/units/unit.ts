@@ -135,7 +135,10 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 	const runsCommands = !deps.dry && !deps.noCommands;
 	const hasCommand = runsCommands && command !== undefined;
-	const runOwnCommand = () => runAction("", command, actions.commandTimeoutMs);
+	const runOwnCommand = async (): Promise<void> => {
+		await haproxy.checkPorts();
+		await runAction("", command, actions.commandTimeoutMs);
+	};
 	// The marker file records that the command is still due, so that it runs even if we are killed after writing.
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const pendingMark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;

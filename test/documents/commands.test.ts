@@ -1,4 +1,5 @@
 import { readdirSync } from "node:fs";
+import { resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 import { expectScript, readBlocks } from "./pages.ts";
 
@@ -9,7 +10,10 @@ const testedElsewhere = ["docs/reference/metrics.md"];
 /** The commands of these pages start the agents that they need. */
 const withOwnAgents = ["docs/reference/configuration.md", "docs/operate/datacenters.md", "docs/operate/tls.md"];
 
-const commandsOf = (page: string) => readBlocks(page, "sh").join("\n");
+const commandsOf = (page: string) =>
+	readBlocks(page, "sh")
+		.join("\n")
+		.replaceAll("/usr/local/lib/disco/examples", `'${resolve("examples")}'`);
 const pages = readdirSync("docs", { recursive: true, encoding: "utf8" })
 	.map((name) => `docs/${name}`)
 	.filter((name) => name.endsWith(".md") && !testedElsewhere.includes(name) && commandsOf(name) !== "");

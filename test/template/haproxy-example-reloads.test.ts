@@ -94,7 +94,8 @@ describe("when something fails", () => {
 		const crowd = await visit(site);
 
 		onTestFinished(async () => void (await agent.client.kv.delete("bind")));
-		await agent.client.kv.put("bind", `bind ${agent.address}`);
+		// The quotes hide the port from disco-template, so that the script has to deal with it.
+		await agent.client.kv.put("bind", `bind "${agent.address}"`);
 		await eventually("the cause", () => site.output().includes("Address already in use"));
 		await site.addInstance("b");
 		await first.deregister();

@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { rmSync } from "node:fs";
+import { createServer } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -61,6 +63,53 @@ test("a reload that only exits with 0 has failed, and the loaded file is followe
 	await site.serves(["w"]);
 	await site.isReady(true);
 	expect(site.read(".haproxy.cfg.reload")).toBe("");
+});
+
+test("a reload by signal waits until its new port is free", async () => {
+	const site = await prepare(call("api"));
+	const occupant = createServer().listen(8081, site.host).unref();
+	await once(occupant, "listening");
+	const exec = ["-exec", "haproxy -W -db -f haproxy.cfg", "-exec-reload-signal", "SIGUSR2"];
+	site.start(["-template", "haproxy.ctmpl:haproxy.cfg", "-watch-templates", ...exec]);
+	await site.serves(["a"]);
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+
+	site.save(`${call("web")}\nlisten statistics\nbind ${site.host}:8081`);
+	await site.logs("its new port 8081 cannot be opened");
+	await site.addInstance("c");
+	await site.serves(["a", "b", "c"]);
+	expect(site.output()).not.toContain("sent SIGUSR2");
+
+	occupant.close();
+	await site.serves(["w"]);
+	await site.isReady(true);
+});
+
+test("a call in a comment has no servers, unlike a trimmed call after a comment", async () => {
+	const site = await prepare(`\t# ${call("site=web")}\n# the servers\n{{- haproxyServers "site=api" }}`);
+	site.start();
+	await site.isReady(true);
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	expect(site.reloads()).toBe(1);
+});
+
+test("a filter leaves out warnings, and an instance that fails in maintenance stops draining", async () => {
+	const site = await prepare(call("api|passing"));
+	const setCheck = (ServiceID: string, CheckID: string, Status: "warning" | "critical") => {
+		const Check = { Node: site.host, ServiceID, CheckID, Name: CheckID, Status };
+		return agent.client.catalog.register({ Node: site.host, Address: site.host, Check });
+	};
+	for (const id of ["b", "c"]) await site.addInstance(id);
+	await setCheck("b", "slow", "warning");
+	await setCheck("c", "_service_maintenance:c", "critical");
+	site.start();
+	await site.serves(["a"]);
+	await site.fileLists(["a", "c"]);
+
+	await setCheck("c", "http", "critical");
+	await site.fileLists(["a"]);
 });
 
 test("a dead HAProxy is not ready until it is back", async () => {
@@ -136,6 +185,7 @@ test.each([
 });
 
 test.each([
+	[`${call("api")}\ncookie ID insert`, ["a", "b"]],
 	[`${call("api")} check`, ["a", "b"]],
 	[`${call("api")}\n${call("web")}`, ["a", "b", "w"]],
 ])("%j, which 0.7.0 accepted, works with a warning", async (lines, served) => {

@@ -1,0 +1,46 @@
+import type { Client } from "../../client/index.ts";
+import type { Clock, Random } from "../../lib/env/index.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { AppliedChange } from "./published-backend.ts";
+
+export interface DriverDependencies {
+	readonly client: Client;
+	readonly clock: Clock;
+	readonly random: Random;
+	readonly log: Logger;
+	readonly waitMs: number;
+	/** If set, the running HAProxy is left alone (`-dry`, `-no-commands`). */
+	readonly passive: boolean;
+	/** Set if the program exits after one rendering (`-once`). */
+	readonly once: boolean;
+	/** Called when every HAProxy has applied a change. The change's `receivedMs` comes from the clock's `monotonicMs`. */
+	readonly onApplied?: (change: AppliedChange) => void;
+	readonly findBlockedPort: (reload: PlannedReload) => Promise<string | undefined>;
+	/** Called when the templates must be executed again, although their data has not changed. */
+	readonly onRenderDue: () => void;
+	/** Called when `maintain` has work to do. */
+	readonly onMaintenanceDue: () => void;
+}
+
+/** Describes how a template's file is written and loaded. */
+export interface Destination {
+	/** The step that reloads HAProxy. The balancer observes its reloads itself, and may postpone them. */
+	readonly reloadedBy: "command" | "exec" | "balancer" | undefined;
+	/** How long a new process may take to reply after the reload. */
+	readonly loadTimeoutMs: number;
+	/** The longest `wait` of the template. */
+	readonly waitMs: number;
+	/** Reloads HAProxy with the file as it is. */
+	readonly reload: (() => Promise<void>) | undefined;
+	/** Replaces the file, with the template's checks but without its command. */
+	readonly rewrite: (text: string) => Promise<void>;
+}
+
+export interface PlannedReload {
+	readonly text: string;
+	/** The text that the process `pid` runs. */
+	readonly loadedText: string;
+	readonly pid: number;
+	/** Whether HAProxy has already ignored a reload with this text. */
+	readonly hasFailed: boolean;
+}
