@@ -152,6 +152,15 @@ describe("with systemd", () => {
 		await machine.run("docker start disco");
 	});
 
+	it("the servers follow the catalog after a restart with a broken template", async () => {
+		const template = "/etc/disco/haproxy/haproxy.ctmpl";
+		await machine.run(`sed -i '1i {{ env }}' ${template}; systemctl restart disco-haproxy-template`);
+		await machine.shows(journal, "wrong number of args");
+		await machine.shows(`disco services register -name web -address ${await addressOf("api")} -port 5000`);
+		await machine.shows("curl -fsS http://web.localhost:8080/", api);
+		await machine.run(`sed -i 1d ${template}; systemctl reload disco-haproxy-template`);
+	});
+
 	it("everything returns after a power cut", async () => {
 		await reboot();
 		await machine.shows(ask, api);
