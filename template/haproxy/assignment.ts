@@ -107,23 +107,17 @@ function listPlacements(
 	placementByKey: ReadonlyMap<string, Placement>,
 	takenNames: ReadonlySet<string>,
 ): readonly Placement[] {
-	const keyByName = new Map([...placementByKey].map(([key, { name }]) => [name, key]));
-	const instanceByKey = new Map(instances.map((instance) => [instance.key, instance]));
-	const withInstanceIfAssigned = (placement: Placement): Placement[] => {
-		const instance = instanceByKey.get(keyByName.get(placement.name) ?? "");
-		if (instance === undefined) return [];
-		return [{ ...placement, key: instance.key, address: instance.address, port: instance.port }];
-	};
+	const assigned = instances.flatMap(({ key, address, port }) => {
+		const placement = placementByKey.get(key);
+		return placement === undefined ? [] : { ...placement, key, address, port };
+	});
 
-	const known = new Set(previous);
-	const added = [...placementByKey.values()].filter((placement) => !known.has(placement));
-	const all = [...previous, ...added];
-	const freeSlots = all.filter(({ name, slot }) => slot && !takenNames.has(name));
+	const freeSlots = previous.filter(({ name, slot }) => slot && !takenNames.has(name));
 	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);
 	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...placement }) => placement);
 
 	// Slots are reused in this order, so a slot that has just become free is reused last.
-	return [...alreadyFree, ...justFreed, ...all.flatMap(withInstanceIfAssigned)];
+	return [...alreadyFree, ...justFreed, ...assigned];
 }
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;

@@ -33,7 +33,7 @@ interface Options extends Omit<FollowSettings, "dependency" | "onError"> {
  * Versions share a backend only if they describe it in the same way, so a rejected version cannot affect a loaded one.
  */
 export class BackendPool {
-	/** The service of each backend whose marker names none, because 0.7.0 wrote it. */
+	/** The services that apply if the file names none: those of the block, and those for the markers of 0.7.0. */
 	readonly assumedServices = new Map<string, string>();
 	readonly #options: Options;
 	readonly #backends = new Map<string, PublishedBackend>();
@@ -109,7 +109,7 @@ export class BackendPool {
 		for (const { name, service, serverLine: options } of this.#options.config.backends) {
 			const spec: BackendSpec = { name, service, options, form: "foreign", reserved: new Set() };
 			const existing = () => running?.get(name) ?? [];
-			if (!backends.has(name)) backends.set(name, this.get(spec, existing));
+			if (!backends.has(name) && this.assumedServices.has(name)) backends.set(name, this.get(spec, existing));
 		}
 
 		return { file, backends };

@@ -67,10 +67,8 @@ export class Connection {
 				file = options.readLoaded(pid);
 				return new Map(file.homes.map(({ name, unmanaged }) => [name, unmanaged]));
 			},
-			onServers(servers) {
+			onProcess: ({ version, pid }, { addsServers }, servers) => {
 				running = servers;
-			},
-			onProcess: ({ version, pid }, { addsServers }) => {
 				log.debug(`haproxy at ${this.name}: version ${version}, pid ${pid}`);
 				const loaded = options.onProcess(file, running);
 				for (const [name, backend] of loaded.backends) {

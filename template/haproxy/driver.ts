@@ -18,6 +18,8 @@ import { createWaiters, type Waiters } from "./waiters.ts";
 
 /** How long after its `wait` a template may take to write new servers. They are then written into its previous text. */
 const rewriteDelayMs = 1_000;
+/** A retry of `-exec` waits only briefly, because it delays all templates. A later process is still noticed. */
+const execRetryTimeoutMs = 1_000;
 
 /**
  * Makes the HAProxy processes of one file behave like a fresh start from the version that they have accepted. A process
@@ -29,9 +31,9 @@ export class Driver {
 	readonly destination: Destination | undefined;
 	/** If not set, the running HAProxy is left alone, and the file is treated like any other. */
 	readonly isActive: boolean;
+	readonly hasBlock: boolean;
 	readonly #config: HaproxyConfig;
 	readonly #deps: DriverDependencies;
-	readonly #hasBlock: boolean;
 	readonly #pool: BackendPool;
 	readonly #state: ReloadState;
 	readonly #mark: LoadedMark;
@@ -67,7 +69,7 @@ export class Driver {
 		this.isActive = !passive && (hasBlock || (!once && destination !== undefined));
 		this.#config = config;
 		this.#deps = deps;
-		this.#hasBlock = hasBlock;
+		this.hasBlock = hasBlock;
 		this.#state = new ReloadState(clock);
 		this.#mark = new LoadedMark(config.file ?? "", log);
 		this.#waiters = createWaiters(clock);
@@ -85,9 +87,9 @@ export class Driver {
 			},
 		});
 
-		// Slots are useless without the Runtime API. A block without a reload must keep the form that HAProxy has loaded.
+		// Slots are useless without the Runtime API. Without a reload, a backend keeps the form that HAProxy has loaded.
 		const allowsSlots = (isDynamic: boolean) =>
-			hasBlock ? !isDynamic || destination?.reloadedBy !== undefined : this.isActive;
+			(hasBlock || this.isActive) && (!isDynamic || destination?.reloadedBy !== undefined);
 		this.lines = new ServerLines({ config, blocks, log, allowsSlots, pool: this.#pool, disk: () => this.#disk });
 	}
 
@@ -109,6 +111,23 @@ export class Driver {
 		this.#setDisk(file);
 	}
 
+	/** Returns whether an HAProxy has replied. */
+	async hasProcess(): Promise<boolean> {
+		await this.start();
+		return this.#connections.some(({ loaded }) => loaded !== undefined);
+	}
+
+	/** Leaves a backend of the block to the driver of another file, which has its lines. */
+	async release(name: string): Promise<void> {
+		await this.start();
+		if (this.#pool.assumedServices.delete(name)) this.#bindAgain();
+	}
+
+	#bindAgain(): void {
+		this.#disk = this.#pool.bind(this.#disk.file);
+		for (const each of this.#connections) if (each.loaded) each.follow(this.#pool.bind(each.loaded.file));
+	}
+
 	/** Returns the backend that a call of `haproxyServers` reads until `signal` is aborted. */
 	async read(name: string, service: string, signal: AbortSignal): Promise<PublishedBackend> {
 		await this.start();
@@ -118,8 +137,7 @@ export class Driver {
 		const isUnnamed = !backends.has(name) && file.sections.some((each) => each.backend === name && !each.service);
 		if (isUnnamed && !this.#pool.assumedServices.has(name)) {
 			this.#pool.assumedServices.set(name, service);
-			this.#disk = this.#pool.bind(file);
-			for (const each of this.#connections) if (each.loaded) each.follow(this.#pool.bind(each.loaded.file));
+			this.#bindAgain();
 		}
 
 		const backend = this.#readers.get(signal) ?? this.lines.plainBackend(name, service);
@@ -180,7 +198,8 @@ export class Driver {
 
 	/** Waits for a new process on each socket that worked before the reload. Error: `HAPROXY_NOT_LOADED`. */
 	async confirm(signal = this.#abort.signal): Promise<void> {
-		const timeoutMs = this.destination?.loadTimeoutMs ?? 0;
+		const isRetry = this.isReloadedByExec && this.#disk.file.structure === this.#ignoredStructure;
+		const timeoutMs = isRetry ? execRetryTimeoutMs : (this.destination?.loadTimeoutMs ?? 0);
 		const pending = () => this.#connections.filter(({ awaitsProcess }) => awaitsProcess);
 		this.#reloads++;
 
@@ -269,7 +288,7 @@ export class Driver {
 		try {
 			await this.#state.repair(this.#disk.file.text, async () => {
 				for (const connection of this.#connections) connection.awaitsProcess = connection.replies;
-				await this.destination?.reload?.();
+				await this.destination?.reload?.(/* isDown */ this.#findTrouble()?.kind === "down");
 				await this.confirm();
 			});
 			this.#repairError = undefined;
@@ -361,7 +380,7 @@ export class Driver {
 		if (!this.isActive || this.#abort.signal.aborted) return;
 
 		const { access, structure } = this.#newest;
-		const addresses = this.#hasBlock || "problem" in access ? this.#config.sockets : [access.socket];
+		const addresses = this.hasBlock || "problem" in access ? this.#config.sockets : [access.socket];
 		const isConnected = addresses.map(formatSocketAddress).join() === this.#socketNames().join();
 		const isInUse = this.#connections.some(({ replies, loaded }) => replies && loaded?.file.structure !== structure);
 		if (isConnected || isInUse) return;
@@ -451,7 +470,7 @@ export class Driver {
 		if (!this.#state.isDue && this.#findTrouble()?.kind === "down") return "HAProxy does not reply on its socket";
 		if (this.#repairError !== undefined) return "the reload of HAProxy has failed";
 
-		const lacksServers = this.#hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
+		const lacksServers = this.hasBlock ? !isApplied([this.status()]) : this.#state.trouble?.kind === "differs";
 		return lacksServers ? "HAProxy does not have the current servers" : undefined;
 	}
 

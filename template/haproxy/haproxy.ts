@@ -78,9 +78,11 @@ export class Haproxy {
 		const known = this.#drivers.get(path);
 		if (known !== undefined) return known;
 
-		const defaults = defaultHaproxyConfig(path);
-		const { declared } = this.#configs.find(({ file }) => file !== undefined) ?? defaults;
-		const config = this.blockFor(path) ?? { ...defaults, declared };
+		// A further file belongs to the HAProxy of the block, if there is only one.
+		const [block, another] = this.#configs.filter(({ file }) => file !== undefined);
+		const isPart = block !== undefined && another === undefined && this.#destinations.has(path);
+		const config =
+			this.blockFor(path) ?? (isPart ? { ...block, file: path, backends: [] } : defaultHaproxyConfig(path));
 		const driver = new Driver(config, this.#destinations.get(path), this.#blocks, this.#deps);
 		this.#drivers.set(path, driver);
 		return driver;
@@ -130,6 +132,8 @@ export class Haproxy {
 			local: true,
 			fetch: async (_context, { index, waitMs, signal }) => {
 				const backend = await driver.read(call.backend, call.service, signal);
+				if (index === 0 && driver.hasBlock && this.#blocks.has(call.backend))
+					for (const other of this.active) if (other !== driver) await other.release(call.backend);
 				const generation = () => backend.goal?.generation ?? 1;
 
 				// The first query must not block, so it returns no value if the lines are not known yet.

@@ -85,7 +85,6 @@ async function conversation(send: (command: string) => Promise<string>) {
 				open--;
 			}
 		},
-		onServers: () => {},
 		onProcess: (_info, { addsServers }) => told.push(addsServers ? "adds servers" : "has slots"),
 		onApplied: (backend, generation) => told.push(`${backend} is at ${generation}`),
 		onAddRefused: (backend) => told.push(`${backend} refuses servers`),

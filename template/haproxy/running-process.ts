@@ -29,6 +29,7 @@ export class RunningProcess {
 	readonly #options: Options;
 	#info: ProcessInfo | undefined;
 	#startedAtMs = 0;
+	#connections = 0;
 	#features: Features = { addsServers: false, experimental: false };
 	#backends: ReadonlySet<string> = new Set();
 	#unmanagedServers: ReadonlyMap<string, ReadonlySet<string>> = new Map();
@@ -62,7 +63,8 @@ export class RunningProcess {
 	 */
 	async detectNewProcess(): Promise<ServersByBackend | undefined> {
 		const { ask, clock, others } = this.#options;
-		const info = parseInfo(await ask("show info"));
+		const reply = await ask("show info");
+		const info = parseInfo(reply);
 		if (info.stopping) {
 			throw new DiscoError("HAPROXY_STOPPING", "this process is stopping; waiting for the one that replaces it", {
 				retryable: true,
@@ -71,7 +73,10 @@ export class RunningProcess {
 
 		const startedAtMs = clock.monotonicMs() - info.uptimeS * 1000;
 		const isSameProcess = this.#info?.pid === info.pid && Math.abs(startedAtMs - this.#startedAtMs) < startToleranceMs;
-		if (isSameProcess) {
+		// After two restarts within that tolerance, only the number of connections, which includes ours, shows a change.
+		const connections = Number(/^CumConns: (\d+)/m.exec(reply)?.[1] ?? 0);
+		if (isSameProcess && connections >= this.#connections) {
+			this.#connections = connections;
 			this.#info = info;
 			return undefined;
 		}
@@ -82,6 +87,7 @@ export class RunningProcess {
 
 		this.#info = info;
 		this.#startedAtMs = startedAtMs;
+		this.#connections = connections;
 		this.#features = detectFeatures(info.version);
 		this.#backends = new Set(backends);
 		return servers;

@@ -33,7 +33,7 @@ interface Options {
 	readonly log: Logger;
 	/** Returns the version on the disk. */
 	readonly disk: () => FileVersion;
-	/** Returns whether a backend may switch to slots. `isDynamic` is set if the file has it with dynamic servers. */
+	/** Returns whether a backend may switch to slots. `isDynamic` is set if the existing file has no slots for it. */
 	readonly allowsSlots: (isDynamic: boolean) => boolean;
 }
 
@@ -145,7 +145,10 @@ export class ServerLines {
 		const reason = findSlotsReason(home) ?? (serverLine ? parseServerOptions(serverLine).slotsReason : undefined);
 
 		if (formOnDisk === "slots") return reason ?? refusal ?? "the configuration file already uses slots";
-		return refusal ?? (reason !== undefined && allowsSlots(formOnDisk === "dynamic") ? reason : undefined);
+
+		// A `default-server` has always meant slots without a block, so here it is an edit that the user will load.
+		const isEdited = home.difference !== undefined && this.#options.config.sockets.length === 0;
+		return refusal ?? (allowsSlots(disk().file.text !== "" && !isEdited) ? reason : undefined);
 	}
 
 	/** Returns the backend for a spec. A new one keeps the names that its instances have in the file on the disk. */
@@ -153,7 +156,7 @@ export class ServerLines {
 		return this.#options.pool.get(spec, () => {
 			const { file, backends } = this.#options.disk();
 			const previous = backends.get(spec.name);
-			if (previous?.spec.service !== spec.service) return [];
+			if (previous === undefined || (previous.spec.service !== spec.service && spec.form !== "slots")) return [];
 
 			const section = file.sections.find(({ backend }) => backend === spec.name);
 			return previous.goal?.servers ?? (section === undefined ? [] : parseSectionServers(section));

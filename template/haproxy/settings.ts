@@ -30,8 +30,8 @@ export interface Destination {
 	readonly loadTimeoutMs: number;
 	/** The longest `wait` of the template. */
 	readonly waitMs: number;
-	/** Reloads HAProxy with the file as it is. */
-	readonly reload: (() => Promise<void>) | undefined;
+	/** Reloads HAProxy with the file as it is. `isDown` is set if its socket has stopped working. */
+	readonly reload: ((isDown: boolean) => Promise<void>) | undefined;
 	/** Replaces the file, with the template's checks but without its command. */
 	readonly rewrite: (text: string) => Promise<void>;
 }

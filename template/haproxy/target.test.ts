@@ -31,7 +31,6 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 		pollMs: 1_000,
 		...(slowsDown && { idle: { activity: new Activity(clock), pollMs: 6_000 } }),
 		goals: () => goals,
-		onServers: () => {},
 		onProcess: ({ pid }) => told.push(`process ${pid}`),
 		onApplied: (backend, generation) => told.push(`applied ${backend} ${generation}`),
 		onAddRefused: (backend, reply) => told.push(`refused ${backend}: ${reply}`),

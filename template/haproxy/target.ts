@@ -43,9 +43,7 @@ export interface TargetSettings {
 	/** Returns the servers that we do not manage, by backend. Called when a new process is found. */
 	readonly others?: (backends: readonly string[], pid: number) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 	/** Called when a new process is found behind the socket, including the first one. */
-	readonly onProcess?: (info: ProcessInfo, features: Features) => void;
-	/** Called before `onProcess` with the servers that the process had when it was found. */
-	readonly onServers?: (servers: ServersByBackend) => void;
+	readonly onProcess?: (info: ProcessInfo, features: Features, servers: ServersByBackend) => void;
 	/** Called when the backend has reached the state of this generation. */
 	readonly onApplied?: (backend: string, generation: number) => void;
 	/** Called with HAProxy's reply when a server could not be added. */
@@ -258,7 +256,6 @@ class PolledTarget implements Target {
 	 * all backends for comparison, and returns its servers.
 	 */
 	async #checkProcess(): Promise<ServersByBackend | undefined> {
-		const { onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
 		const servers = await this.#process.detectNewProcess();
 		const { info, features } = this.#process;
@@ -273,8 +270,7 @@ class PolledTarget implements Target {
 			this.#log("info", `found a new process (pid ${info.pid}); restoring its servers`);
 		}
 
-		onServers?.(servers);
-		onProcess?.(info, features);
+		this.#settings.onProcess?.(info, features, servers);
 		return servers;
 	}
 

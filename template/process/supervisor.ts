@@ -58,6 +58,8 @@ export interface Supervisor {
 	readonly ended: Promise<number>;
 	/** Returns whether a child was started that is treated as a long-running program. */
 	started(): boolean;
+	/** Returns whether a stop signal was forwarded. That includes SIGUSR1, which stops HAProxy. */
+	mayBeStopping(): boolean;
 	/** Forwards a signal to the program, if it is running. */
 	signal(name: NodeJS.Signals): void;
 	/** Stops the program, and does not start it again. */
@@ -88,6 +90,7 @@ export function createSupervisor(
 	let wasFile = false;
 	/** Whether we have forwarded a signal that may stop the program, in which case its exit needs no warning. */
 	let hasForwardedStopSignal = false;
+	let hasForwardedUsr1 = false;
 	/**
 	 * Whether the command is known to be short-lived, either from `-exec-mode` or because it has exited successfully
 	 * before.
@@ -171,6 +174,7 @@ export function createSupervisor(
 	function forward(signal: NodeJS.Signals): void {
 		if (child === undefined) return;
 		hasForwardedStopSignal ||= mayMeanStop(signal, config?.killSignal);
+		hasForwardedUsr1 ||= signal === "SIGUSR1";
 
 		// After a stop request, neither a restart in progress nor a later change may start a new program. The scope
 		// `group` is exempt, because it imitates consul-template, which only forwards the signal.
@@ -237,6 +241,7 @@ export function createSupervisor(
 			hasRun = true;
 		},
 		started: () => child !== undefined,
+		mayBeStopping: () => hasForwardedStopSignal || hasForwardedUsr1,
 		signal: forward,
 
 		async stop() {

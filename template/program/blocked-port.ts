@@ -19,7 +19,7 @@ export async function findBlockedPort({
 	if (loadedBinds.join() === (text.match(bindPattern) ?? []).join()) return undefined;
 
 	const knowsOwnPorts = loadedBinds.length > 0 && loadedBinds.every((bind) => plainBindPattern.test(bind));
-	if (!hasFailed && !(knowsOwnPorts && isHaproxyInOurNetwork(pid))) return undefined;
+	if (!hasFailed && !(knowsOwnPorts && isLocalWithOneFile(pid))) return undefined;
 
 	const { parseBoundPorts } = await import("../balancer/proxy/new-ports.ts");
 	const { listeningFailure } = await import("../balancer/sources/listeners.ts");
@@ -34,10 +34,11 @@ export async function findBlockedPort({
 }
 
 /** The name is checked because the ID may be from another PID namespace. Each network has its own inodes in /proc. */
-function isHaproxyInOurNetwork(pid: number): boolean {
+function isLocalWithOneFile(pid: number): boolean {
 	try {
 		const isHaproxy = readFileSync(`/proc/${pid}/comm`, "utf8").includes("haproxy");
-		return isHaproxy && statSync(`/proc/${pid}/net/tcp`).ino === statSync("/proc/self/net/tcp").ino;
+		const hasOneFile = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0-f\0").length === 2;
+		return isHaproxy && hasOneFile && statSync(`/proc/${pid}/net/tcp`).ino === statSync("/proc/self/net/tcp").ino;
 	} catch {
 		// We cannot see the process, so HAProxy must try the port itself.
 		return false;

@@ -71,6 +71,7 @@ export function createRunnerAndWatches(
 			else log.warn(`${name}: its data is up to date again`);
 		},
 		reloads: reloadsTemplates(config),
+		isMaintaining: async () => (await Promise.all(haproxy.active.map((driver) => driver.hasProcess()))).includes(true),
 		onDebug: (message) => log.debug(`(runner) ${message}`),
 		...(sharing === undefined ? {} : { sharing: withoutGroups(sharing, config.templates.length) }),
 	});

@@ -146,6 +146,7 @@ function createUnitDependencies(
 		snapshot: (used, valueFor) => keySnapshot(client, log, used, valueFor),
 		proxy: {
 			haproxy,
+			program,
 			exec: config.exec,
 			isBalancer: balancer !== undefined,
 			async runExec() {

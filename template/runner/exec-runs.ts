@@ -51,9 +51,9 @@ export class ExecRuns {
 			this.#attempts = new CommandAttempts({ clock, retries: retriesCommands, record: execMark?.recordFor(texts) });
 			if (this.#attempts.isExhausted) return this.#skipExhausted();
 		}
+		if (isFirst) this.#stage = "first";
 		if (isFirst || isDue) await this.#attempts?.begin();
 
-		if (isFirst) this.#stage = "first";
 		const error = await onRendered(isDue);
 		this.#stage = "done";
 

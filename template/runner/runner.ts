@@ -193,7 +193,8 @@ class PassRunner implements Runner {
 
 	#commandFailed(error: DiscoError, states: readonly TemplateState[]): void {
 		const { commandFatal, onError } = this.#settings;
-		const isFatal = commandFatal || states.some(({ spec }) => spec.errorFatal);
+		// The previous HAProxy still serves after it has ignored a file, and our exit could stop it.
+		const isFatal = error.code !== "HAPROXY_NOT_LOADED" && (commandFatal || states.some(({ spec }) => spec.errorFatal));
 
 		if (isFatal && this.#end === undefined) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);
@@ -335,7 +336,8 @@ class PassRunner implements Runner {
 		}
 
 		// Stop if every template has failed permanently, unless editing a source could still fix one.
-		if (error !== undefined && errors.length === this.#states.length && !reloads) {
+		const isHopeless = error !== undefined && errors.length === this.#states.length && !reloads;
+		if (isHopeless && !(await this.#settings.isMaintaining?.())) {
 			this.#finish({ kind: "failed", error, reported: true });
 			return;
 		}

@@ -120,6 +120,8 @@ export interface RunnerSettings {
 	 * because an edit may fix them.
 	 */
 	readonly reloads: boolean;
+	/** Returns whether the runner must keep running in that case anyway, because `maintain` has work to do. */
+	readonly isMaintaining?: () => Promise<boolean>;
 	readonly onDebug: (message: string) => void;
 	/**
 	 * Deduplicates queries between several programs with the same templates: one of them, the leader, queries the data

@@ -1,6 +1,7 @@
 import type { Logger } from "../../lib/log/index.ts";
 import type { ExecConfig, TemplateConfig } from "../config/index.ts";
 import { type Destination, extractStructure, type Haproxy, readRegularFile, splitFile } from "../haproxy/index.ts";
+import type { Supervisor } from "../process/supervisor.ts";
 import type { BundledFile } from "../render/bundle.ts";
 import type { CommandProgress } from "../runner/index.ts";
 
@@ -12,6 +13,7 @@ export interface ProxySettings {
 	readonly haproxy: Haproxy;
 	readonly exec: ExecConfig | undefined;
 	readonly isBalancer: boolean;
+	readonly program: Pick<Supervisor, "started" | "mayBeStopping">;
 	/** Runs the `-exec` command, or reloads its program. */
 	readonly runExec: () => Promise<void>;
 }
@@ -125,7 +127,7 @@ export class HaproxyFiles {
 /** Finds the last step that can reload HAProxy. With both a command and `-exec`, either may be the one that does. */
 function findReload(
 	path: string,
-	{ haproxy, exec, isBalancer, runExec }: ProxySettings,
+	{ haproxy, exec, isBalancer, program, runExec }: ProxySettings,
 	{ runCommand, commandTimeoutMs }: UnitSteps,
 ): Pick<Destination, "reloadedBy" | "reload" | "loadTimeoutMs"> {
 	const block = haproxy.blockFor(path);
@@ -133,9 +135,12 @@ function findReload(
 	const loadTimeoutMs = Math.max(loadTimeoutMsMin, (usesExec ? exec.timeoutMs : commandTimeoutMs) / 3);
 	if (!usesExec) return { reloadedBy: runCommand && "command", reload: runCommand, loadTimeoutMs };
 
-	const reload = async () => {
+	const reload = async (isDown: boolean) => {
 		await runCommand?.();
-		await runExec();
+
+		// A program that outlives HAProxy's socket is another program, or an HAProxy that was asked to stop.
+		const leavesProgram = isDown && program.started() && (runCommand !== undefined || program.mayBeStopping());
+		if (!leavesProgram) await runExec();
 	};
 	if (!isBalancer) return { reloadedBy: "exec", reload, loadTimeoutMs };
 	return { reloadedBy: "balancer", reload: block === undefined ? reload : undefined, loadTimeoutMs };

@@ -112,6 +112,35 @@ test("a filter leaves out warnings, and an instance that fails in maintenance st
 	await site.fileLists(["a"]);
 });
 
+test("without a command, a backend with slots switches its service", async () => {
+	const site = await prepare(`default-server check\n${call("api")}`);
+	site.start(["-template", "haproxy.ctmpl:haproxy.cfg", "-watch-templates"]);
+	await site.isReady(true);
+	await site.reloadByHand();
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+
+	site.save(`default-server check\n${call("web")}`);
+	await site.serves(["w"]);
+});
+
+test("a block also serves the backends of a second file", async () => {
+	const site = await prepare("");
+	const socket = `${site.host}:9999`;
+	site.edit("haproxy.ctmpl", (text) => text.replace("unix@haproxy.sock", socket).replace("\nbackend site", ""));
+	site.edit("more.ctmpl", () => `backend site\n${call("site")}\n`);
+	site.edit("reload", (text) => text.replace("-f haproxy.cfg", "$& -f more.cfg"));
+	const block = `haproxy { socket = "${socket}" config = "haproxy.cfg" backend "site" { service = "api" } }`;
+	site.edit("tool.hcl", () => block);
+	site.start(["-config", "tool.hcl", "-template", "more.ctmpl:more.cfg", ...readmeWords]);
+	await site.isReady(true);
+
+	await site.addInstance("b");
+	await site.serves(["a", "b"]);
+	expect(site.reloads()).toBe(1);
+	expect(site.output()).not.toMatch(/WARN|ERR/);
+});
+
 test("a dead HAProxy is not ready until it is back", async () => {
 	const site = await prepare(call("api"));
 	site.start();
@@ -169,6 +198,7 @@ test.each(["blue.api", "site=blue.api@dc1"])("%s selects a tag without a block",
 
 test.each([
 	[`${call("site=api")}\n${call("site=web")}`, "haproxy.ctmpl:11: haproxyServers: backend site cannot follow"],
+	["{{ env }}", "wrong number of args"],
 	[`${call("web")} ssl`, "haproxy.ctmpl:10: the text after haproxyServers"],
 ])("the edit %j is refused, and the file keeps following", async (lines, message) => {
 	const site = await prepare(call("api"));
