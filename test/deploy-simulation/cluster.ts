@@ -77,6 +77,7 @@ export class ClusterModel {
 	}
 
 	#isHealthy({ docker, container }: Routed): boolean {
+		if (docker.health(container) === "unhealthy") return false;
 		return docker.health(container) !== "starting" || this.#gates.isHealthy(container.name, docker.node);
 	}
 
@@ -193,6 +194,7 @@ export class ClusterModel {
 				own().map(({ container, id }) => ({
 					...{ id, service: `shop-${serviceOf(container)}`, container: container.name, hasRoute: true, isHttp: true },
 					isStarting: docker.health(container) === "starting",
+					...(docker.health(container) === "unhealthy" && { failingCheck: "Docker: unhealthy" }),
 					isDraining: this.#maintenance.has(container),
 				})),
 			setMaintenance: async (ids: readonly string[], mode: string) => {

@@ -104,8 +104,16 @@ export class ComposeModel {
 				"com.docker.compose.service": name,
 				hash: JSON.stringify([image, environment, Mounts]),
 			},
-			...("healthcheck" in definition && { Healthcheck: { Test: ["CMD", "check"] } }),
-			HostConfig: { NetworkMode: "default", PidMode: "", IpcMode: "", Mounts },
+			...("healthcheck" in definition && {
+				Healthcheck: { Test: ["CMD", "check"], ...(definition.healthcheck as object) },
+			}),
+			HostConfig: {
+				NetworkMode: "default",
+				PidMode: "",
+				IpcMode: "",
+				Mounts,
+				RestartPolicy: { Name: definition.restart ?? "no" },
+			},
 		};
 	}
 }

@@ -1,9 +1,11 @@
+import type { ExitEvent } from "../../cli/commands/deploy/plan/container.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
  * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it.
- * With `converts`, it writes to its log for 100 seconds before it listens.
+ * With `converts`, it writes to its log for 100 seconds before it listens. With `unhealthy`, it listens, but fails its
+ * health check. With `crashes-later`, it exits after it has listened. With `killed`, the kernel ends it before that.
  */
 export type Behaviour =
 	| "good"
@@ -11,6 +13,9 @@ export type Behaviour =
 	| "very-slow"
 	| "converts"
 	| "crashes"
+	| "crashes-later"
+	| "killed"
+	| "unhealthy"
 	| "hangs"
 	| "400"
 	| "500"
@@ -30,7 +35,9 @@ export interface ContainerModel {
 	// biome-ignore lint/suspicious/noExplicitAny: the description is Docker's JSON
 	description: any;
 	image: ImageModel;
-	status: "created" | "running" | "exited";
+	status: "created" | "running" | "restarting" | "exited";
+	restarts: number;
+	health: "starting" | "healthy" | "unhealthy";
 	exitCode: number;
 	startedMs: number;
 	address: string;
@@ -38,9 +45,9 @@ export interface ContainerModel {
 	upstreams: readonly string[];
 }
 
-const healthIntervalMs = 30_000;
 const callMs = 5;
 const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: 100_000 };
+const exitTimesMs: Partial<Record<Behaviour, number>> = { crashes: 700, killed: 1_000, "crashes-later": 6_000 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
 
@@ -52,6 +59,9 @@ export class DockerModel {
 	missingPaths: readonly string[] = [];
 	/** Called before a container starts. */
 	onStart = (_container: ContainerModel) => {};
+	/** Called before a running container is stopped. */
+	onStop = (_container: ContainerModel) => {};
+	readonly #events: [id: string, event: ExitEvent][] = [];
 	readonly #clock: Clock;
 	#created = 0;
 
@@ -73,9 +83,31 @@ export class DockerModel {
 		return container.status === "running" && hasPort && this.#clock.monotonicMs() - container.startedMs >= startMs;
 	}
 
-	health(container: ContainerModel): "starting" | "healthy" | undefined {
-		if (container.description.Healthcheck === undefined) return undefined;
-		return this.#clock.monotonicMs() - container.startedMs < healthIntervalMs ? "starting" : "healthy";
+	health(container: ContainerModel): ContainerModel["health"] | undefined {
+		return container.description.Healthcheck === undefined ? undefined : container.health;
+	}
+
+	#passesCheck(container: ContainerModel): boolean {
+		return this.listens(container) && container.image.behaviour !== "unhealthy";
+	}
+
+	/** Calls back after a time, unless the container's current process has ended by then. */
+	#whileRunning(container: ContainerModel, afterMs: number, callback: () => void): void {
+		const { startedMs } = container;
+		this.#clock.after(afterMs, () => {
+			if (container.startedMs === startedMs && container.status === "running") callback();
+		});
+	}
+
+	#scheduleCheck(container: ContainerModel, failures: number): void {
+		const { Interval = 30e9, Retries = 3 } = container.description.Healthcheck;
+
+		this.#whileRunning(container, Interval / 1e6, () => {
+			const passes = this.#passesCheck(container);
+			if (passes) container.health = "healthy";
+			else if (failures + 1 >= Retries) container.health = "unhealthy";
+			this.#scheduleCheck(container, passes ? 0 : failures + 1);
+		});
 	}
 
 	/** Returns the status of a request, or what happens instead. */
@@ -105,7 +137,7 @@ export class DockerModel {
 
 		const id = `${this.node.slice(1)}${(++this.#created).toString(16).padStart(11, "0")}`.padEnd(64, "0");
 		const stopped = { status: "created", exitCode: 0, startedMs: 0, address: "", upstreams: [] } as const;
-		const container: ContainerModel = { id, name, description, image, ...stopped };
+		const container: ContainerModel = { id, name, description, image, restarts: 0, health: "starting", ...stopped };
 		this.all.push(container);
 		return container;
 	}
@@ -119,20 +151,41 @@ export class DockerModel {
 		const upstreams = this.running("web").map(({ address }) => address);
 		Object.assign(container, { status: "running", startedMs, upstreams, address: `10.0.0.${++this.#created}` });
 
+		Object.assign(container, { exitCode: 0, health: "starting" });
+		if (container.description.Healthcheck !== undefined) this.#scheduleCheck(container, 0);
+
 		const { role, behaviour } = container.image;
 		const lacksUpstream = role === "nginx" && upstreams.length === 0;
-		if (role !== "job" && behaviour !== "crashes" && !lacksUpstream) return;
+		const exitMs = role === "job" || lacksUpstream ? 700 : exitTimesMs[behaviour];
+		const exitCode = behaviour === "killed" ? 137 : Number(role !== "job");
+		if (exitMs === undefined) return;
 
-		this.#clock.after(700, () => {
-			if (container.startedMs === startedMs && container.status === "running")
-				Object.assign(container, { status: "exited", exitCode: role === "job" ? 0 : 1 });
+		this.#whileRunning(container, exitMs, () => {
+			this.#exit(container, exitCode);
+			if (container.description.HostConfig.RestartPolicy.Name !== "no") this.#scheduleRestart(container);
+		});
+	}
+
+	#exit(container: ContainerModel, exitCode: number): void {
+		Object.assign(container, { status: "exited", exitCode, health: "unhealthy" });
+		this.#events.push([container.id, { action: "die", code: exitCode }]);
+	}
+
+	#scheduleRestart(container: ContainerModel): void {
+		container.status = "restarting";
+		this.#clock.after(Math.min(60_000, 100 * 2 ** container.restarts++), () => {
+			if (container.status === "restarting") this.start(container);
 		});
 	}
 
 	async stop(container: ContainerModel): Promise<void> {
+		if (container.status === "restarting") container.status = "exited";
 		if (container.status !== "running") return;
+
+		this.onStop(container);
+		this.#events.push([container.id, { action: "kill", code: 15 }]);
 		await pause(100, this.#clock);
-		container.status = "exited";
+		this.#exit(container, 0);
 	}
 
 	remove(container: ContainerModel): void {
@@ -146,7 +199,7 @@ export class DockerModel {
 		const health = this.health(container);
 
 		return {
-			...{ Id: id, Name: name, Image: image.Id, RestartCount: 0, Config, HostConfig },
+			...{ Id: id, Name: name, Image: image.Id, RestartCount: container.restarts, Config, HostConfig },
 			State: {
 				Status: status,
 				ExitCode: exitCode,
@@ -182,6 +235,7 @@ export class DockerModel {
 			nowMs: async () => this.#clock.nowMs(),
 			lastLogLines: async (id: string) =>
 				byId(id)?.image.behaviour === "converts" ? ["step 1", "step 2"] : Array(10).fill("waiting for the database"),
+			exitEvents: async (id: string) => this.#events.flatMap(([owner, event]) => (owner === id ? event : [])),
 			lacksPath: async (path: string) => this.missingPaths.includes(path),
 			download: async () => undefined,
 			processes: async (id: string) => [existing(id).image.role === "nginx" ? "nginx: master process" : "node"],
@@ -197,11 +251,10 @@ export class DockerModel {
 				await stop(container);
 				if (byId(container.Id)) this.remove(existing(container.Id));
 			},
-			// The health command and the search for open ports have the same result here.
-			startCommand: async (id: string) => {
+			startCommand: async (id: string, { command }: { command: readonly string[] }) => {
 				await pause(callMs, this.#clock);
-				const code = this.listens(existing(id)) ? 0 : 1;
-				return async () => code;
+				const succeeds = command[0] === "grep" ? this.listens(existing(id)) : this.#passesCheck(existing(id));
+				return async () => (succeeds ? 0 : 1);
 			},
 		};
 	}

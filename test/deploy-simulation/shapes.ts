@@ -14,6 +14,13 @@ export interface Shape {
 	readonly hasDatabase: boolean;
 	readonly hasNginx: boolean;
 	readonly hasHealthCheck: boolean;
+	/** Whether the application and the database have a health check that gives up after 25 seconds. */
+	readonly hasQuickChecks?: boolean;
+	readonly restarts?: boolean;
+	/** Whether the application has `failure_action: rollback`. */
+	readonly alwaysRollsBack?: boolean;
+	/** Whether the application omits the database from its `depends_on`. */
+	readonly hidesDatabase?: boolean;
 	readonly startsFirst: boolean;
 	/** Whether each version reuses the previous version's image name. */
 	readonly movesTag: boolean;
@@ -39,6 +46,7 @@ export function randomShape(random: Random): Shape {
 		...{ hosts: pick(random, 1, 1, 2), replicas: pick(random, 1, 1, 2) },
 		...{ hasUploads: has(0.5), hasWorker: has(0.3), hasMigration: has(0.3), hasDatabase: has(0.4), hasNginx: has(0.3) },
 		...{ hasHealthCheck: has(0.25), startsFirst: has(0.15), movesTag: has(0.3) },
+		...{ hasQuickChecks: has(0.3), restarts: has(0.6) },
 	};
 }
 
@@ -59,15 +67,24 @@ export function describeProject(shape: Shape, version: Version) {
 		...(shape.hasMigration && {
 			migrate: { condition: shape.ignoresMigration ? "service_started" : "service_completed_successfully" },
 		}),
-		...(shape.hasDatabase && { [databaseName]: { condition: "service_started" } }),
+		...(shape.hasDatabase && !shape.hidesDatabase && { [databaseName]: { condition: "service_started" } }),
+	};
+	const supervision = {
+		...(shape.hasQuickChecks && { healthcheck: { Interval: 5e9, Retries: 5 } }),
+		...(shape.restarts && { restart: "unless-stopped" }),
+	};
+	const update_config = {
+		...(shape.startsFirst && { order: "start-first" }),
+		...(shape.alwaysRollsBack && { failure_action: "rollback" }),
 	};
 	const web = {
 		...image("web", number, behaviour),
 		environment: { ...(!shape.hasNginx && routed), ...(version.setting && { SETTING: version.setting }) },
 		volumes: shape.hasUploads ? [{ type: "bind", source: `${directory}/uploads`, target: "/uploads" }] : [],
-		deploy: { replicas: shape.replicas, update_config: shape.startsFirst ? { order: "start-first" } : {} },
+		deploy: { replicas: shape.replicas, update_config },
 		depends_on,
 		...(shape.hasHealthCheck && { healthcheck: {} }),
+		...supervision,
 	};
 
 	const services: Record<string, Definition> = { [isRenamed ? "site" : "web"]: web };
@@ -84,6 +101,7 @@ export function describeProject(shape: Shape, version: Version) {
 		services[databaseName] = {
 			...image("database", database === undefined ? 1 : number, database),
 			volumes: [{ type: "bind", source: `${directory}/db`, target: "/data" }],
+			...supervision,
 		};
 
 	const project: Project = parseProject(JSON.stringify({ name: "shop", services }));

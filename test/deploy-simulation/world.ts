@@ -49,6 +49,11 @@ export class World {
 		const sources = new Map<string, string>();
 		let newestDatabase = 0;
 
+		docker.onStop = (container) => {
+			if (container.image.behaviour === "converts" && !docker.listens(container))
+				this.dataRisks.push(`${container.name} is stopped during its conversion`);
+		};
+
 		docker.onStart = (container) => {
 			const { role, version } = container.image;
 			for (const { Source, Target } of container.description.HostConfig.Mounts) {
@@ -65,7 +70,7 @@ export class World {
 
 			if (role !== "database") return;
 			if (version < newestDatabase) this.dataRisks.push(`${container.name} opens the files of a newer version`);
-			// A database that crashes at its start has refused the files, and left them unchanged.
+			// Only `crashes` refuses the files. Every other version changes them, even if it exits later.
 			if (container.image.behaviour !== "crashes") newestDatabase = Math.max(newestDatabase, version);
 		};
 	}

@@ -5,6 +5,7 @@ import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
 import { applicationMount } from "../support/application.mjs";
 import { eventually, outcome, whileRunning } from "../support/programs.ts";
+import { checkContract, startReal, startSimulated } from "./deploy-contract.ts";
 import { type DeployProject, openStream, relayDocker } from "./deploy-project.ts";
 import {
 	afterMigration,
@@ -39,6 +40,11 @@ async function recordUsualTraffic(project: DeployProject): Promise<void> {
 	});
 	expect(await visitors.failures()).toEqual({});
 }
+
+it.each([
+	["simulated", startSimulated],
+	["real", startReal],
+])("the %s Docker keeps the contract for health checks and restarts", (_, start) => checkContract(start), timeoutMs);
 
 it(
 	"rolls back each kind of bad version",

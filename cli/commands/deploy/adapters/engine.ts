@@ -2,12 +2,17 @@ import { type Agent, type IncomingMessage, request } from "node:http";
 import { ByteQueue } from "../../../../lib/collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
-import type { Container, Image } from "../plan/container.ts";
+import type { Container, ExitEvent, Image } from "../plan/container.ts";
 import type { Hook } from "../plan/project.ts";
 
 const responseTimeoutMs = 60_000;
 const logLinesMax = 30;
 const responseMibMax = 64;
+
+interface DockerEvent {
+	readonly Action: ExitEvent["action"];
+	readonly Actor: { readonly Attributes: { readonly signal?: string; readonly exitCode?: string } };
+}
 
 /** A client for Docker's API. It acts on individual containers, which Compose cannot do. No method deletes a volume. */
 export class Engine {
@@ -73,6 +78,22 @@ export class Engine {
 	/** Returns the host's current time, which Docker uses to timestamp log lines. */
 	async nowMs(): Promise<number> {
 		return Date.parse((await this.#json<{ SystemTime: string }>("GET", "/info")).SystemTime);
+	}
+
+	/**
+	 * Returns a container's recent signals and exits, oldest first. Unlike its state, they outlast a restart and its
+	 * removal. Docker remembers only the last 256 events of the host.
+	 */
+	async exitEvents(id: string): Promise<readonly ExitEvent[]> {
+		const filters = encodeURIComponent(JSON.stringify({ container: [id], event: ["kill", "oom", "die"] }));
+		const until = ((await this.nowMs()) / 1_000).toFixed(3);
+		const response = await this.#call("GET", `/events?since=1&until=${until}&filters=${filters}`).catch(ignoreRefusal);
+
+		const lines = response?.toString().split("\n").filter(Boolean) ?? [];
+		return lines.map((line) => {
+			const { Action, Actor } = JSON.parse(line) as DockerEvent;
+			return { action: Action, code: Number(Actor.Attributes.signal ?? Actor.Attributes.exitCode ?? 0) };
+		});
 	}
 
 	/** Returns the last non-empty lines that a container has logged since `sinceMs`, from both stdout and stderr. */
@@ -211,6 +232,12 @@ async function readContent(response: AsyncIterable<Buffer>): Promise<Buffer | un
 /** Returns how long a stop request may take, which includes the time that the container gets to shut down. */
 function stopTimeoutMs({ StopTimeout = 0 }: Container["Config"]): number {
 	return responseTimeoutMs + 1_000 * Math.max(0, StopTimeout);
+}
+
+/** Tolerates a proxy in front of Docker's socket that does not allow the request. */
+function ignoreRefusal(error: unknown): undefined {
+	if (!errorCode(error)?.startsWith("DOCKER_")) throw error;
+	return undefined;
 }
 
 function ignoreNotFound(error: unknown): undefined {

@@ -43,6 +43,13 @@ export interface Container {
 	readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
 }
 
+/** A signal that Docker has sent to a container (`kill`), a lack of memory (`oom`), or its exit (`die`). */
+export interface ExitEvent {
+	readonly action: "kill" | "oom" | "die";
+	/** The signal of `kill`, or the exit code of `die`. */
+	readonly code: number;
+}
+
 /** A service instance in the agent. The registrator registers one for each port of a container. */
 export interface Instance {
 	readonly id: string;

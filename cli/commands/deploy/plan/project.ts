@@ -21,6 +21,7 @@ export interface Definition {
 	readonly command?: readonly string[] | null;
 	readonly pull_policy?: string;
 	readonly provider?: unknown;
+	readonly restart?: string;
 	readonly scale?: number;
 	readonly container_name?: string;
 	readonly network_mode?: string;
