@@ -47,7 +47,7 @@ export interface ContainerModel {
 
 const callMs = 5;
 const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: 100_000 };
-const exitTimesMs: Partial<Record<Behaviour, number>> = { crashes: 700, killed: 1_000, "crashes-later": 6_000 };
+const exitTimesMs: Partial<Record<Behaviour, number>> = { crashes: 700, killed: 1_000, "crashes-later": 6_250 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
 

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { Report } from "../../cli/commands/deploy/output.ts";
 import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
 import { isExploring } from "../support/long.ts";
@@ -20,11 +20,14 @@ const plain: Shape = {
 
 function drawScenario(seed: number) {
 	const random = fakeRandom(seed);
-	const shape = randomShape(random);
+	const drawn = randomShape(random);
+	// An application with data behind its own nginx must ask for its rollback.
+	const shape = { ...drawn, alwaysRollsBack: drawn.hasNginx && drawn.hasUploads };
+	const conversions = shape.hasQuickChecks ? (["converts"] as const) : [];
 	const version: Version = {
 		number: 2,
 		behaviour: pick(random, "good", "good", "good", "slow", "crashes", "hangs", "400", "500", "page"),
-		...(shape.hasDatabase && random.next() < 0.25 && { database: pick(random, "good", "crashes") }),
+		...(shape.hasDatabase && random.next() < 0.25 && { database: pick(random, "good", "crashes", ...conversions) }),
 		...(!shape.hasNginx && random.next() < 0.1 && { isRenamed: true }),
 		...(random.next() < 0.05 && { directory: "/home/ci/shop" }),
 	};
@@ -84,11 +87,10 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
 
 	// Only a service that may have converted its data stays, and then the last line names the way back.
 	const kept = /^Failed, and (.+) is not rolled back\./.exec(report.Text)?.[1]?.split(", ") ?? [];
-	const mayStay = [version.database === "good" && "db", interruption && shape.hasNginx && shape.hasUploads && "web"];
+	const mayStay = version.database === undefined || version.database === "crashes" ? [] : ["db"];
 	expect(mayStay).toEqual(expect.arrayContaining(kept));
 	if (kept.length > 0) expect(report.Text).toMatch(new RegExp(`: disco rollback ${kept.join(" ")}$`));
 	if (report.Outcome !== "refused") expect(report.Text.includes("No route is down.")).toBe(world.works());
-	if (kept.includes("web")) return;
 
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
 	await world.wait(35_000);
@@ -105,7 +107,7 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
  */
 async function checkKilled(world: World, { shape, version, interruption }: Scenario): Promise<void> {
 	expect(interruption?.kind).toBe("kill");
-	await world.wait(35_000);
+	await world.wait(version.database === "converts" ? 110_000 : 35_000);
 
 	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
 	if (startsFirst && version.behaviour !== "page") expect(failedVisits(world)).toBe(0);
@@ -296,7 +298,7 @@ test("a good version is deployed although the balancers miss questions", async (
 });
 
 test("the rollback of a worker does not release the requests that wait for the application", async () => {
-	const world = await runningWorld({ hasNginx: true, hasWorker: true, hasUploads: true });
+	const world = await runningWorld({ hasNginx: true, hasWorker: true, hasUploads: true, alwaysRollsBack: true });
 	world.sendVisitors(10);
 	expect((await world.deploy({ number: 2, behaviour: "400" }))?.Outcome).toBe("rolled-back");
 	expect(failedVisits(world)).toBe(0);
@@ -310,12 +312,90 @@ test("each attempt with a database that fails names the way back", async () => {
 		expect((await world.deploy(version))?.Text).toMatch(/No route is down\. .*: disco rollback db$/);
 });
 
-test("a database that refuses to start goes back", async () => {
-	const world = await runningWorld({ hasDatabase: true });
-	world.sendVisitors(5);
+const databaseVersions = ({ dockers }: World) =>
+	dockers.flatMap(({ all }) => all).flatMap(({ image }) => (image.role === "database" ? image.version : []));
 
-	const report = await world.deploy({ number: 2, behaviour: "good", database: "crashes" });
-	expect([report?.Outcome, world.dockers[0]?.running("db")[0]?.image.version]).toEqual(["rolled-back", 1]);
+describe.each([false, true])("with a restart policy: %s", (restarts) => {
+	test.each([
+		{ database: "converts", hasQuickChecks: true, Outcome: "deployed", version: 2 },
+		{ database: "very-slow", hasQuickChecks: true, Outcome: "failed", version: 2 },
+		{ database: "very-slow", Outcome: "failed", version: 2 },
+		{ database: "unhealthy", hasQuickChecks: true, Outcome: "failed", version: 2 },
+		{ database: "crashes-later", hasQuickChecks: true, Outcome: "failed", version: 2 },
+		{ database: "crashes-later", Outcome: "failed", version: 2 },
+		{ database: "killed", Outcome: "failed", version: 2 },
+		{ database: "crashes", Outcome: "rolled-back", version: 1 },
+		{ database: "crashes", hasQuickChecks: true, Outcome: "rolled-back", version: 1 },
+		{ database: "crashes", hidesDatabase: true, Outcome: "rolled-back", version: 1 },
+	] as const)(
+		"a database goes back only if it refuses to start: %j",
+		async ({ database, Outcome, version, ...shape }) => {
+			const world = await runningWorld({ hasDatabase: true, restarts, ...shape });
+
+			const report = await world.deploy({ number: 2, behaviour: "good", database });
+			expect([world.dataRisks, report?.Outcome, databaseVersions(world)]).toEqual([[], Outcome, [version]]);
+		},
+	);
+
+	test.each([
+		{ behaviour: "crashes", version: 1 },
+		{ behaviour: "500", version: 2 },
+		{ behaviour: "500", alwaysRollsBack: true, version: 1 },
+	] as const)(
+		"an application with data behind nginx follows the same rule: %j",
+		async ({ behaviour, version, ...shape }) => {
+			const world = await runningWorld({ hasNginx: true, hasUploads: true, hasDatabase: true, restarts, ...shape });
+
+			await world.deploy({ number: 2, behaviour });
+			expect(world.versions()).toEqual([version]);
+			expect(/after a failure: .*failure_action: rollback/.test(world.lines.join("\n"))).toBe(
+				!("alwaysRollsBack" in shape),
+			);
+		},
+	);
+});
+
+test("a version that Docker has restarted between two inspections is rolled back", async () => {
+	const world = await runningWorld({ restarts: true });
+
+	expect((await world.deploy({ number: 2, behaviour: "crashes-later" }))?.Outcome).toBe("rolled-back");
+	expect(world.lines).toContainEqual(expect.stringContaining("was restarted by Docker"));
+});
+
+test("a conversion outlasts its deadline, and the next run completes the deployment", async () => {
+	const world = await runningWorld({ hasDatabase: true, hasQuickChecks: true });
+	const version: Version = { number: 2, behaviour: "good", database: "converts" };
+
+	expect((await world.deploy(version, { timeoutMs: 30_000 }))?.Text).toContain("db may still be converting its data");
+	expect([(await world.deploy(version))?.Outcome, world.dataRisks]).toEqual(["deployed", []]);
+});
+
+test("a first start waits for an unhealthy database that the application requires to be healthy", async () => {
+	const world = new World({ ...plain, hasDatabase: true, hasQuickChecks: true, needsHealthyDatabase: true });
+	expect((await world.deploy({ ...first, database: "converts" }))?.Outcome).toBe("deployed");
+});
+
+test.each([
+	[{}, 1],
+	[{ startsFirst: true }, 1],
+	[{ hasNginx: true }, 2],
+])("Ctrl-C lets the conversion of %j finish, and says so", async (shape, version) => {
+	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true, ...shape });
+
+	await world.deploy({ number: 2, behaviour: "converts" }, { interruption: { kind: "ctrl-c", afterMs: 10_000 } });
+	await world.wait(1_000);
+	expect([world.dataRisks, world.versions(), world.works()]).toEqual([[], [version], true]);
+	expect(world.lines).toContainEqual(expect.stringContaining("Ctrl-C again"));
+});
+
+test("disco rollback needs the name of an application with data behind nginx", async () => {
+	const world = await runningWorld({ hasNginx: true, hasUploads: true });
+	const second = { ...first, number: 2 };
+	await world.deploy(second);
+
+	expect((await world.deploy(second, { isRollback: true }))?.Outcome).toBe("refused");
+	await world.deploy(second, { isRollback: true, services: ["web"] });
+	expect(world.versions()).toEqual([1]);
 });
 
 test.each(["silence", "leaderChange"] as const)("nothing stops while a %s hides the hold", async (gap) => {
@@ -366,15 +446,18 @@ test.each([
 	expect([report?.Outcome, failedVisits(world)]).toEqual([Outcome, 0]);
 });
 
-test("requests wait for a previous version that starts more slowly than a new one may", async () => {
-	const world = new World({ ...plain, hasUploads: true });
-	await world.composeUp({ number: 1, behaviour: "very-slow" });
-	await world.wait(160_000);
-	world.sendVisitors(1);
+test.each([{}, { hasQuickChecks: true }])(
+	"requests wait for a previous version that starts slowly: %j",
+	async (shape) => {
+		const world = new World({ ...plain, hasUploads: true, ...shape });
+		await world.composeUp({ number: 1, behaviour: "very-slow" });
+		await world.wait(160_000);
+		world.sendVisitors(1);
 
-	const report = await world.deploy({ number: 2, behaviour: "crashes" });
-	expect([report?.Outcome, world.versions(), failedVisits(world)]).toEqual(["rolled-back", [1], 0]);
-});
+		const report = await world.deploy({ number: 2, behaviour: "crashes" });
+		expect([report?.Outcome, world.versions(), failedVisits(world)]).toEqual(["rolled-back", [1], 0]);
+	},
+);
 
 test("an unchanged project is no success if its site has begun to fail", async () => {
 	const world = await runningWorld({});

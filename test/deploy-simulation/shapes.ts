@@ -21,6 +21,7 @@ export interface Shape {
 	readonly alwaysRollsBack?: boolean;
 	/** Whether the application omits the database from its `depends_on`. */
 	readonly hidesDatabase?: boolean;
+	readonly needsHealthyDatabase?: boolean;
 	readonly startsFirst: boolean;
 	/** Whether each version reuses the previous version's image name. */
 	readonly movesTag: boolean;
@@ -67,7 +68,10 @@ export function describeProject(shape: Shape, version: Version) {
 		...(shape.hasMigration && {
 			migrate: { condition: shape.ignoresMigration ? "service_started" : "service_completed_successfully" },
 		}),
-		...(shape.hasDatabase && !shape.hidesDatabase && { [databaseName]: { condition: "service_started" } }),
+		...(shape.hasDatabase &&
+			!shape.hidesDatabase && {
+				[databaseName]: { condition: shape.needsHealthyDatabase ? "service_healthy" : "service_started" },
+			}),
 	};
 	const supervision = {
 		...(shape.hasQuickChecks && { healthcheck: { Interval: 5e9, Retries: 5 } }),

@@ -101,9 +101,13 @@ export class Deployment {
 		return targets
 			.filter(({ key }) => key in this.#run.journal.pending)
 			.map(({ key, service: { name }, previous, obsolete, hasNewImage }) => {
+				const rollout = this.#sequence.startedRollouts.find(({ target }) => target.key === key);
+				const mayBeConverting = rollout?.monitor.mayBeConverting ?? false;
+
 				const isReplaced = previous.some((each) => isRunning(each) && isAmong(obsolete, each));
-				if ((isReplaced && hasNewImage) || unreleased?.includes(key)) return { name, wayBack: "image" };
-				return { name, wayBack: isReplaced ? "settings" : "none" };
+				if ((isReplaced && hasNewImage) || unreleased?.includes(key))
+					return { name, mayBeConverting, wayBack: "image" };
+				return { name, mayBeConverting, wayBack: isReplaced ? "settings" : "none" };
 			});
 	}
 

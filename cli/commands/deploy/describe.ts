@@ -1,6 +1,6 @@
 import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
-import { mayKeepNewImage } from "./plan/keep-rule.ts";
+import { keepsNewImage } from "./plan/keep-rule.ts";
 import { findCodeMount } from "./plan/mounts.ts";
 import { isReplacement } from "./plan/plan.ts";
 import { withoutReleaseTags } from "./plan/releases.ts";
@@ -43,8 +43,10 @@ function describeFailureAction(target: Target): string {
 	if (containers.length === 0) return "the new containers are removed";
 	if (!previous.some(isRunning)) return "no rollback, because the previous version is not running";
 
-	if (action !== "start-first" && mayKeepNewImage(target) && !target.isBehindProxy)
-		return `no rollback once it listens, because it may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
+	// A dry run neither builds nor pulls, so it assumes that the image will change.
+	const hasNewImage = target.hasNewImage || target.isImageUnknown;
+	if (action !== "start-first" && keepsNewImage({ ...target, hasNewImage }))
+		return `no rollback unless it exits before it is ready, because it may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
 
 	const codePath = findCodeMount(previous[0] as Container);
 	if (codePath !== undefined)

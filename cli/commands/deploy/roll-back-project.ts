@@ -3,7 +3,7 @@ import { warnIfNotRecorded } from "./deploy-project.ts";
 import { deployError } from "./errors.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
-import { mayKeepNewImage } from "./plan/keep-rule.ts";
+import { keepsNewImage } from "./plan/keep-rule.ts";
 import type { Project, Service } from "./plan/project.ts";
 import {
 	differsFromRelease,
@@ -17,7 +17,6 @@ import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { cleanUpRecreations, planProject } from "./steps/survey.ts";
-import type { Target } from "./steps/target.ts";
 
 /**
  * Deploys the images of the newest release that differs from what is running now. The settings still come from the
@@ -80,9 +79,8 @@ function checkLaterAdditions({ conflicting, unaffected }: LaterAdditions, { outp
  */
 async function planRollback(release: Release, current: ReleasedImages, session: Session): Promise<Plan> {
 	const plan = await planWithReleaseImages(release, current, [], session);
-	const isUsedOnlyByProxy = ({ isBehindProxy, dependents }: Target) => isBehindProxy && dependents.length === 1;
 	const databases = plan.targets
-		.filter((target) => mayKeepNewImage(target) && !isUsedOnlyByProxy(target))
+		.filter(keepsNewImage)
 		.filter(({ service }) => !session.userOptions.services.includes(service.name));
 	if (databases.length === 0) return plan;
 

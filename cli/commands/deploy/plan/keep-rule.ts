@@ -2,22 +2,27 @@
  * Decides which services keep their new image after a failure. A service with a writable mount may have converted its
  * data, and the previous image of a database may be unable to read that.
  */
+import type { Container, ExitEvent } from "./container.ts";
 import type { Update } from "./plan.ts";
 
-/** Returns whether a rollback must not simply restart the previous image, because it may meet converted data. */
-export function mayKeepNewImage({ service, dataPath, hasNewImage, servesVisitors }: Update): boolean {
-	return dataPath !== undefined && hasNewImage && !servesVisitors && service.failureAction !== "rollback";
+/** The exit code after SIGKILL. */
+const killedCode = 137;
+
+/** Returns whether a new image starts on existing data. Stopping it early could leave data that no version can read. */
+export function mayConvertData({ dataPath, hasNewImage }: Update): boolean {
+	return dataPath !== undefined && hasNewImage;
 }
 
-/**
- * Returns whether a service keeps its new image. It goes back if it has failed and does not listen, or if its image
- * has failed the requests that the project's proxy sends to it. `blamed` are all updates whose step has failed.
- * A container that is listening has opened the data.
- */
-export function keepsNewImage(update: Update, blamed: readonly Update[], isListening: boolean): boolean {
-	const failedToStart = blamed.includes(update) && !isListening;
-	const failedRequests = blamed.some(
-		({ service, isBehindProxy }) => isBehindProxy && service.image === update.service.image,
-	);
-	return mayKeepNewImage(update) && !failedToStart && !failedRequests;
+/** Returns whether the service goes back only if the user names it, or if it exits by itself before it is ready. */
+export function keepsNewImage(update: Update): boolean {
+	return mayConvertData(update) && !update.servesVisitors && update.service.failureAction !== "rollback";
+}
+
+/** Returns whether a container has exited, and neither Docker nor the kernel is known to have ended it. */
+export function hasExitedByItself({ State, RestartCount }: Container, events: readonly ExitEvent[]): boolean {
+	const wasEnded = events.some(({ action, code }) => action !== "die" || code === killedCode);
+	if (wasEnded || State.OOMKilled || State.ExitCode === killedCode) return false;
+
+	// A restart erases the cause of the exit from the state. Without an event, that cause is unknown.
+	return ["exited", "restarting"].includes(State.Status) || (RestartCount > 0 && events.length > 0);
 }

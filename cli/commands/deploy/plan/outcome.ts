@@ -14,6 +14,8 @@ export interface UnfinishedService {
 	readonly name: string;
 	/** The part that must be restored. It is `none` if no previous version was running. */
 	readonly wayBack: "image" | "settings" | "none";
+	/** Whether it has data, and was left running before it became ready. */
+	readonly mayBeConverting: boolean;
 }
 
 /** The facts at the end of a deployment. */
@@ -51,7 +53,8 @@ export function decideOutcome(ending: Ending): { outcome: DeploymentResult["Outc
 	const isRolledBack = works && course === "reverted" && touched.length > 0 && unfinished.length === 0;
 	const isSettled = isDeployed || isRolledBack;
 
-	const sentences = [describeState(ending), describeHealth(outages), isSettled ? remind(ending) : advise(ending)];
+	const nextSteps = isSettled ? [remind(ending)] : [warnOfConversion(ending), advise(ending)];
+	const sentences = [describeState(ending), describeHealth(outages), ...nextSteps];
 	const text = sentences.filter(Boolean).join(" ");
 	if (isDeployed) return { outcome: "deployed", text };
 	return { outcome: isRolledBack ? "rolled-back" : "failed", text };
@@ -86,6 +89,17 @@ function remind({ command, course }: Ending): string {
 	return course === "completed"
 		? "Data and settings are not restored, and your Compose file still names the newer images."
 		: "";
+}
+
+function warnOfConversion({ command, unfinished }: Ending): string {
+	const names = new Set(unfinished.flatMap(({ name, mayBeConverting }) => (mayBeConverting ? name : [])));
+	if (names.size === 0) return "";
+
+	const warning = `${[...names].join(", ")} may still be converting its data, so read its log before you stop it.`;
+
+	// Without a way back, the advice that follows is already to run the command again.
+	const advisesWayBack = command === "deploy" && unfinished.some(({ wayBack }) => wayBack !== "none");
+	return advisesWayBack ? `${warning} If it becomes ready, run this command again.` : warning;
 }
 
 /** Suggests the command that brings back a working version. */

@@ -38,7 +38,6 @@ const emptyHost = {
 	instances: [],
 	pending: {},
 	orphans: [],
-	proxies: new Set<string>(),
 	removesOrphans: false,
 };
 

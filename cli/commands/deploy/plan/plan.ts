@@ -28,8 +28,6 @@ export interface HostState {
 	readonly outdated: ReadonlySet<string>;
 	readonly images: ReadonlyMap<string, Image | undefined>;
 	readonly instances: readonly Instance[];
-	/** The services whose containers run nothing but a proxy. */
-	readonly proxies: ReadonlySet<string>;
 	/**
 	 * The services that an earlier run left unfinished, with the short IDs of the containers that a rollback would keep.
 	 */
@@ -69,9 +67,7 @@ export interface Update {
 	readonly hasRoute: boolean;
 	/** The first writable path, if any. The new version may migrate the data there. */
 	readonly dataPath: string | undefined;
-	/** Whether a proxy with an HTTP route depends directly on the service. */
-	readonly isBehindProxy: boolean;
-	/** Whether a service with this image has an HTTP route, or is behind a proxy and needs other services itself. */
+	/** Whether a service with this image has an HTTP route. */
 	readonly servesVisitors: boolean;
 	/** Describes the writable mounts whose source would change. */
 	readonly movedData: readonly string[];
@@ -88,11 +84,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 
 	const hasHttpRoute = (service: Service) =>
 		instancesOf(containersOf(service), host.instances).some(({ isHttp }) => isHttp);
-
-	const proxies = project.all.filter((service) => host.proxies.has(service.name) && hasHttpRoute(service));
-	const isBehindProxy = (service: Service) => proxies.some((proxy) => dependsOn(proxy, service));
-	const needsOthers = (service: Service) => project.all.some((other) => !other.isJob && dependsOn(service, other));
-	const serving = project.all.filter((each) => hasHttpRoute(each) || (isBehindProxy(each) && needsOthers(each)));
+	const serving = project.all.filter(hasHttpRoute);
 
 	// A new service may be an orphan under a new name, so match the orphans to the new services.
 	const isNew = (service: Service) =>
@@ -117,7 +109,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
 		const writeConflict = versions === undefined ? undefined : findWriteConflict(versions, unclaimedOrphans);
-		updates.push({ ...update, writeConflict, isBehindProxy: isBehindProxy(service) });
+		updates.push({ ...update, writeConflict });
 	}
 
 	// A job also runs if any service that depends on it changes, directly or through other jobs.
@@ -155,7 +147,7 @@ function planService(
 	project: Project,
 	host: HostState,
 	{ mustRestart, servesVisitors, renamed }: ServiceTraits,
-): Omit<Update, "writeConflict" | "isBehindProxy"> {
+): Omit<Update, "writeConflict"> {
 	const key = `${service.name}@${host.node}`;
 	const image = host.images.get(service.image);
 	const pendingIds = host.pending[key];

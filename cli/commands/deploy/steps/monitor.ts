@@ -1,5 +1,5 @@
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { pollTicks } from "../context.ts";
+import { pollTicks, withoutAbortSignal } from "../context.ts";
 import { BadVersion } from "../errors.ts";
 import { formatSeconds } from "../output.ts";
 import {
@@ -12,6 +12,7 @@ import {
 	isStarting,
 	listNames,
 } from "../plan/container.ts";
+import { mayConvertData } from "../plan/keep-rule.ts";
 import { balancerMsMax } from "./balancers.ts";
 import { listensCommand, notListeningCodes, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
@@ -64,6 +65,8 @@ export class Monitor {
 	mustListen = false;
 	/** How long a container may take to become ready, unless its `start_period` is longer. */
 	readyMs: number;
+	/** Whether a container became ready by passing a test. One without a check, route or port only has to run. */
+	hasShownReadiness = false;
 	readonly #target: Target;
 	readonly #run: Run;
 	/** Allows a container to restart or be unhealthy during startup, because it does not replace a working version. */
@@ -94,6 +97,13 @@ export class Monitor {
 		return this.#candidates.some(({ phase }) => phase === "starting");
 	}
 
+	/** Whether a container with a writable mount was last seen in its first run, and not ready. */
+	get mayBeConverting(): boolean {
+		const isInFirstStart = ({ phase, container }: Candidate) =>
+			phase === "starting" && isRunning(container) && container.RestartCount === 0;
+		return this.#target.dataPath !== undefined && this.#candidates.some(isInFirstStart);
+	}
+
 	/** Starts monitoring these containers, which were started at `startMs`. */
 	track(containers: readonly Container[], startMs: number): void {
 		const initialState = { startMs, readySinceMs: 0, ...untested };
@@ -105,16 +115,28 @@ export class Monitor {
 		this.#candidates = [];
 	}
 
-	/** Waits until all containers have reached a phase. */
+	/** Waits until all containers have reached a phase. Ctrl-C takes effect only after a possible conversion. */
 	async waitUntil(phase: "ready" | "serving"): Promise<void> {
 		const isBehind = (candidate: Candidate) => candidate.phase !== phase && candidate.phase !== "serving";
 		if (!this.#candidates.some(isBehind)) return;
 		this.#run.output.showWaiting(`starting ${listNames(this.containers)}`);
 		for (const candidate of this.#candidates.filter(isBehind)) candidate.wait ??= this.#startWait(candidate);
 
-		for await (const _ of pollTicks(this.#run)) {
+		const { signal, output } = this.#run;
+		const { dataPath, onHost } = this.#target;
+		const defersInterruption = phase === "ready" && mayConvertData(this.#target);
+		let isAnnounced = false;
+
+		for await (const _ of pollTicks(defersInterruption ? withoutAbortSignal(this.#run) : this.#run)) {
+			if (signal.aborted && !isAnnounced) {
+				output.line(
+					`  interrupted, but ${listNames(this.containers)}${onHost} may be converting the data in ${dataPath}; waiting until it is ready or its time is up. Press Ctrl-C again to quit and leave it running`,
+				);
+				isAnnounced = true;
+			}
+
 			await this.check();
-			if (!this.#candidates.some(isBehind)) return;
+			if (!this.#candidates.some(isBehind)) return signal.throwIfAborted();
 		}
 	}
 
@@ -186,7 +208,7 @@ export class Monitor {
 		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(latest);
 		const isUnhealthy = Health?.Status === "unhealthy";
 
-		const isInGracePeriod = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
+		const isInGracePeriod = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.readyMs;
 		const mayRecover = isRunning(latest) || Status === "restarting";
 		if (isInGracePeriod && mayRecover) {
 			if (hasRestarted || !isRunning(latest) || isUnhealthy || failingCheck !== undefined)
@@ -198,7 +220,10 @@ export class Monitor {
 		if (!isRunning(latest))
 			throw await this.containerError(latest, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
 		if (hasRestarted) throw await this.containerError(latest, "exited and was restarted by Docker");
-		if (isUnhealthy)
+
+		// A usual health check gives up long before a conversion ends, so only the deadline limits such a start.
+		const awaitsDeadline = candidate.phase === "starting" && (this.#isLenient || mayConvertData(this.#target));
+		if (isUnhealthy && !awaitsDeadline)
 			throw await this.containerError(
 				latest,
 				"is unhealthy",
@@ -228,8 +253,10 @@ export class Monitor {
 		if (!isRunning(container)) return { text: `is still restarting ${after}` };
 
 		const isUnhealthy = container.State.Health?.Status === "unhealthy";
-		if (isUnhealthy || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
-			return { text: `does not pass its health check ${after}` };
+		if (isUnhealthy || (isStarting(container) && !(await this.#passesHealthCommand(candidate)))) {
+			const checkOutput = container.State.Health?.Log?.at(-1)?.Output;
+			return { text: `does not pass its health check ${after}`, ...(checkOutput && { detail: checkOutput }) };
+		}
 
 		const detail = this.#failingCheck(container);
 		if (detail !== undefined) return { text: `fails a check ${after}`, detail };
@@ -316,6 +343,9 @@ export class Monitor {
 			candidate.phase = "serving";
 			return;
 		}
+
+		const wasReached = obstacle === undefined && this.#routedInstances(container).length > 0;
+		this.hasShownReadiness ||= wasReached || container.State.Health !== undefined || candidate.listener?.exitCode === 0;
 
 		const name = container.Name + this.#target.onHost;
 		if (candidate.readySinceMs === 0)

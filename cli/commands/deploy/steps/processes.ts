@@ -11,16 +11,9 @@ import type { Container } from "../plan/container.ts";
  * Other programs are restarted only if a probe fails.
  */
 const cachingProxyPattern = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
-const proxyPattern = /^(?:\S*\/)?(?:nginx|haproxy|caddy|traefik|envoy)\b/;
-const initProcessPattern = /^(?:\S*\/)?(?:docker-init|tini|dumb-init)\b/;
 
 export async function cachesAddresses(host: Host, container: Container): Promise<boolean> {
 	return (await readProcesses(host, container)).some((line) => cachingProxyPattern.test(line));
-}
-
-export async function runsOnlyProxy(host: Host, container: Container): Promise<boolean> {
-	const processes = (await readProcesses(host, container)).filter((line) => !initProcessPattern.test(line));
-	return processes.length > 0 && processes.every((line) => proxyPattern.test(line));
 }
 
 /** Returns an empty list if the container has just stopped, or if Docker cannot list its processes. */

@@ -52,15 +52,14 @@ export class Recovery {
 
 		// A failed rollout may go first because the services before it have passed their checks, unless one was postponed.
 		const mayGoFirst = ({ rollbackTurn }: Rollout) => rollbackTurn === "first";
-		const postponed = this.#startedRollouts.filter(({ hasPostponedCheck }) => hasPostponedCheck);
-		const blamed = [...failedRollouts, ...postponed].map(({ target }) => target);
-		const first = postponed.length > 0 ? [] : failedRollouts.filter(mayGoFirst).reverse();
+		const isPostponed = this.#startedRollouts.some(({ hasPostponedCheck }) => hasPostponedCheck);
+		const first = isPostponed ? [] : failedRollouts.filter(mayGoFirst).reverse();
 
 		const ordered = new Set([...first, ...this.#startedRollouts.filter((each) => !canWait(each)), ...later]);
 		for (const rollout of ordered) {
 			const { target } = rollout;
 			try {
-				const obstacle = await rollout.rollBack(this.#run, blamed);
+				const obstacle = await rollout.rollBack(this.#run);
 				const reason = `not rolled back, because ${obstacle}`;
 				this.results.set(target, obstacle === undefined ? { isRestored: true } : { isRestored: false, reason });
 				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);

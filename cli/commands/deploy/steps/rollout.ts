@@ -40,9 +40,8 @@ export abstract class Rollout {
 
 	/**
 	 * Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not.
-	 * `blamed` are the targets whose steps have failed.
 	 */
-	abstract rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined>;
+	abstract rollBack(run: Run): Promise<string | undefined>;
 
 	/**
 	 * When a rollback undoes this rollout: `first` if it has failed and its requests are being held, `last` if it only

@@ -3,7 +3,7 @@ import type { Host } from "../adapters/hosts.ts";
 import { pollTicks, withoutAbortSignal } from "../context.ts";
 import { describeTarget } from "../describe.ts";
 import { BadVersion } from "../errors.ts";
-import { isRunning, listNames } from "../plan/container.ts";
+import { isRunning, isStarting, listNames } from "../plan/container.ts";
 import { isReplacement } from "../plan/plan.ts";
 import { awaitDockerHealth } from "./docker-health.ts";
 import { drain, removeContainers } from "./drain.ts";
@@ -125,7 +125,10 @@ export class Sequence {
 			for await (const _ of pollTicks(this.#run)) {
 				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
 				if (unready === undefined) break;
-				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
+				if (isStarting(unready)) continue;
+
+				if (isRunning(unready) && started?.monitor.mayBeConverting) await started.awaitServing();
+				else
 					throw await monitor.containerError(unready, `is not healthy, but ${service.name} requires it to be healthy`);
 			}
 		}

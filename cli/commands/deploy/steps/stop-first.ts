@@ -1,7 +1,6 @@
 import { type Container, isAmong, isRunning, isUnstarted, listNames, serviceName } from "../plan/container.ts";
-import { keepsNewImage, mayKeepNewImage } from "../plan/keep-rule.ts";
+import { hasExitedByItself, keepsNewImage } from "../plan/keep-rule.ts";
 import type { Recreation } from "../plan/rescue.ts";
-import { isListening } from "./commands.ts";
 import {
 	awaitHold,
 	removeContainers,
@@ -15,7 +14,7 @@ import type { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
-import { journalNames, type Target } from "./target.ts";
+import { journalNames } from "./target.ts";
 import { startCounting, watch } from "./watch.ts";
 
 const defaultStopSeconds = 10;
@@ -29,6 +28,8 @@ export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
 	/** Whether the dependents need the service for their requests. */
 	#isNeeded = false;
+	/** Whether the new version has run for its `monitor` time, which counts as ready if nothing else can show that. */
+	#hasPassedWatch = false;
 
 	async apply(): Promise<void> {
 		const { target, run, monitor, dependents } = this;
@@ -45,8 +46,10 @@ export class StopFirst extends Rollout {
 		// Count before the release, because the held requests are the first test of the new version.
 		await startCounting([this], run);
 		await this.#release(monitor, run);
-		if (this.hasPostponedCheck) run.routes.stopCounting();
-		else await watch([this], run);
+		if (this.hasPostponedCheck) return run.routes.stopCounting();
+
+		await watch([this], run);
+		this.#hasPassedWatch = this.ignoredFailure === undefined;
 	}
 
 	async #recreate(): Promise<void> {
@@ -132,15 +135,15 @@ export class StopFirst extends Rollout {
 		return this.target.service.definition.network_mode?.includes(":") ? "in order" : "first";
 	}
 
-	async rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined> {
+	async rollBack(run: Run): Promise<string | undefined> {
 		try {
-			return await this.#rollBack(run, blamed);
+			return await this.#rollBack(run);
 		} finally {
 			await this.#release(this.monitor, run);
 		}
 	}
 
-	async #rollBack(run: Run, blamed: readonly Target[]): Promise<string | undefined> {
+	async #rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
@@ -159,11 +162,14 @@ export class StopFirst extends Rollout {
 
 		// If no new container has ever started, it cannot have changed the data, so a rollback is always safe.
 		const hasRun = !added.every(isUnstarted);
-		if (hasRun && mayKeepNewImage(target) && keepsNewImage(target, blamed, await this.#hasOpenedData(added, run)))
+		if (hasRun && keepsNewImage(target) && !(await this.#hasRefusedToStart(added))) {
+			if (added.some(isRunning)) await warnOnFailure(this.dependents.refresh(run), run);
 			return `the new version may have migrated the data in ${target.dataPath} (failure_action: rollback overrides this)`;
+		}
 
 		await warnOnFailure(this.#holdRequests(run), run);
 		await warnOnFailure(this.#drain(added, run), run);
+		this.monitor.untrackAll();
 		await this.#restore(containers, run);
 
 		if (hasRun && target.dataPath !== undefined)
@@ -171,12 +177,12 @@ export class StopFirst extends Rollout {
 		return undefined;
 	}
 
-	/** Returns whether a new container listens. If that cannot be checked, it is enough that it has never crashed. */
-	async #hasOpenedData(added: readonly Container[], run: Run): Promise<boolean> {
-		for (const container of added.filter(isRunning)) {
-			const listens = await isListening(this.target.host.engine, container, run);
-			if (listens ?? container.RestartCount === 0) return true;
-		}
+	/** Returns whether the new version has exited by itself before it became ready. */
+	async #hasRefusedToStart(added: readonly Container[]): Promise<boolean> {
+		if (this.monitor.hasShownReadiness || this.#hasPassedWatch) return false;
+
+		for (const container of added)
+			if (hasExitedByItself(container, await this.target.host.engine.exitEvents(container.Id))) return true;
 		return false;
 	}
 

@@ -18,7 +18,6 @@ import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";
 import { onAllHosts, type Session } from "../session.ts";
 import type { Orphans } from "./orphans.ts";
-import { runsOnlyProxy } from "./processes.ts";
 import type { Plan } from "./sequence.ts";
 import type { Target } from "./target.ts";
 
@@ -77,8 +76,6 @@ async function surveyHost(
 		project === session.project ? findOrphans(project, host, containers, session) : [],
 		host.agent.instances(),
 	]);
-	const registeredContainers = containers.filter((each) => instancesOf([each], instances).length > 0);
-	const proxies = await findProxies(project, host, registeredContainers);
 
 	const state = {
 		node: host.node,
@@ -87,7 +84,6 @@ async function surveyHost(
 		orphans,
 		images,
 		instances,
-		proxies,
 		pending: journal.pending,
 	};
 	const updates = planHost(project, { ...state, removesOrphans: userOptions.removesOrphans });
@@ -117,21 +113,6 @@ function describeKeptOrphans(orphans: readonly Container[], instances: readonly 
 	const unroutedOutcome = orphans.some(isRunning) ? "keep running" : "are kept";
 	const outcome = isRouted ? "keep running and serving their routes" : unroutedOutcome;
 	return `the Compose file has no service for ${listNames(orphans)}${onHost}; such containers ${outcome} until you deploy with -remove-orphans`;
-}
-
-/** Returns the services that have dependencies and whose containers run nothing but a proxy. */
-async function findProxies(
-	{ all }: Project,
-	host: Host,
-	containers: readonly Container[],
-): Promise<ReadonlySet<string>> {
-	const proxies = new Set<string>();
-
-	for (const { name } of all.filter(({ definition }) => Object.keys(definition.depends_on ?? {}).length > 0)) {
-		const container = containers.find((each) => serviceName(each) === name && isRunning(each));
-		if (container !== undefined && (await runsOnlyProxy(host, container))) proxies.add(name);
-	}
-	return proxies;
 }
 
 /**
