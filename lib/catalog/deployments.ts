@@ -22,6 +22,8 @@ export interface DeploymentProgress {
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
+	/** Set by `disco rollback`: the position of its target among the releases, so that a repetition has the same one. */
+	readonly RollbackIndex?: number;
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
 }
@@ -89,13 +91,14 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 
 /** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates } = parseObject(text);
+	const { Author, Since, Pending, Gates, RollbackIndex } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const validPending = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
 	return {
 		Author,
 		Since,
+		...(typeof RollbackIndex === "number" && { RollbackIndex }),
 		Pending: Object.fromEntries(validPending),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
 	};

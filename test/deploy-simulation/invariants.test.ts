@@ -508,3 +508,53 @@ test.each([
 	const report = await world.deploy({ number: 2, behaviour: "good" });
 	expect([report?.Outcome, report?.Text, world.versions()]).toEqual(["refused", expect.stringContaining(reason), [1]]);
 });
+
+test.each([
+	{ hasUploads: true, afterMs: 30 },
+	{ hasUploads: true, afterMs: 5_000 },
+	{ hasUploads: false, afterMs: 1_000 },
+	{ hasUploads: false, afterMs: 5_000 },
+])("after a lost command, a rollback leads to the last completed release: %j", async ({ hasUploads, afterMs }) => {
+	const world = await runningWorld({ hasUploads });
+	const third = { ...first, number: 3 };
+	await world.deploy({ ...first, number: 2 });
+	await world.deploy(third, { interruption: { kind: "kill", afterMs } });
+	await world.wait(5_000);
+
+	for (const number of [2, 1]) {
+		const report = await world.deploy(third, { isRollback: true });
+		expect([report?.Outcome, world.versions(), world.works()]).toEqual(["deployed", [number], true]);
+	}
+});
+
+test("a database that two failed attempts have kept is no completed release", async () => {
+	const world = await runningWorld({ hasDatabase: true });
+	const version: Version = { number: 2, behaviour: "crashes", database: "good" };
+	for (let attempt = 0; attempt < 2; attempt++) await world.deploy(version);
+
+	await world.deploy(version, { isRollback: true, services: ["db"] });
+	expect(databaseVersions(world)).toEqual([1]);
+});
+
+test("a rollback refuses to undo an unfinished change of settings", async () => {
+	const world = await runningWorld({});
+	const wrong = { ...first, number: 2, setting: "wrong" };
+	await world.deploy({ ...first, number: 2 });
+	await world.deploy(wrong, { interruption: { kind: "kill", afterMs: 5_000 } });
+
+	expect([(await world.deploy(wrong, { isRollback: true }))?.Outcome, world.versions()]).toEqual(["refused", [2]]);
+});
+
+test("the repetition of a lost command's rollback completes it", async () => {
+	for (const afterMs of [1_000, 5_000]) {
+		const world = await runningWorld({});
+		const third = { ...first, number: 3 };
+		for (const number of [2, 3]) await world.deploy({ ...first, number });
+		await world.deploy(third, { isRollback: true, interruption: { kind: "kill", afterMs } });
+
+		for (const number of [2, 1]) {
+			await world.deploy(third, { isRollback: true });
+			expect(world.versions()).toEqual([number]);
+		}
+	}
+});

@@ -19,8 +19,8 @@ import type { Plan } from "./steps/sequence.ts";
 import { cleanUpRecreations, planProject } from "./steps/survey.ts";
 
 /**
- * Deploys the images of the newest release that differs from what is running now. The settings still come from the
- * current Compose file, and jobs such as migrations do not run.
+ * Deploys the images of an earlier release. The settings still come from the current Compose file, and jobs such as
+ * migrations do not run.
  */
 export async function rollBackProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, userOptions, output } = session;
@@ -31,7 +31,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	}
 
 	const current = await releases.readCurrentImages();
-	const release = releases.list.find((each) => differsFromRelease(current, each));
+	const release = await chooseRelease(releases.list, current, session);
 	if (release === undefined) {
 		const subject = userOptions.services.join(", ") || project.name;
 		throw deployError(
@@ -51,9 +51,10 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	releases.warnAboutUnlistedHosts(session);
 
 	const plan = await planRollback(release, current, session);
-	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
+	const changed = plan.targets.filter(({ hasNewImage, isResumed }) => hasNewImage || isResumed).map(({ key }) => key);
 	checkLaterAdditions(findLaterAdditions(current, release, changed), session);
 
+	journal.rollbackIndex = releases.list.indexOf(release);
 	const { report, isCommitted } = await executePlan("rollback", plan, session);
 	if (!isCommitted) return report;
 
@@ -61,6 +62,34 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
 	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
 	return report;
+}
+
+/**
+ * Returns the newest release that differs from what is running. After an unfinished deployment, it returns the last
+ * completed release, and after an unfinished rollback, the target of that rollback.
+ */
+async function chooseRelease(
+	releases: readonly Release[],
+	current: ReleasedImages,
+	{ project, hosts, journal }: Session,
+): Promise<Release | undefined> {
+	const listPending = (services: readonly Service[]) =>
+		hosts
+			.flatMap(({ node, engine }) => services.map(({ name, image }) => ({ key: `${name}@${node}`, image, engine })))
+			.filter(({ key }) => key in journal.pending);
+	if (listPending(project.all).length === 0) return releases.find((each) => differsFromRelease(current, each));
+
+	const release = releases[journal.rollbackIndex ?? 0];
+	if (release === undefined || differsFromRelease(current, release)) return release;
+
+	// The release still runs, so only an attempt to replace one of its images is left to undo.
+	for (const { key, image, engine } of listPending(project.services)) {
+		const released = release.Images[key];
+		if (released !== undefined && (await engine.image(image))?.Id !== released.Id) return release;
+	}
+	throw deployError(
+		"the last deployment is unfinished, and the selected services still have the images of the last completed release. To abandon that deployment, restore your Compose and env files, and run disco deploy",
+	);
 }
 
 /** Refuses a rollback that would leave a service with two versions, and warns about other services that it skips. */
@@ -116,14 +145,14 @@ async function planWithReleaseImages(
 
 /**
  * Returns the services to update on a host, each with the image that it must run. These are the services whose image
- * changes, and those that must restart with them because of `depends_on.restart`.
+ * changes, those that are unfinished, and those that must restart with them because of `depends_on.restart`.
  */
 async function chooseServices(
 	host: Host,
 	release: Release,
 	current: ReleasedImages,
 	skipped: readonly string[],
-	{ project }: Session,
+	{ project, journal }: Session,
 ): Promise<readonly Service[]> {
 	const chosen: Service[] = [];
 
@@ -135,7 +164,8 @@ async function chooseServices(
 		const releasedImage = skipped.includes(service.name) ? undefined : release.Images[key];
 		const targetImage = releasedImage ?? currentImage;
 		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
-		if (targetImage.Id === currentImage.Id && !mustRestart) continue;
+		const isUnfinished = releasedImage !== undefined && key in journal.pending;
+		if (targetImage.Id === currentImage.Id && !mustRestart && !isUnfinished) continue;
 
 		const image = await findImageName(host.engine, project.name, targetImage);
 		if (image === undefined)

@@ -34,6 +34,8 @@ export class Journal {
 	readonly routes = new Set<string>();
 	/** The time at which the last deployment was rolled back; 0 if it was not. */
 	rolledBackMs = 0;
+	/** Set while the pending services belong to `disco rollback`: the position of its target among the releases. */
+	rollbackIndex: number | undefined;
 	readonly #agent: DeployAgent;
 	readonly #project: string;
 	readonly #context: Context;
@@ -57,7 +59,8 @@ export class Journal {
 	/** Loads the stored record into this journal, and returns the state of the lock. */
 	async read() {
 		const lock = await this.#agent.readLock(this.#project);
-		const { Pending = {}, Gates } = lock.progress ?? {};
+		const { Pending = {}, Gates, RollbackIndex } = lock.progress ?? {};
+		this.rollbackIndex = RollbackIndex;
 		this.#pending = new Map(Object.entries(Pending));
 		this.rolledBackMs = lock.result?.Outcome === "rolled-back" ? Date.parse(lock.result.Time) : 0;
 
@@ -147,7 +150,8 @@ export class Journal {
 			};
 			const hasGates = this.switches.size + this.held.size + this.routes.size + this.healthy.size > 0;
 
-			const progress = { Author: this.author, Since: this.#since, Pending: this.pending };
+			const rollback = this.rollbackIndex !== undefined && { RollbackIndex: this.rollbackIndex };
+			const progress = { Author: this.author, Since: this.#since, Pending: this.pending, ...rollback };
 			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
 		});
 	}

@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Engine } from "../adapters/engine.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
-import { type Container, hasCompleted, isRunning, serviceName, shortId } from "../plan/container.ts";
+import { type Container, hasCompleted, isRunning, serviceName } from "../plan/container.ts";
 import type { Project } from "../plan/project.ts";
 import {
 	addRelease,
@@ -107,7 +107,8 @@ export class Releases {
 				const exists = await host.engine.tagImage(running.Id, releaseImageName(this.#project.name, running));
 
 				// A container that an unfinished deployment has started may be broken, so it is not part of a release.
-				const isProven = pending[key]?.includes(shortId(container)) ?? true;
+				// That deployment has already recorded the previous image.
+				const isProven = !(key in pending);
 				if (exists && isProven) proven[key] ??= running;
 			}
 		}
