@@ -42,6 +42,10 @@ export class ClusterModel {
 	leaderChange = (_nowMs: number) => false;
 	/** Whether the balancers have version 0.6.0. */
 	isOutdated = false;
+	/** Whether the route waits for a reload. */
+	isLoading = false;
+	/** The other projects whose deployments are holding requests. */
+	otherHolds: readonly string[] = [];
 
 	constructor(dockers: readonly DockerModel[], clock: Clock) {
 		this.dockers = dockers;
@@ -166,7 +170,7 @@ export class ClusterModel {
 					...(docker.node === node && token && { Probe: this.#probe(instance, token) }),
 				};
 			});
-			const hold = this.isOutdated ? {} : { IsHeld: this.#isHeld() };
+			const hold = this.isOutdated ? {} : { IsHeld: this.#isHeld(), IsLoading: this.isLoading };
 			return { Node: node, Routes: [{ Address: route, Service: "shop", Instances, Counts: counts(route), ...hold }] };
 		});
 		return { Balancers, Silent: [] };
@@ -206,7 +210,12 @@ export class ClusterModel {
 			traffic: async (_services: readonly string[], token?: string) => this.#report(token),
 			recentTraffic: async () => this.#recent(),
 			routeProblems: async () => [],
-			readLock: async () => ({ holder: "none", progress: this.progress, result: this.#result }),
+			readLock: async () => ({
+				holder: "none",
+				progress: this.progress,
+				result: this.#result,
+				otherHolds: this.otherHolds,
+			}),
 			writeLock: async (_project: string, progress: DeploymentProgress) => {
 				this.progress = progress;
 				this.#publish(true);

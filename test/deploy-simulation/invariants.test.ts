@@ -558,3 +558,16 @@ test("the repetition of a lost command's rollback completes it", async () => {
 		}
 	}
 });
+
+test.each([
+	{ otherHolds: ["blog"], reloadMs: 200_000, Outcome: "deployed" },
+	{ otherHolds: ["blog"], reloadMs: 800_000, Outcome: "failed" },
+	{ otherHolds: [], reloadMs: 200_000, Outcome: "failed" },
+])("a reload may wait only for another project's hold: %j", async ({ otherHolds, reloadMs, Outcome }) => {
+	const world = new World(plain);
+	Object.assign(world.cluster, { isLoading: true, otherHolds });
+	world.clock.after(reloadMs, () => Object.assign(world.cluster, { isLoading: false, otherHolds: [] }));
+
+	expect((await world.deploy(first))?.Outcome).toBe(Outcome);
+	expect(world.lines.filter((line) => line.includes("the deployment of blog"))).toHaveLength(otherHolds.length);
+});

@@ -6,6 +6,8 @@ import {
 	type DeploymentProgress,
 	type DeploymentResult,
 	deploymentKey,
+	deploymentPrefix,
+	parseDeploymentKey,
 	parseProgress,
 	parseResult,
 	releasesKey,
@@ -20,6 +22,8 @@ export interface LockState {
 	readonly holder: "none" | "self" | "other";
 	readonly progress: DeploymentProgress | undefined;
 	readonly result?: DeploymentResult | undefined;
+	/** The other projects whose deployments are holding requests. Only present on request, and never from 0.7.0. */
+	readonly otherHolds?: readonly string[];
 }
 
 const sessionTtl = "15s";
@@ -123,12 +127,22 @@ export class DirectAgent {
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), the progress in it, and the last result. */
-	async readLock(project: string): Promise<LockState> {
+	async readLock(project: string, { withOtherHolds = false } = {}): Promise<LockState> {
 		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), consistentRead);
 		const { value: last } = await this.#client.kv.get(deploymentKey(project, "result"), consistentRead);
-		const stored = { progress: pair && parseProgress(kvText(pair)), result: last && parseResult(kvText(last)) };
+		const stored = {
+			progress: pair && parseProgress(kvText(pair)),
+			result: last && parseResult(kvText(last)),
+			...(withOtherHolds && { otherHolds: (await this.#listHoldingProjects()).filter((name) => name !== project) }),
+		};
 		if (!pair?.Session) return { holder: "none", ...stored };
 		return { holder: pair.Session === this.#session ? "self" : "other", ...stored };
+	}
+
+	async #listHoldingProjects(): Promise<readonly string[]> {
+		const { value: pairs } = await this.#client.kv.list(deploymentPrefix);
+		const holding = pairs.filter((pair) => pair.Session && parseProgress(kvText(pair))?.Gates?.Held.length);
+		return holding.flatMap(({ Key }) => parseDeploymentKey(Key, "lock") ?? []);
 	}
 
 	/**

@@ -25,6 +25,8 @@ import { readContainers, type Target } from "./target.ts";
 const busyMs = 30_000;
 /** A busy container's deadline is extended in steps of this length. */
 const extensionMs = 10_000;
+/** A balancer postpones a reload for at most this long while a deployment holds requests. */
+const reloadDelayMsMax = 300_000;
 
 /** A new container that is being monitored. */
 interface Candidate {
@@ -71,6 +73,8 @@ export class Monitor {
 	readonly #run: Run;
 	/** Allows a container to restart or be unhealthy during startup, because it does not replace a working version. */
 	readonly #isLenient: boolean;
+	/** When another project's hold first delayed a reload. */
+	#reloadDelayedSinceMs: number | undefined;
 	#prober: Prober;
 	#candidates: Candidate[] = [];
 	#instances: readonly Instance[] = [];
@@ -353,9 +357,14 @@ export class Monitor {
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
-	async #isTimeUp(candidate: Candidate, { limitMs }: Obstacle, nowMs: number): Promise<boolean> {
+	async #isTimeUp(candidate: Candidate, { limitMs, awaitsReload }: Obstacle, nowMs: number): Promise<boolean> {
 		const { wait, container, phase } = candidate;
 		if (wait === undefined) return false;
+
+		if (awaitsReload && (await this.#isReloadDelayed(nowMs))) {
+			candidate.wait = this.#startWait(candidate);
+			return false;
+		}
 
 		candidate.obstacleSinceMs = limitMs === undefined ? undefined : (candidate.obstacleSinceMs ?? nowMs);
 		if (limitMs !== undefined && nowMs - (candidate.obstacleSinceMs ?? nowMs) > limitMs) return true;
@@ -373,6 +382,20 @@ export class Monitor {
 			);
 		wait.limitMs = Math.min(wait.limitMs + extensionMs, conversionMs);
 		return false;
+	}
+
+	/** Returns whether another project's hold keeps the balancers from reloading, and says so once. */
+	async #isReloadDelayed(nowMs: number): Promise<boolean> {
+		const { project, output } = this.#run;
+		const { otherHolds = [] } = await this.#target.host.agent.readLock(project, { withOtherHolds: true });
+		if (otherHolds.length === 0) return false;
+
+		if (this.#reloadDelayedSinceMs === undefined)
+			output.line(
+				`  waiting for the deployment of ${otherHolds.join(", ")}, because HAProxy cannot reload while it holds requests`,
+			);
+		this.#reloadDelayedSinceMs ??= nowMs;
+		return nowMs - this.#reloadDelayedSinceMs < reloadDelayMsMax;
 	}
 
 	async #isBusy(container: Container): Promise<boolean> {

@@ -22,6 +22,8 @@ export interface Obstacle {
 	readonly passesOnTimeout?: true;
 	/** Whether a balancer does not use the container. That balancer may know why. */
 	readonly isUnused?: true;
+	/** Whether a route of the container waits for HAProxy to reload. */
+	readonly awaitsReload?: boolean;
 }
 
 export function notListeningObstacle(limitMs: number): Obstacle {
@@ -88,5 +90,8 @@ export function findRotationObstacle(state: RoutingState): Obstacle | undefined 
 	// Until some balancer has connected to an instance, report the balancer on the instance's own node.
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
 	const notUsing = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(view.report, node, id) : node));
-	return notUsing.length === 0 ? undefined : unusedObstacle(notUsing, limitMs);
+	if (notUsing.length === 0) return undefined;
+
+	const awaitsReload = view.report.Balancers.some(({ Routes }) => Routes.some(({ IsLoading }) => IsLoading));
+	return { ...unusedObstacle(notUsing, limitMs), awaitsReload };
 }
