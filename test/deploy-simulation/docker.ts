@@ -15,6 +15,7 @@ export type Behaviour =
 	| "crashes"
 	| "crashes-later"
 	| "killed"
+	| "ignores-signal"
 	| "unhealthy"
 	| "hangs"
 	| "400"
@@ -184,8 +185,11 @@ export class DockerModel {
 
 		this.onStop(container);
 		this.#events.push([container.id, { action: "kill", code: 15 }]);
-		await pause(100, this.#clock);
-		this.#exit(container, 0);
+		const isIgnored = container.image.behaviour === "ignores-signal";
+		await pause(isIgnored ? 10_000 : 100, this.#clock);
+
+		if (isIgnored) this.#events.push([container.id, { action: "kill", code: 9 }]);
+		this.#exit(container, isIgnored ? 137 : 0);
 	}
 
 	remove(container: ContainerModel): void {

@@ -571,3 +571,20 @@ test.each([
 	expect((await world.deploy(first))?.Outcome).toBe(Outcome);
 	expect(world.lines.filter((line) => line.includes("the deployment of blog"))).toHaveLength(otherHolds.length);
 });
+
+test.each([{}, { hasUploads: true }])("the command warns of an ignored stop signal: %j", async (shape) => {
+	const world = await runningWorld(shape);
+	const listWarnings = () => world.lines.filter((line) => line.includes("10 s after its stop signal"));
+
+	await world.deploy({ number: 2, behaviour: "ignores-signal" });
+	expect(listWarnings()).toHaveLength(0);
+	await world.deploy({ number: 3, behaviour: "good" });
+	expect(listWarnings()).toHaveLength(1);
+});
+
+test.each([false, true])("the command warns of a missing restart policy, except for jobs (%s)", async (restarts) => {
+	const world = await runningWorld({ restarts, hasMigration: true, hosts: 2 });
+
+	const warnings = world.lines.filter((line) => line.includes("restart policy"));
+	expect(warnings).toEqual(restarts ? [] : [expect.stringContaining("Warning: web has no restart policy")]);
+});

@@ -3,6 +3,7 @@ import { createServiceReport, describeTarget } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import { describeOutages, type Ending } from "./plan/outcome.ts";
+import { isTask, type Update } from "./plan/plan.ts";
 import type { Session } from "./session.ts";
 import { awaitBalancers } from "./steps/balancers.ts";
 import { readBaseline } from "./steps/baseline.ts";
@@ -25,6 +26,7 @@ export async function executePlan(
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
 	await rejectUnsafePlan(targets, session);
+	warnOfMissingRestartPolicy(changedTargets, session);
 
 	// Fail early if a balancer does not report its traffic, because the new version could not be checked.
 	if (changedTargets.some(({ hasRoute }) => hasRoute)) await awaitBalancers(hosts[0].agent, [project.name], session);
@@ -51,6 +53,19 @@ export async function executePlan(
 	const run = { ...session, routes, project: project.name };
 	const deployment = new Deployment(plan, run, { command, selectionFlags: userOptions.selectionFlags });
 	return { report: await deployment.run(session.startMs), isCommitted: deployment.isCommitted };
+}
+
+function warnOfMissingRestartPolicy(updates: readonly Update[], { output }: Session): void {
+	const services = updates.filter((update) => !isTask(update)).map(({ service }) => service);
+	const withoutPolicy = services.filter(
+		({ replicas, definition }) => replicas > 0 && !definition.restart && !definition.deploy?.restart_policy,
+	);
+
+	const names = [...new Set(withoutPolicy.map(({ name }) => name))];
+	if (names.length === 0) return;
+	output.warn(
+		`${names.join(", ")} ${names.length === 1 ? "has" : "have"} no restart policy, and will stay stopped after a crash or a reboot; set restart: unless-stopped, or restart: "no" if that is intended`,
+	);
 }
 
 /** Turns the report of a deployment with nothing to do into a failure if some routes are already down. */

@@ -72,6 +72,8 @@ export const isUnstarted = ({ State }: Container) => State.Status === "created";
 export const isStarting = (container: Container) =>
 	isRunning(container) && container.State.Health?.Status === "starting";
 export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
+/** Returns how long Docker waits after the stop signal before it kills the container. */
+export const stopGraceMs = ({ Config }: Container) => 1_000 * (Config.StopTimeout ?? 10);
 export const shortId = ({ Id }: Container) => Id.slice(0, 12);
 export const serviceName = ({ Config }: Container) => Config.Labels?.["com.docker.compose.service"] ?? "";
 export const listNames = (containers: readonly Container[]) => containers.map(({ Name }) => Name).join(", ");

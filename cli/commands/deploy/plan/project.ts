@@ -42,6 +42,7 @@ export interface Definition {
 	readonly pre_stop?: readonly Hook[];
 	readonly deploy?: {
 		readonly replicas?: number;
+		readonly restart_policy?: unknown;
 		readonly update_config?: { order?: string; monitor?: string; parallelism?: number; failure_action?: string };
 	};
 }

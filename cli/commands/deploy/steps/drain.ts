@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { formatSeconds } from "../output.ts";
-import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
+import { type Container, instancesOf, isRunning, listNames, stopGraceMs } from "../plan/container.ts";
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
 import { awaitBalancers } from "./balancers.ts";
 import type { NamedHost, Target } from "./target.ts";
@@ -17,6 +17,7 @@ const unroutedDrainMs = 2_000;
 const hookMsMin = 60_000;
 /** How long a hold waits for earlier requests. It is short, because every new request waits in the meantime. */
 const holdDrainMs = 5_000;
+const killSignal = 9;
 
 interface DrainOptions {
 	/** How long to wait for open requests, counted from `startMs`. */
@@ -161,9 +162,31 @@ export async function stopContainers(
 
 	const stops = containers.map(async (container) => {
 		await runHooks("pre_stop", target, container, context);
+
+		const startMs = context.clock.monotonicMs();
 		await target.host.engine.stop(container);
+		await warnIfKilled(target, container, startMs, context);
 	});
 	await Promise.all(stops);
+}
+
+/** Warns if a stop that began at `startMs` has used up the container's grace period. */
+export async function warnIfKilled(
+	{ host, onHost }: NamedHost,
+	container: Container,
+	startMs: number,
+	{ clock, output }: Context,
+): Promise<void> {
+	const graceMs = stopGraceMs(container);
+	if (!isRunning(container) || graceMs <= 0 || clock.monotonicMs() - startMs < graceMs) return;
+
+	// If SIGKILL is the only signal, it is the container's own stop signal.
+	const signals = (await host.engine.exitEvents(container.Id)).filter(({ action }) => action === "kill");
+	if (signals.length < 2 || signals.at(-1)?.code !== killSignal) return;
+
+	output.warn(
+		`${container.Name}${onHost} was still running ${formatSeconds(graceMs)} after its stop signal, so Docker killed it. If it ignores the signal, set init: true or stop_signal. If it needs more time, raise stop_grace_period`,
+	);
 }
 
 export async function removeContainers(

@@ -1,4 +1,12 @@
-import { type Container, isAmong, isRunning, isUnstarted, listNames, serviceName } from "../plan/container.ts";
+import {
+	type Container,
+	isAmong,
+	isRunning,
+	isUnstarted,
+	listNames,
+	serviceName,
+	stopGraceMs,
+} from "../plan/container.ts";
 import { hasExitedByItself, keepsNewImage } from "../plan/keep-rule.ts";
 import type { Recreation } from "../plan/rescue.ts";
 import {
@@ -8,6 +16,7 @@ import {
 	runHooks,
 	setMaintenance,
 	stopContainers,
+	warnIfKilled,
 	warnOnFailure,
 } from "./drain.ts";
 import type { Monitor } from "./monitor.ts";
@@ -16,8 +25,6 @@ import type { Run } from "./run-context.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
 import { journalNames } from "./target.ts";
 import { startCounting, watch } from "./watch.ts";
-
-const defaultStopSeconds = 10;
 
 /**
  * Updates a service whose two versions must not run at the same time. The balancers hold new requests while Compose
@@ -69,7 +76,8 @@ export class StopFirst extends Rollout {
 		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
 		const sameService = target.containers.filter((container) => !renamed.includes(container));
 		// Only newer versions of Compose run `pre_stop` when they recreate a container. None runs it in a stopped one.
-		if (target.service.definition.pre_stop !== undefined) await stopContainers(target, sameService, run);
+		const hasHook = target.service.definition.pre_stop !== undefined;
+		if (hasHook) await stopContainers(target, sameService, run);
 		await removeContainers(target, renamed, run);
 
 		const startMs = run.clock.monotonicMs();
@@ -81,6 +89,8 @@ export class StopFirst extends Rollout {
 		const containers = await this.containers();
 		await setMaintenance(target, containers, "off");
 		this.track(containers, startMs);
+
+		if (!hasHook) for (const container of sameService) await warnIfKilled(target, container, startMs, run);
 	}
 
 	/** Waits for the containers' requests. Their maintenance moves sticky sessions, and removes them from DNS. */
@@ -207,11 +217,10 @@ export class StopFirst extends Rollout {
 		rescueOptions: Pick<Recreation, "mayStartReplaced" | "mayStartSuccessors">,
 	): Promise<void> {
 		const { host, service } = this.target;
-		const stopTimesMs = replaced.map(({ Config }) => 1_000 * (Config.StopTimeout ?? defaultStopSeconds));
 		return host.guard(service.name, {
 			...rescueOptions,
 			replaced: replaced.map(({ Id }) => Id),
-			graceMs: Math.max(0, ...stopTimesMs),
+			graceMs: Math.max(0, ...replaced.map(stopGraceMs)),
 		});
 	}
 
