@@ -36,3 +36,17 @@ it("names the version of Compose that depends_on needs", async () => {
 	for (const version of ["2.29.3", "v2.40.1-desktop.1", "5.5.1"]) await composeWith({ config, version }).read([]);
 	await composeWith({ config: JSON.stringify({ name: "shop", services: { web: {} } }), version: debian }).read([]);
 });
+
+it.each([
+	["YAML is invalid", JSON.stringify({ name: "shop", services: { web: { command: ["$$A\x7f"] } } }), "a: |4\n b\n: ["],
+	["JSON is unavailable", undefined, 'name: shop\nservices:\n  web:\n    command: ["$$A\\x7f"]\n'],
+])("reads a project whose %s", async (_, json, yaml) => {
+	const run = async (args: readonly string[]) => {
+		const stdout = args.includes("--format=json") ? json : yaml;
+		if (stdout === undefined) throw new Error("json: error calling MarshalJSON");
+		return { stdout, stderr: "" };
+	};
+
+	const { project } = await new Compose({ run } as unknown as DockerCli, []).read([]);
+	expect(project.services[0]?.definition.command).toEqual(["$A\x7f"]);
+});

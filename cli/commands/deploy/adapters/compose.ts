@@ -99,8 +99,15 @@ export class Compose {
 		return options;
 	}
 
+	/**
+	 * Prefers JSON, because Compose 5.5.1 prints some commands as invalid YAML. Falls back to YAML, because some versions
+	 * cannot print `build.ssh` as JSON.
+	 */
 	#readConfig(selected: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-		return this.#run(["config", "--", ...selected]).catch((error: unknown) => {
+		const print = (...options: readonly string[]) => this.#run(["config", ...options, "--", ...selected]);
+		const printing = print("--format=json").catch(() => print());
+
+		return printing.catch((error: unknown) => {
 			const isMissing = /unknown (?:flag|command)|not a docker command/.test(errorMessage(error));
 			const reason = isMissing ? "install the Docker Compose plugin" : withoutLogFields(errorMessage(error));
 			throw deployError(`failed to read the Compose project: ${reason}`);

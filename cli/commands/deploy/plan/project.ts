@@ -85,12 +85,10 @@ interface Config {
 
 /**
  * Parses the output of `docker compose config`. `selectedText` describes the selected services, and `entireText` the
- * entire project. It is YAML, because Compose cannot print every project as JSON.
+ * entire project. Each is JSON or YAML.
  */
 export function parseProject(selectedText: string, entireText = "{}"): Project {
-	// Compose escapes each dollar sign in its output by doubling it.
-	const parse = (text: string) => plainYaml(readYaml(text.replaceAll("$$", "$"))) as unknown as Config;
-	const [selected, entire] = [parse(selectedText), parse(entireText)];
+	const [selected, entire] = [parseConfig(selectedText), parseConfig(entireText)];
 	const services = { ...entire.services, ...selected.services };
 	const config = { name: selected.name, services, volumes: { ...entire.volumes, ...selected.volumes } };
 
@@ -120,6 +118,12 @@ export function parseProject(selectedText: string, entireText = "{}"): Project {
 		secrets.flatMap(([name, { file }]) => (file === undefined ? [] : [[name, file] as const])),
 	);
 	return { name: config.name, services: all.filter(({ name }) => names.includes(name)), all, secretFiles };
+}
+
+function parseConfig(printed: string): Config {
+	// Compose escapes each dollar sign in its output by doubling it.
+	const text = printed.replaceAll("$$", "$");
+	return text.startsWith("{") ? JSON.parse(text) : (plainYaml(readYaml(text)) as unknown as Config);
 }
 
 /** Returns the services that depend on this one, directly or indirectly, in the project's order. */
