@@ -120,7 +120,13 @@ export {
 	routeCauses,
 } from "./routes.ts";
 export type { SearchResults } from "./search.ts";
-export { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "./server-condition.ts";
+export {
+	conditionTags,
+	freeBytesMin,
+	freeBytesWarning,
+	type ServerFault,
+	stateWarningPercent,
+} from "./server-condition.ts";
 export type {
 	BriefNodeSummary,
 	BriefServiceSummary,

@@ -45,7 +45,7 @@ export const problemCodes = /* @__PURE__ */ [
 	["service-orphaned", "node-orphaned", "node-address-double", "instance-double"] as const,
 	["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const,
 	["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const,
-	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-full"] as const,
+	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-low", "disk-full"] as const,
 	["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const,
 	["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const,
 	["address-gone", "gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const,

@@ -5,8 +5,14 @@
  * - `quota`: the maximum size of the server's state, in bytes.
  * - `state`: the percentage of the quota in use. It is set only once it reaches `stateWarningPercent`.
  * - `fault`: a `ServerFault`.
+ * - `disk`: `low` if a deployment may soon not fit. It is not a `fault`, because older agents treat those as failures.
  */
-export const conditionTags = { quota: "disco_quota", state: "disco_state", fault: "disco_fault" } as const;
+export const conditionTags = {
+	quota: "disco_quota",
+	state: "disco_state",
+	fault: "disco_fault",
+	disk: "disco_disk",
+} as const;
 
 /**
  * The reason why a server cannot write. `log-failed` means that it has stopped its replicated log after an error.
@@ -19,3 +25,6 @@ export const stateWarningPercent = 70;
 
 /** A disk with less free space than this counts as nearly full. */
 export const freeBytesMin = 256 * 1024 * 1024;
+
+/** A warning is reported below this much free space, which still has room for a typical image. */
+export const freeBytesWarning = 2 * 1024 ** 3;

@@ -1,10 +1,10 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
 import { applicationMount } from "../support/application.mjs";
-import { eventually, outcome, whileRunning } from "../support/programs.ts";
+import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { checkContract, startReal, startSimulated } from "./deploy-contract.ts";
 import { type DeployProject, openStream, relayDocker } from "./deploy-project.ts";
 import {
@@ -414,6 +414,39 @@ it(
 		await visitors.get("two");
 		expect(await shop.docker("exec", "cut-web-1", "ls", "/anonymous")).toContain("x");
 		expect(await visitors.failures()).toEqual({});
+	},
+	timeoutMs,
+);
+
+it(
+	"keeps the releases when the manual's command removes old images, and warns of an ignored stop signal",
+	async () => {
+		const shop = newProject("prune");
+		const listImages = async () =>
+			(await shop.docker("images", "--format={{.Repository}}:{{.Tag}}")).trim().split("\n");
+
+		// A container protects each image that other tests need.
+		for (const image of (await listImages()).filter((name) => !name.includes("<none>"))) {
+			const id = (await shop.docker("create", image, "true")).trim();
+			onTestFinished(async () => void (await succeed("docker", ["rm", "-v", id])));
+		}
+
+		const fields = { build: ".", stop_signal: "SIGWINCH", stop_grace_period: "1s", update: { order: "stop-first" } };
+		for (const number of [1, 2, 3, 4]) {
+			writeFileSync(join(shop.directory, "Dockerfile"), `FROM node:24-trixie-slim\nLABEL prune=${number}\n`);
+			shop.write({ web: shop.web("one", { ...fields, image: `prune:${number}` }) });
+			expect((await shop.deploy("-build")).includes("1 s after its stop signal")).toBe(number > 1);
+		}
+
+		const [, command = ""] =
+			/### Remove old images.*?```bash(.*?)```/s.exec(readFileSync("docs/reference/deploy.md", "utf8")) ?? [];
+		await succeed("sh", ["-c", command]);
+		expect((await listImages()).filter((name) => name.startsWith("prune:")).sort()).toEqual([
+			"prune:2",
+			"prune:3",
+			"prune:4",
+		]);
+		expect(await shop.rollBack()).toContain("prune:4 -> prune:3");
 	},
 	timeoutMs,
 );

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { largerHeap, mayRunServer } from "../../../lib/start/heap.ts";
 import { defaultQuotaBytes } from "./budget.ts";
-import { smallestQuota } from "./watch-capacity.ts";
+import { isDiskLow, smallestQuota } from "./watch-capacity.ts";
 
 const mebibyte = 1024 ** 2;
 
@@ -34,4 +34,14 @@ it("uses the smallest quota of the living servers", () => {
 		member("alive", { role: "node", disco_quota: "1" }),
 	];
 	expect([smallestQuota(members, 900), smallestQuota(members, 300)]).toEqual([500, 300]);
+});
+
+it.each([
+	[300, 20_000, true],
+	[2_000, 20_000, true],
+	[3_000, 500_000, false],
+	[900, 1_000, false],
+	[Number.NaN, Number.NaN, false],
+])("%d MiB of %d MiB is little disk space: %s", (free, size, isLow) => {
+	expect(isDiskLow({ freeBytes: free * mebibyte, sizeBytes: size * mebibyte })).toBe(isLow);
 });

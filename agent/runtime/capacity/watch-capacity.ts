@@ -1,5 +1,11 @@
 import { statfs } from "node:fs/promises";
-import { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "../../../lib/api/index.ts";
+import {
+	conditionTags,
+	freeBytesMin,
+	freeBytesWarning,
+	type ServerFault,
+	stateWarningPercent,
+} from "../../../lib/api/index.ts";
 import { type Clock, type Timer, untilNextTickMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -46,6 +52,13 @@ interface CapacityDependencies {
 	readonly logger: Logger;
 }
 
+interface DiskSpace {
+	readonly freeBytes: number;
+	readonly sizeBytes: number;
+}
+
+const unknownSpace: DiskSpace = { freeBytes: Number.NaN, sizeBytes: Number.NaN };
+
 /**
  * Monitors the state quota and the free disk space. Every server holds the whole state, so the smallest quota among the
  * live servers applies.
@@ -55,7 +68,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	const { store, log } = engine;
 	const ownQuotaBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(readMemoryLimits());
 	let quotaBytes = ownQuotaBytes;
-	let freeBytes = Number.NaN;
+	let space = unknownSpace;
 
 	const quota = new StateQuota({
 		store,
@@ -68,21 +81,22 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	metrics.gauge("state.size_bytes", () => store.sizeBytes);
 	metrics.gauge("state.quota_bytes", () => quotaBytes);
 	metrics.gauge("raft.can_write", () => {
-		const failure = detectStorageFailure(engine, freeBytes);
+		const failure = detectStorageFailure(engine, space.freeBytes);
 		// Low disk space is only a warning: writes still succeed.
 		return Number(failure === undefined || failure === "disk-low");
 	});
-	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
+	metrics.gauge("raft.disk_free_bytes", () => space.freeBytes);
 
 	const usedPercent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
 
 	function currentTags(): Tags {
-		const failure = detectStorageFailure(engine, freeBytes);
+		const failure = detectStorageFailure(engine, space.freeBytes);
 		return {
 			// A dev agent does not announce its quota: no other server needs it, and its tags must match Consul's.
 			...(config.dev ? {} : { [conditionTags.quota]: String(ownQuotaBytes) }),
 			...(usedPercent() < stateWarningPercent ? {} : { [conditionTags.state]: String(usedPercent()) }),
 			...(failure === undefined ? {} : { [conditionTags.fault]: failure }),
+			...(isDiskLow(space) ? { [conditionTags.disk]: "low" } : {}),
 		};
 	}
 
@@ -111,7 +125,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	}
 
 	async function measure(): Promise<void> {
-		if (engine.raft !== undefined) freeBytes = await readFreeBytes(config.dataDir);
+		if (engine.raft !== undefined) space = await readSpace(config.dataDir);
 		if (!isClosed) refresh();
 	}
 
@@ -154,13 +168,19 @@ function detectStorageFailure({ log, raft, etcd }: Engine, freeBytes: number): S
 	return freeBytes < freeBytesMin ? "disk-low" : undefined;
 }
 
+/** Returns whether the free space deserves a warning. A small volume that is mostly empty does not. */
+export function isDiskLow({ freeBytes, sizeBytes }: DiskSpace): boolean {
+	return freeBytes < Math.min(freeBytesWarning, sizeBytes / 2);
+}
+
 /**
- * Returns the free disk space, or NaN if the file system does not report it. Errors also yield NaN, because the Raft
+ * Returns the disk space, or NaN if the file system does not report it. Errors also yield NaN, because the Raft
  * log already reports a missing directory.
  */
-function readFreeBytes(dir: string): Promise<number> {
+function readSpace(dir: string): Promise<DiskSpace> {
 	return statfs(dir).then(
-		({ bavail, bsize, blocks }) => (blocks === 0 ? Number.NaN : bavail * bsize),
-		() => Number.NaN,
+		({ bavail, bsize, blocks }) =>
+			blocks === 0 ? unknownSpace : { freeBytes: bavail * bsize, sizeBytes: blocks * bsize },
+		() => unknownSpace,
 	);
 }

@@ -106,6 +106,8 @@ it.each<[string, Partial<Facts>]>([
 	["NODE_ID_DOUBLE", { leader: "", joinFailure: { code: "node-id-double", text: "taken", advice: "stop it" } }],
 	["DISK_FULL", announced({ disco_fault: "disk-full" })],
 	["DISK_FULL", { ...announced({ disco_fault: "disk-low" }), ...disk({ freeBytes: 1_000 }) }],
+	["DISK_LOW", announced({ disco_disk: "low" })],
+	["DISK_FULL", announced({ disco_disk: "low", disco_fault: "disk-low" })],
 	["SERVER_STOPPED", announced({ disco_fault: "log-failed" })],
 	["ETCD_NO_SPACE", announced({ disco_fault: "etcd-full" })],
 	["ETCD_UNREACHABLE", announced({ disco_fault: "etcd-unreachable" })],

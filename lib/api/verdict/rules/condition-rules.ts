@@ -1,4 +1,4 @@
-import { conditionTags, freeBytesMin, stateWarningPercent } from "../../index.ts";
+import { conditionTags, freeBytesMin, freeBytesWarning, stateWarningPercent } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
@@ -13,6 +13,7 @@ const memoryAdvice =
 /** Rules about the failures and memory usage that servers announce through gossip, where every agent can see them. */
 export const conditionRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	findServerFailures,
+	findLowDisks,
 	findQuotaProblems,
 ];
 
@@ -20,6 +21,17 @@ function findServerFailures(facts: Facts): readonly Finding[] {
 	return aliveServers(facts).flatMap(({ Name, Tags }) => {
 		const found = describeServerFailure(Name, Tags[conditionTags.fault], facts);
 		return found === undefined ? [] : { ...found, ...about("node", Name) };
+	});
+}
+
+function findLowDisks(facts: Facts): readonly Finding[] {
+	const servers = aliveServers(facts).filter(
+		({ Name, Tags }) => Tags[conditionTags.disk] === "low" && !announcesFullDisk(facts, Name),
+	);
+
+	return servers.map(({ Name }) => {
+		const text = `server ${Name} has less than ${freeBytesWarning / 1024 ** 3} GiB left on its disk`;
+		return { ...warning("disk-low", text, diskAdvice), ...about("node", Name) };
 	});
 }
 
