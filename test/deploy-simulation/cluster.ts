@@ -74,7 +74,7 @@ export class ClusterModel {
 				.map((container) => ({
 					docker,
 					container,
-					id: `${container.name}:80`,
+					id: `${docker.node}:${container.name}:80`,
 					key: `${docker.node} ${container.id}`,
 				})),
 		);

@@ -238,7 +238,9 @@ export class DockerModel {
 			},
 			nowMs: async () => this.#clock.nowMs(),
 			lastLogLines: async (id: string) =>
-				byId(id)?.image.behaviour === "converts" ? ["step 1", "step 2"] : Array(10).fill("waiting for the database"),
+				["converts", "unhealthy"].includes(byId(id)?.image.behaviour ?? "")
+					? ["step 1", "step 2"]
+					: Array(10).fill("waiting for the database"),
 			exitEvents: async (id: string) => this.#events.flatMap(([owner, event]) => (owner === id ? event : [])),
 			lacksPath: async (path: string) => this.missingPaths.includes(path),
 			download: async () => undefined,

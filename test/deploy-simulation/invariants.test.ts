@@ -588,3 +588,16 @@ test.each([false, true])("the command warns of a missing restart policy, except 
 	const warnings = world.lines.filter((line) => line.includes("restart policy"));
 	expect(warnings).toEqual(restarts ? [] : [expect.stringContaining("Warning: web has no restart policy")]);
 });
+
+test("the log of an unhealthy application that listens does not extend its deadline", async () => {
+	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true });
+	const startMs = world.clock.monotonicMs();
+
+	expect((await world.deploy({ number: 2, behaviour: "unhealthy" }))?.Outcome).toBe("rolled-back");
+	expect(world.clock.monotonicMs() - startMs).toBeLessThan(80_000);
+});
+
+test("an application that has finished its conversion may wait for Docker's next check", async () => {
+	const world = await runningWorld({ hasUploads: true, hasHealthCheck: true });
+	expect((await world.deploy({ number: 2, behaviour: "converts" }))?.Outcome).toBe("deployed");
+});

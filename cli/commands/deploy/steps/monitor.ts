@@ -14,7 +14,14 @@ import {
 } from "../plan/container.ts";
 import { mayConvertData } from "../plan/keep-rule.ts";
 import { balancerMsMax } from "./balancers.ts";
-import { listensCommand, notListeningCodes, RepeatedCommand } from "./commands.ts";
+import {
+	healthCommand,
+	listensCommand,
+	listensOnCommand,
+	notListeningCodes,
+	RepeatedCommand,
+	runOnce,
+} from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
 import { findProbingObstacle, findRotationObstacle, notListeningObstacle, type Obstacle } from "./readiness.ts";
@@ -374,7 +381,7 @@ export class Monitor {
 		const { dataPath, onHost } = this.#target;
 		const { conversionMs, output } = this.#run;
 		const mayConvert = phase === "starting" && dataPath !== undefined && wait.limitMs < conversionMs;
-		if (!mayConvert || !(await this.#isBusy(container))) return true;
+		if (!mayConvert || !(await this.#isBusy(container)) || (await this.#listensButIsUnhealthy(container))) return true;
 
 		if (wait.limitMs === this.#startWait(candidate).limitMs)
 			output.line(
@@ -408,6 +415,22 @@ export class Monitor {
 
 		// A container that mostly repeats itself is waiting for something, and makes no progress.
 		return isRunning(container) && container.RestartCount === 0 && new Set(lines).size > lines.length / 2;
+	}
+
+	/** Returns whether an application has started and fails. Its health check alone can then keep its log busy. */
+	async #listensButIsUnhealthy(container: Container): Promise<boolean> {
+		const { servesVisitors, host } = this.#target;
+		const check = healthCommand(container);
+		if (!servesVisitors || check === undefined || container.State.Health?.Status !== "unhealthy") return false;
+
+		// The balancers do not connect to an unhealthy instance, so look inside. A default ID is HOST:CONTAINER:PORT.
+		const ports = this.#routedInstances(container).flatMap(({ id }) => Number(id.split(":")[2]) || []);
+		const succeeds = async (command: readonly string[]) =>
+			(await runOnce(host.engine, container, command, this.#run)) === 0;
+
+		// Repeat the health check, because Docker's result may date from a conversion that has just ended.
+		for (const port of ports) if (await succeeds(listensOnCommand(port))) return !(await succeeds(check));
+		return false;
 	}
 
 	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {
