@@ -375,16 +375,26 @@ test("a first start waits for an unhealthy database that the application require
 	expect((await world.deploy({ ...first, database: "converts" }))?.Outcome).toBe("deployed");
 });
 
-test.each([
-	[{}, 1],
-	[{ startsFirst: true }, 1],
-	[{ hasNginx: true }, 2],
-])("Ctrl-C lets the conversion of %j finish, and says so", async (shape, version) => {
-	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true, ...shape });
+test.each([{}, { startsFirst: true }, { hasNginx: true, alwaysRollsBack: true }])(
+	"Ctrl-C rolls %j back at once, as announced",
+	async (shape) => {
+		const world = await runningWorld({ hasUploads: true, hasQuickChecks: true, ...shape });
+		const startMs = world.clock.monotonicMs();
+
+		await world.deploy({ number: 2, behaviour: "unhealthy" }, { interruption: { kind: "ctrl-c", afterMs: 10_000 } });
+		await world.wait(1_000);
+		expect(world.clock.monotonicMs() - startMs).toBeLessThan(30_000);
+		expect([world.versions(), world.works()]).toEqual([[1], true]);
+		expect(world.lines.join("\n").match(/Ctrl-C would stop|ctrl-c/g)).toEqual(["Ctrl-C would stop", "ctrl-c"]);
+	},
+);
+
+test("Ctrl-C waits for the conversion of a service that keeps its new image, and says so", async () => {
+	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true, hasNginx: true });
 
 	await world.deploy({ number: 2, behaviour: "converts" }, { interruption: { kind: "ctrl-c", afterMs: 10_000 } });
 	await world.wait(1_000);
-	expect([world.dataRisks, world.versions(), world.works()]).toEqual([[], [version], true]);
+	expect([world.dataRisks, world.versions(), world.works()]).toEqual([[], [2], true]);
 	expect(world.lines).toContainEqual(expect.stringContaining("Ctrl-C again"));
 });
 

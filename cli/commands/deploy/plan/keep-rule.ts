@@ -18,6 +18,11 @@ export function keepsNewImage(update: Update): boolean {
 	return mayConvertData(update) && !update.servesVisitors && update.service.failureAction !== "rollback";
 }
 
+/** Returns whether Ctrl-C waits until the new version is ready. With start first, a service always goes back. */
+export function defersInterruption(update: Update): boolean {
+	return keepsNewImage(update) && update.action !== "start-first";
+}
+
 /** Returns whether a container has exited, and neither Docker nor the kernel is known to have ended it. */
 export function hasExitedByItself({ State, RestartCount }: Container, events: readonly ExitEvent[]): boolean {
 	const wasEnded = events.some(({ action, code }) => action !== "die" || code === killedCode);

@@ -12,7 +12,7 @@ import {
 	isStarting,
 	listNames,
 } from "../plan/container.ts";
-import { mayConvertData } from "../plan/keep-rule.ts";
+import { defersInterruption, mayConvertData } from "../plan/keep-rule.ts";
 import { balancerMsMax } from "./balancers.ts";
 import {
 	healthCommand,
@@ -126,7 +126,7 @@ export class Monitor {
 		this.#candidates = [];
 	}
 
-	/** Waits until all containers have reached a phase. Ctrl-C takes effect only after a possible conversion. */
+	/** Waits until all containers have reached a phase. Ctrl-C waits for a service that keeps its new image. */
 	async waitUntil(phase: "ready" | "serving"): Promise<void> {
 		const isBehind = (candidate: Candidate) => candidate.phase !== phase && candidate.phase !== "serving";
 		if (!this.#candidates.some(isBehind)) return;
@@ -135,11 +135,11 @@ export class Monitor {
 
 		const { signal, output } = this.#run;
 		const { dataPath, onHost } = this.#target;
-		const defersInterruption = phase === "ready" && mayConvertData(this.#target);
+		const isDeferred = phase === "ready" && defersInterruption(this.#target);
 		let isAnnounced = false;
 
-		for await (const _ of pollTicks(defersInterruption ? withoutAbortSignal(this.#run) : this.#run)) {
-			if (signal.aborted && !isAnnounced) {
+		for await (const _ of pollTicks(isDeferred ? withoutAbortSignal(this.#run) : this.#run)) {
+			if (isDeferred && signal.aborted && !isAnnounced) {
 				output.line(
 					`  interrupted, but ${listNames(this.containers)}${onHost} may be converting the data in ${dataPath}; waiting until it is ready or its time is up. Press Ctrl-C again to quit and leave it running`,
 				);

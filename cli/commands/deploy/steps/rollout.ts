@@ -1,6 +1,7 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import { BadVersion } from "../errors.ts";
 import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
+import { defersInterruption, mayConvertData } from "../plan/keep-rule.ts";
 import { Dependents } from "./dependents.ts";
 import { drain, removeContainers, returnToRotation, setMaintenance, stopContainers, warnOnFailure } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
@@ -149,10 +150,16 @@ export abstract class Rollout {
 		});
 	}
 
-	/** Registers containers of the new version with the monitor and the route checks. */
+	/** Registers containers of the new version with the monitor and the route checks, and says what Ctrl-C risks. */
 	protected track(containers: readonly Container[], startMs: number): void {
 		this.monitor.track(containers, startMs);
 		this.run.routes.markStarted(containers);
+
+		const { target } = this;
+		if (mayConvertData(target) && !defersInterruption(target) && target.previous.some(isRunning))
+			this.run.output.line(
+				`  ${target.service.name}${target.onHost} is starting on the data in ${target.dataPath}; Ctrl-C would stop it, even during a migration`,
+			);
 	}
 
 	/** Removes the stopped obsolete containers, because Compose would start them again. */
