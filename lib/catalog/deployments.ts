@@ -22,7 +22,7 @@ export interface DeploymentProgress {
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
-	/** Set by `disco rollback`: the position of its target among the releases, so that a repetition has the same one. */
+	/** Set while the last run is unfinished: the position of the release that `disco rollback` then returns to. */
 	readonly RollbackIndex?: number;
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;

@@ -611,3 +611,25 @@ test("an application that has finished its conversion may wait for Docker's next
 	const world = await runningWorld({ hasUploads: true, hasHealthCheck: true });
 	expect((await world.deploy({ number: 2, behaviour: "converts" }))?.Outcome).toBe("deployed");
 });
+
+test("an unfinished database does not block the rollback of a later deployment", async () => {
+	const world = await runningWorld({ hasDatabase: true, hidesDatabase: true });
+	const third: Version = { number: 3, behaviour: "good", database: "good" };
+	await world.deploy({ ...third, number: 2 }, { services: ["db"], interruption: { kind: "kill", afterMs: 5_000 } });
+	await world.deploy(third, { services: ["web"] });
+
+	await world.deploy(third, { isRollback: true, services: ["web"] });
+	expect([world.versions(), databaseVersions(world)]).toEqual([[1], [2]]);
+	await world.deploy(third, { isRollback: true, services: ["db"] });
+	expect(databaseVersions(world)).toEqual([1]);
+});
+
+test("a service that a lost command has not reached stays at the last completed release", async () => {
+	const world = await runningWorld({ hasDatabase: true, hidesDatabase: true });
+	const third: Version = { number: 3, behaviour: "good", database: "good" };
+	await world.deploy({ ...first, number: 2 });
+	await world.deploy(third, { services: ["db"], interruption: { kind: "kill", afterMs: 5_000 } });
+
+	const report = await world.deploy(third, { isRollback: true, services: ["web"] });
+	expect([report?.Outcome, world.versions()]).toEqual(["refused", [2]]);
+});

@@ -164,9 +164,13 @@ export class World {
 			allowsNewMounts: false,
 		};
 		const all = { ...nothing, services: [], isDryRun: false, selectionFlags: "", ...choices };
+		const named = project.all.filter(({ name }) => choices.services?.includes(name) ?? true);
+		const services = project.all.filter((service) =>
+			named.some((each) => each === service || each.definition.depends_on?.[service.name]),
+		);
 		const session = {
 			...context,
-			project,
+			project: { ...project, services },
 			hosts,
 			journal,
 			userOptions: all,

@@ -16,7 +16,7 @@ export async function deployProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, userOptions } = session;
 	const releases = await Releases.read(project, hosts, journal);
 	releases.warnAboutUnlistedHosts(session);
-	journal.rollbackIndex = undefined;
+	journal.rollbackIndex = 0;
 
 	if (!userOptions.isDryRun) {
 		await releases.preserveRunningImages();

@@ -77,7 +77,10 @@ async function chooseRelease(
 		hosts
 			.flatMap(({ node, engine }) => services.map(({ name, image }) => ({ key: `${name}@${node}`, image, engine })))
 			.filter(({ key }) => key in journal.pending);
-	if (listPending(project.all).length === 0) return releases.find((each) => differsFromRelease(current, each));
+
+	// Once a later run has finished, an unfinished service affects only the rollbacks that select it.
+	const relevant = journal.rollbackIndex === undefined ? project.services : project.all;
+	if (listPending(relevant).length === 0) return releases.find((each) => differsFromRelease(current, each));
 
 	const release = releases[journal.rollbackIndex ?? 0];
 	if (release === undefined || differsFromRelease(current, release)) return release;

@@ -34,7 +34,7 @@ export class Journal {
 	readonly routes = new Set<string>();
 	/** The time at which the last deployment was rolled back; 0 if it was not. */
 	rolledBackMs = 0;
-	/** Set while the pending services belong to `disco rollback`: the position of its target among the releases. */
+	/** Set while the last run is unfinished: the position of the release that `disco rollback` then returns to. */
 	rollbackIndex: number | undefined;
 	readonly #agent: DeployAgent;
 	readonly #project: string;
@@ -116,6 +116,7 @@ export class Journal {
 
 	/** Releases all held requests, and stores the deployment's result. */
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
+		if (outcome !== "failed") this.rollbackIndex = undefined;
 		this.held.clear();
 		this.routes.clear();
 		this.#dropFinishedGates();
