@@ -633,3 +633,12 @@ test("a service that a lost command has not reached stays at the last completed 
 	const report = await world.deploy(third, { isRollback: true, services: ["web"] });
 	expect([report?.Outcome, world.versions()]).toEqual(["refused", [2]]);
 });
+
+test("a restored container that keeps crashing gets only the usual time", async () => {
+	const world = await runningWorld({ hasUploads: true, restarts: true });
+	for (const { image } of world.dockers[0]?.running("web") ?? []) Object.assign(image, { behaviour: "killed" });
+	const startMs = world.clock.monotonicMs();
+
+	expect((await world.deploy({ number: 2, behaviour: "crashes" }))?.Outcome).toBe("failed");
+	expect(world.clock.monotonicMs() - startMs).toBeLessThan(80_000);
+});

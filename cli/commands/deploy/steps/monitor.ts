@@ -219,7 +219,7 @@ export class Monitor {
 		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(latest);
 		const isUnhealthy = Health?.Status === "unhealthy";
 
-		const isInGracePeriod = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.readyMs;
+		const isInGracePeriod = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
 		const mayRecover = isRunning(latest) || Status === "restarting";
 		if (isInGracePeriod && mayRecover) {
 			if (hasRestarted || !isRunning(latest) || isUnhealthy || failingCheck !== undefined)
