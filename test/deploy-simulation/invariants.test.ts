@@ -642,3 +642,8 @@ test("a restored container that keeps crashing gets only the usual time", async 
 	expect((await world.deploy({ number: 2, behaviour: "crashes" }))?.Outcome).toBe("failed");
 	expect(world.clock.monotonicMs() - startMs).toBeLessThan(80_000);
 });
+
+test("a one-off service needs no restart policy on its first deployment", async () => {
+	const world = await runningWorld({ restarts: true, hasMigration: true, ignoresMigration: true });
+	expect(world.lines.filter((line) => line.includes("restart policy"))).toEqual([]);
+});

@@ -26,7 +26,6 @@ export async function executePlan(
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
 	await rejectUnsafePlan(targets, session);
-	warnOfMissingRestartPolicy(changedTargets, session);
 
 	// Fail early if a balancer does not report its traffic, because the new version could not be checked.
 	if (changedTargets.some(({ hasRoute }) => hasRoute)) await awaitBalancers(hosts[0].agent, [project.name], session);
@@ -52,13 +51,19 @@ export async function executePlan(
 
 	const run = { ...session, routes, project: project.name };
 	const deployment = new Deployment(plan, run, { command, selectionFlags: userOptions.selectionFlags });
-	return { report: await deployment.run(session.startMs), isCommitted: deployment.isCommitted };
+	const report = await deployment.run(session.startMs);
+
+	if (deployment.isCommitted) warnOfMissingRestartPolicy(changedTargets, report, session);
+	return { report, isCommitted: deployment.isCommitted };
 }
 
-function warnOfMissingRestartPolicy(updates: readonly Update[], { output }: Session): void {
+/** Runs after the deployment, because only its exit shows that a new service is a one-off task. */
+function warnOfMissingRestartPolicy(updates: readonly Update[], { Services }: Report, { output }: Session): void {
+	const running = Services.filter(({ Containers }) => Containers?.some(({ State }) => State === "running"));
 	const services = updates.filter((update) => !isTask(update)).map(({ service }) => service);
 	const withoutPolicy = services.filter(
-		({ replicas, definition }) => replicas > 0 && !definition.restart && !definition.deploy?.restart_policy,
+		({ name, definition }) =>
+			running.some(({ Service }) => Service === name) && !definition.restart && !definition.deploy?.restart_policy,
 	);
 
 	const names = [...new Set(withoutPolicy.map(({ name }) => name))];
