@@ -44,14 +44,14 @@ export function assignServers(
 	identify: (name: string) => unknown,
 ): Assignment {
 	const unassigned = new Map(instances.map((instance) => [instance.key, instance]));
-	const placementByKey = new Map<string, Placement>();
+	const assigned: Placement[] = [];
 	const takenNames = new Set<string>();
 
 	const claim = (instance: Instance | undefined, placement: Placement | undefined) => {
 		if (instance === undefined || placement === undefined) return;
 		unassigned.delete(instance.key);
 		takenNames.add(placement.name);
-		placementByKey.set(instance.key, placement);
+		assigned.push({ ...placement, key: instance.key, address: instance.address, port: instance.port });
 	};
 
 	// Instances keep the servers that they already have.
@@ -80,7 +80,11 @@ export function assignServers(
 		} else unplaced.push(instance);
 	}
 
-	return { placements: listPlacements(previous, instances, placementByKey, takenNames), unplaced };
+	// Slots are reused in this order, so a slot that has just become free is reused last.
+	const freeSlots = previous.filter(({ name, slot }) => slot && !takenNames.has(name));
+	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);
+	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...placement }) => placement);
+	return { placements: [...alreadyFree, ...justFreed, ...assigned], unplaced };
 }
 
 /** Returns the functions that look up an existing server for an instance, in order of preference. */
@@ -95,29 +99,6 @@ function createPlacementFinders(
 		({ longLabel }) => byName.get(longLabel),
 		({ label }) => byName.get(label),
 	];
-}
-
-/**
- * Returns the free slots, followed by the assigned servers with the keys and addresses of their instances. Servers that
- * are neither slots nor assigned are dropped.
- */
-function listPlacements(
-	previous: readonly Placement[],
-	instances: readonly Instance[],
-	placementByKey: ReadonlyMap<string, Placement>,
-	takenNames: ReadonlySet<string>,
-): readonly Placement[] {
-	const assigned = instances.flatMap(({ key, address, port }) => {
-		const placement = placementByKey.get(key);
-		return placement === undefined ? [] : { ...placement, key, address, port };
-	});
-
-	const freeSlots = previous.filter(({ name, slot }) => slot && !takenNames.has(name));
-	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);
-	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...placement }) => placement);
-
-	// Slots are reused in this order, so a slot that has just become free is reused last.
-	return [...alreadyFree, ...justFreed, ...assigned];
 }
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;

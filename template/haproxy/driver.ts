@@ -200,7 +200,7 @@ export class Driver {
 	async confirm(signal = this.#abort.signal): Promise<void> {
 		const isRetry = this.isReloadedByExec && this.#disk.file.structure === this.#ignoredStructure;
 		const timeoutMs = isRetry ? execRetryTimeoutMs : (this.destination?.loadTimeoutMs ?? 0);
-		const pending = () => this.#connections.filter(({ awaitsProcess }) => awaitsProcess);
+		const pending = () => this.#connections.filter((each) => each.awaitsProcess && this.#mustLoad(each));
 		this.#reloads++;
 
 		await this.#sync();
@@ -367,8 +367,16 @@ export class Driver {
 		return this.destination?.reloadedBy === "command" || this.destination?.reloadedBy === "exec";
 	}
 
-	#isOutdated({ loaded }: Connection): boolean {
-		return this.#observesReloads && loaded !== undefined && loaded.file.structure !== this.#disk.file.structure;
+	/** If the file names one of a block's sockets, the others may belong to processes with their own files. */
+	#mustLoad({ name }: Connection): boolean {
+		const { access } = this.#disk.file;
+		const own = "socket" in access ? formatSocketAddress(access.socket) : name;
+		return this.#observesReloads && (own === name || !this.#socketNames().includes(own));
+	}
+
+	#isOutdated(connection: Connection): boolean {
+		const { loaded } = connection;
+		return loaded !== undefined && loaded.file.structure !== this.#disk.file.structure && this.#mustLoad(connection);
 	}
 
 	async #sync(): Promise<void> {
