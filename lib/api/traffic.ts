@@ -82,6 +82,11 @@ export interface InstanceTraffic {
 	/** Totals since the balancer first saw the instance. `Open` includes the requests in previous HAProxy processes. */
 	readonly Counts: TrafficCounts;
 	/**
+	 * How many clients have left without a response, by the seconds that they waited: 0, 1 and so on, up to 60 or more.
+	 * Aborted uploads count as 0. Absent if there are none, and in the reports of balancers up to 0.7.0.
+	 */
+	readonly Departures?: readonly number[];
+	/**
 	 * Absent if the query has no probe token. Also absent if this balancer does not probe the instance: for TCP routes,
 	 * redirects, `ROUTE_PROBE=false`, and instances behind the mTLS link.
 	 */

@@ -3,7 +3,7 @@ import type { RouteReport } from "../api/index.ts";
 /** Failures from fewer clients may come from a scanner or a forgotten browser tab. */
 export const failingClientsMin = 3;
 
-const problemText = "most requests of several visitors fail or get no response";
+const problemText = "a tenth or more of the requests fail; disco routes log shows them";
 
 /**
  * Adds up the failing clients of the balancers that report one route, because each balancer may see too few of them to

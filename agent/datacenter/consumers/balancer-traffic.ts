@@ -35,6 +35,7 @@ const instanceBody = objectOf(
 		StandsBy: boolean,
 		Reachable: boolean,
 		Counts: countsBody,
+		Departures: numbers,
 		Probe: probeBody,
 		Role: text,
 	},
@@ -73,7 +74,18 @@ export const routeTrafficBody = objectOf(
 /** Converts a route in a balancer's response, with defaults for missing fields. */
 export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = input.Instances?.map(
-		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }): InstanceTraffic => ({
+		({
+			ID,
+			Node,
+			InRotation = false,
+			Ejected = false,
+			StandsBy,
+			Reachable,
+			Counts,
+			Departures,
+			Probe,
+			Role,
+		}): InstanceTraffic => ({
 			ID: truncateText(ID),
 			Node: truncateText(Node),
 			InRotation,
@@ -81,6 +93,7 @@ export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>)
 			...(StandsBy && { StandsBy }),
 			...(Reachable !== undefined && { Reachable }),
 			Counts: { ...noCounts, ...Counts },
+			...(Departures && { Departures }),
 			...(Probe && { Probe: toInstanceProbe(Probe) }),
 			...(Role !== undefined && { Role: roles.find((role) => role === Role) ?? "none" }),
 		}),

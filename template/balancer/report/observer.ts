@@ -33,7 +33,7 @@ export class RouteObserver {
 	readonly #dates = new RouteDates();
 	/** The last reports, and the values from which they were computed. */
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
-	/** For each problem's log line, the number of consecutive calls of `#logProblems` that have seen it. */
+	/** For each problem, the number of consecutive calls of `#logProblems` that have seen it. */
 	#timesSeen = new Map<string, number>();
 
 	constructor(options: Options) {
@@ -103,10 +103,17 @@ export class RouteObserver {
 		// The cause of an outage is logged once, not for each route.
 		if (this.#options.outage() !== undefined) return;
 
-		const lines = this.reports().flatMap(({ Address, Service, Problems, Warnings = [] }) =>
-			[...Problems, ...Warnings].map((problem) => `route ${Address || "without an address"} of ${Service}: ${problem}`),
-		);
-		this.#timesSeen = new Map(lines.map((line) => [line, (this.#timesSeen.get(line) ?? 0) + 1]));
-		for (const [line, timesSeen] of this.#timesSeen) if (timesSeen === 2) this.#options.log.warn(line);
+		const lines = new Map<string, string>();
+		for (const { Address, Service, State, Cause, Problems, Warnings = [] } of this.reports()) {
+			const route = `route ${Address || "without an address"} of ${Service}`;
+
+			// The figures of failing requests keep changing, but the problem stays the same.
+			const figures = Cause === "requests-failing" ? Problems[0] : undefined;
+			for (const text of [...Problems, ...Warnings])
+				lines.set(`${route}: ${text === figures ? State : text}`, `${route}: ${text}`);
+		}
+
+		this.#timesSeen = new Map([...lines.keys()].map((key) => [key, (this.#timesSeen.get(key) ?? 0) + 1]));
+		for (const [key, line] of lines) if (this.#timesSeen.get(key) === 2) this.#options.log.warn(line);
 	}
 }

@@ -1,6 +1,8 @@
 import type { RouteReport, RouteTraffic } from "../../../lib/api/index.ts";
-import { inconclusiveResponsesMin } from "../traffic/failure-streak.ts";
 import { noTraffic } from "../traffic/tally.ts";
+
+/** A broken site can send 4xx responses too, so it takes this many of them to show that a route serves. */
+const inconclusiveResponsesMin = 10;
 
 interface DatedReport {
 	/** The report as it was passed in. */

@@ -5,9 +5,9 @@ import { detectSymptom } from "./symptoms.ts";
 it.each([
 	["POST", ' sent="300" length="20"', "abandoned"],
 	["POST", ' sent="300" length="-"', "abandoned"],
-	["POST", ' sent="300" length="900000"', undefined],
-	["PUT", ' sent="20000" length="-"', undefined],
-	["POST", "", undefined],
+	["POST", ' sent="300" length="900000"', "cancelled"],
+	["PUT", ' sent="20000" length="-"', "cancelled"],
+	["POST", "", "cancelled"],
 	["GET", "", "abandoned"],
 ])("a client that leaves a %s with%s after three seconds has the symptom %s", (method, sizes, symptom) => {
 	const record = `192.0.2.7 CH route_1 shop - - - 400 3000 73686f70 http ${method} /`;

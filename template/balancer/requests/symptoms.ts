@@ -15,7 +15,7 @@ const serverGaveNoValidResponse = /^(?:[Ss][CH]|PH)$/;
 
 /**
  * Classifies a failed request. Returns undefined for a success, for a request that the balancer rejected on purpose,
- * and for a failure caused by the client.
+ * and for a transfer that the client broke off.
  *
  * In HAProxy's termination state, the first letter says who ended the request: the client (C), the server (S) or
  * HAProxy (P), in lowercase for a timeout. The second gives the phase: request (R), queue (Q), connect (C), response
@@ -37,7 +37,7 @@ export function detectSymptom(line: LogLine): Symptom | undefined {
 	if (foundNoInstance) return hasClientLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
-	if (hasClientLeft) return hasWaited && !mayBeUpload(line) ? "abandoned" : undefined;
+	if (hasClientLeft) return hasWaited && !mayBeUpload(line) ? "abandoned" : "cancelled";
 	if (endedByClient.test(termination) && status < 500) return undefined;
 	if (status >= 500 || serverGaveNoValidResponse.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;

@@ -1,108 +1,130 @@
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
+import { failingClientsMin } from "../../../lib/routes/index.ts";
+import { clientMemoryMs } from "./failed-clients.ts";
+import { describePaths } from "./failed-paths.ts";
 import type { Visits } from "./visits.ts";
 
-/**
- * A streak only counts as an outage once it reaches all three of these minimums, so that a restart is not mistaken for
- * one. A period is the time between two regular readings of HAProxy's counters.
- */
+/** A period fails if this share of its requests do. A period is the time between two readings of HAProxy's counters. */
+export const failedShareMin = 0.1;
+/** Failures count only once they reach all three of these minimums, so that a restart is not reported. */
 const durationMsMin = 15_000;
 const periodsMin = 3;
 const failuresMin = 5;
-/** This many requests end a streak immediately if more than two thirds of them succeed. */
-const recoveryRequests = 5;
-/**
- * Some responses do not prove a recovery, because a broken site could send them too. They only end a streak once at
- * least this many have arrived after the last failure.
- */
-export const inconclusiveResponsesMin = 10;
+/** The figures cover this time, or on a quiet route as long as it takes to reach the minimums. */
+export const figuresMs = 60_000;
+/** Failures that are further apart do not belong together. */
+export const gapMsMax = 120_000;
 
-/**
- * Which responses do not prove a recovery, because the broken site could also send them: `none` of them, those with a
- * `4xx` status, or `all` of them.
- */
-export type InconclusiveResponses = "none" | "4xx" | "all";
+type Count = "failed" | "succeeded" | "clientErrors" | "gaveUp" | "forwardAuthFailures" | "expiredHolds";
 
-const noRequests = { failed: 0, succeeded: 0, clientErrors: 0 };
+const sum = (periods: readonly Visits[], name: Count) => periods.reduce((total, each) => total + each[name], 0);
 
-/** A stretch of time in which most of a route's requests fail. It begins with the first period in which they do. */
+export const isFailing = ({ failed, succeeded }: Visits) =>
+	failed > 0 && failed >= failedShareMin * (failed + succeeded);
+
+function haveLasted(failing: readonly Visits[]): boolean {
+	const durationMs = (failing.at(-1)?.failedAtMs ?? 0) - (failing[0]?.failingSinceMs ?? 0);
+	return failing.length >= periodsMin && durationMs >= durationMsMin && sum(failing, "failed") >= failuresMin;
+}
+
+/** The recent requests of a route, for as long as some of them keep failing. */
 export class FailureStreak {
-	readonly startMs: number;
-	/** The time of the last failure in a period in which most requests failed. */
+	/** The time of the last failure in a failing period. */
 	lastMs: number;
-	failed = 0;
-	succeeded = 0;
-	/** The failures whose visitors gave up waiting. */
-	gaveUp = 0;
-	/** The failures that never reached an instance: forward auth failed, or no instance became available in time. */
-	forwardAuthFailures = 0;
-	expiredHolds = 0;
-	/** The number of periods in which most requests failed. */
-	#periods = 0;
-	/** The requests since `lastMs`. */
-	#sinceLastFailure = noRequests;
+	/** The periods that the figures cover, oldest first. */
+	#periods: readonly Visits[];
+	/** Those of them that belong to this streak, and fail. */
+	#failing: readonly Visits[] = [];
+	#longestGapMs = 0;
+	/** When each of the latest clients last failed. */
+	readonly #clients = new BoundedMap<string, { client: string; atMs: number }>({ entriesMax: failingClientsMin });
 
-	/** Starts a streak if most requests have failed; otherwise returns undefined. */
-	static begin(visits: Visits): FailureStreak | undefined {
-		return visits.failed > visits.succeeded ? new FailureStreak(visits) : undefined;
-	}
-
-	private constructor(first: Visits) {
-		this.startMs = first.failingSinceMs;
+	/** `before` has the minute before the first failing period. */
+	constructor(before: readonly Visits[], first: Visits) {
 		this.lastMs = first.failedAtMs;
-		// Ignore the successful requests of the first period, because they probably came before the failures began.
-		this.add({ ...first, succeeded: 0 });
+		this.#periods = before;
+		this.add(first, first.failedAtMs);
 	}
 
-	add({ failed, gaveUp, succeeded, clientErrors, forwardAuthFailures, expiredHolds, failedAtMs }: Visits): void {
-		this.failed += failed;
-		this.gaveUp += gaveUp;
-		this.succeeded += succeeded;
-		this.forwardAuthFailures += forwardAuthFailures;
-		this.expiredHolds += expiredHolds;
-
-		if (failed > succeeded) {
-			this.#periods++;
-			this.lastMs = failedAtMs;
-			this.#sinceLastFailure = noRequests;
-		} else {
-			this.#sinceLastFailure = {
-				failed: this.#sinceLastFailure.failed + failed,
-				succeeded: this.#sinceLastFailure.succeeded + succeeded,
-				clientErrors: this.#sinceLastFailure.clientErrors + clientErrors,
-			};
+	add(visits: Visits, nowMs: number): void {
+		if (isFailing(visits)) {
+			this.#longestGapMs = Math.max(this.#longestGapMs, Math.min(visits.failedAtMs - this.lastMs, gapMsMax));
+			this.lastMs = visits.failedAtMs;
+			this.#failing = [...this.#failing, visits];
+			for (const client of visits.clients) this.#clients.set(client, { client, atMs: this.lastMs });
 		}
+		if (visits.failed + visits.succeeded > 0) this.#periods = [...this.#periods, visits];
+
+		const minuteStartMs = nowMs - figuresMs;
+		while (this.#firstFailingMs < minuteStartMs && haveLasted(this.#failing.slice(1)))
+			this.#failing = this.#failing.slice(1);
+
+		const startMs = Math.min(minuteStartMs, this.#firstFailingMs);
+		this.#periods = this.#periods.filter((each) => each.startMs >= startMs);
 	}
 
-	/** Whether most of the failures are visitors who gave up. */
-	get isHang(): boolean {
-		return this.gaveUp > this.failed / 2;
+	/** When the first failed request in the figures began. */
+	get startMs(): number {
+		return this.#failing[0]?.failingSinceMs ?? this.lastMs;
 	}
 
-	/** Whether the streak is long enough to count as an outage. */
+	get #firstFailingMs(): number {
+		return this.#failing[0]?.startMs ?? Infinity;
+	}
+
 	get hasLasted(): boolean {
-		return this.lastMs - this.startMs >= durationMsMin && this.#periods >= periodsMin && this.failed >= failuresMin;
+		return haveLasted(this.#failing);
+	}
+
+	get failedShare(): number {
+		const failed = sum(this.#periods, "failed");
+		return failed / (failed + sum(this.#periods, "succeeded"));
+	}
+
+	get doMostFail(): boolean {
+		// The successes of the first failing period probably came before the failures began.
+		const later = this.#periods.filter(({ startMs }) => startMs > this.#firstFailingMs);
+		return sum(this.#failing, "failed") > sum(later, "succeeded");
+	}
+
+	/** Whether the failures since the last success have reached the minimums. */
+	get doesNoneSucceed(): boolean {
+		const successMs = this.#periods.findLast(hasSuccess)?.startMs ?? -Infinity;
+		return this.doMostFail && haveLasted(this.#failing.filter(({ startMs }) => startMs >= successMs));
+	}
+
+	get clients(): readonly string[] {
+		return [...this.#clients.values()].flatMap(({ client, atMs }) =>
+			this.lastMs - atMs <= clientMemoryMs ? client : [],
+		);
+	}
+
+	/** Returns whether most of the failures are of this kind. */
+	isMostly(kind: "gaveUp" | "forwardAuthFailures" | "expiredHolds"): boolean {
+		return sum(this.#failing, kind) > sum(this.#failing, "failed") / 2;
 	}
 
 	/**
-	 * Returns whether the visitors' requests are succeeding again. An absence of requests does not count as a recovery.
+	 * Returns whether the failures have stopped and requests succeed. They have stopped after twice their longest pause,
+	 * or at half the share that counts, so that a problem does not come and go. Silence is no recovery.
 	 */
-	hasRecovered(nowMs: number, inconclusive: InconclusiveResponses): boolean {
-		// Visitors who wait send few requests, so the responses to an uptime monitor would otherwise end a hang.
-		const instanceHangs = this.isHang && this.forwardAuthFailures === 0;
-		if (instanceHangs && this.succeeded < inconclusiveResponsesMin) return false;
-
-		const { failed, succeeded, clientErrors } = this.#sinceLastFailure;
-		const hasProof = inconclusive === "none" || (inconclusive === "4xx" && succeeded > clientErrors);
-		if (!hasProof && succeeded < inconclusiveResponsesMin) return false;
-
-		const hasEnoughEvidence = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= durationMsMin;
-		const mostSucceedNow = hasEnoughEvidence && succeeded > 2 * failed;
-		const mostSucceedOverall = this.succeeded >= this.failed;
-		return mostSucceedNow || mostSucceedOverall;
+	hasRecovered(nowMs: number): boolean {
+		const haveStopped = nowMs - this.lastMs > 2 * this.#longestGapMs;
+		const later = this.#periods.filter(({ startMs }) => startMs >= this.lastMs);
+		return (haveStopped && later.some(hasSuccess)) || this.failedShare < failedShareMin / 2;
 	}
 
-	/** The numbers for the problem's message, such as "9 of 10 in the first 15 s". */
-	get summary(): string {
-		const seconds = Math.round((this.lastMs - this.startMs) / 1_000);
-		return `${this.failed} of ${this.failed + this.succeeded} in the first ${seconds} s`;
+	/** Returns a text such as "41 of 160 requests failed in the last minute, mostly /api/orders". */
+	describe(nowMs: number): string {
+		const [failed, gaveUp] = [sum(this.#periods, "failed"), sum(this.#periods, "gaveUp")];
+		const total = failed + sum(this.#periods, "succeeded");
+		const minutes = Math.ceil((nowMs - this.#firstFailingMs) / 60_000);
+
+		const figures = `${failed} of ${total} requests failed in the last ${minutes > 1 ? `${minutes} minutes` : "minute"}`;
+		const path = describePaths(this.#failing.flatMap(({ paths }) => paths));
+		return `${figures}${path}${gaveUp > 0 ? ` (${gaveUp} got no response before the client gave up)` : ""}`;
 	}
 }
+
+/** A broken site can still send 4xx responses, so those are no success. */
+const hasSuccess = ({ succeeded, clientErrors }: Visits) => succeeded > clientErrors;

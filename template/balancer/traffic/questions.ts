@@ -98,7 +98,7 @@ function routeIdentity({ address, service }: Route): RouteTrafficDetail {
  * Returns the counts and the state of each instance. Requests that are still open in old HAProxy processes are
  * included.
  */
-function instanceCounts(
+export function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
 	oldProcessRows: readonly Counters[],
 	reachability: Reachability,
@@ -137,6 +137,7 @@ function instanceCounts(
 			StandsBy: isRedirect || isOnTrial || isSpare,
 			...(connectError !== undefined && { Reachable: connectError === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
+			...(tally?.departures.length && { Departures: [...tally.departures] }),
 			...(Probe && { Probe }),
 			Role: instance.Gate?.Role ?? "none",
 		};

@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { failingClientsMin } from "../../../lib/routes/index.ts";
 import type { AbandonedRequests } from "./abandoned-requests.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
-import { FailureStreak, type InconclusiveResponses } from "./failure-streak.ts";
+import { FailureStreak, failedShareMin, figuresMs, gapMsMax, isFailing } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
 import { RecentVisits, type Visits } from "./visits.ts";
 
@@ -17,8 +17,6 @@ const probesFailMs = 10_000;
  * may have only one caller.
  */
 const fewClientsMs = 300_000;
-/** A streak that has not become a problem is forgotten after this long without a failure. */
-const forgetMs = 120_000;
 /** Probes confirm the failures of visitors up to this long before they began, because a probe may wait for a minute. */
 const probeDelayMsMax = 65_000;
 /**
@@ -31,7 +29,7 @@ export interface RouteProblem {
 	/** If false, the problem is only a warning. */
 	readonly isDown: boolean;
 	readonly text: string;
-	/** Whether most of the failures are visitors who gave up waiting. */
+	/** Whether most visitors give up waiting, on the front page or on several paths. */
 	readonly isHang?: boolean;
 	/** The start of the incident, in RFC 3339. */
 	readonly since: string;
@@ -39,7 +37,7 @@ export interface RouteProblem {
 	 * What has revealed the problem:
 	 * - `probes`: the probes fail on all instances.
 	 * - `instance`: the probes fail on some instances that still get requests.
-	 * - `counts`: most of the visitors' requests fail.
+	 * - `counts`: many of the visitors' requests fail.
 	 */
 	readonly evidence: "probes" | "instance" | "counts";
 }
@@ -66,7 +64,10 @@ export class RouteFailure {
 	readonly #logged: LoggedFailures;
 	readonly #recent = new RecentVisits();
 	#streak: FailureStreak | undefined;
-	#probeWorks = false;
+	/** The periods of the last minute that had requests. */
+	#lastMinute: readonly Visits[] = [];
+	/** When the current streak last had no majority of failures. */
+	#mostFailSinceMs = 0;
 	/** When a visitor last got an error, and when one was last left without a response. */
 	#errorAtMs = -Infinity;
 	#unansweredAtMs = -Infinity;
@@ -105,45 +106,44 @@ export class RouteFailure {
 		if (visits.failed > visits.gaveUp) this.#errorAtMs = nowMs;
 		if (visits.unanswered > 0) this.#unansweredAtMs = nowMs;
 
-		if (this.#streak === undefined) this.#streak = FailureStreak.begin(visits);
-		else this.#streak.add(visits);
+		this.#lastMinute = this.#lastMinute.filter(({ startMs }) => startMs >= nowMs - figuresMs);
+		if (!this.#streak?.doMostFail) this.#mostFailSinceMs = nowMs;
+		if (this.#streak !== undefined) this.#streak.add(visits, nowMs);
+		else if (isFailing(visits)) this.#streak = new FailureStreak(this.#lastMinute, visits);
+		if (visits.failed + visits.succeeded > 0) this.#lastMinute = [...this.#lastMinute, visits];
 
-		const isForgotten = this.#verdict === undefined && nowMs - (this.#streak?.lastMs ?? nowMs) > forgetMs;
-		const hasRecovered = this.#streak?.hasRecovered(nowMs, this.#inconclusiveResponses) ?? visits.succeeded > 0;
-		if (isForgotten || hasRecovered) this.#streak = undefined;
+		// A streak that is no problem yet outlives successes, because on a quiet route they come between all failures.
+		const streak = this.#streak;
+		const hasRecovered = streak?.hasRecovered(nowMs) ?? visits.succeeded > 0;
+		const isOver = this.#verdict?.evidence === "counts" ? hasRecovered : nowMs - (streak?.lastMs ?? 0) > gapMsMax;
+		if (isOver) this.#streak = undefined;
 		if (hasRecovered) this.#failingClients = undefined;
 	}
 
-	#updateFailingClients(): void {
+	/** Returns the streak if it has enough failures for a problem, or already is one. */
+	#seriousStreak(nowMs: number): FailureStreak | undefined {
 		const streak = this.#streak;
-		if (!streak?.hasLasted) return;
+		if (!streak?.hasLasted || streak.hasRecovered(nowMs)) return undefined;
 
-		const clients = this.#logged.clients.list(streak.startMs).slice(0, failingClientsMin);
-		const hashes = clients.map((client) => hash("sha256", client, "hex").slice(0, 8)).sort();
-		if (hashes.join() !== (this.#failingClients ?? []).join()) this.#failingClients = hashes;
+		return this.#verdict?.evidence === "counts" || streak.failedShare >= failedShareMin ? streak : undefined;
 	}
 
-	/**
-	 * Returns which responses do not prove that the route has recovered. If only the visitors' requests have revealed the
-	 * problem, the site is partly working: it can still send 4xx responses, and if its probe works, any others too.
-	 */
-	get #inconclusiveResponses(): InconclusiveResponses {
-		const streak = this.#streak;
-		if (streak === undefined || this.#verdict?.evidence !== "counts" || describeBalancerCause(streak) !== undefined)
-			return "none";
+	#updateFailingClients(nowMs: number): void {
+		const clients = this.#seriousStreak(nowMs)?.clients;
+		if (clients === undefined) return;
 
-		return this.#probeWorks ? "all" : "4xx";
+		const hashes = clients.map((client) => hash("sha256", client, "hex").slice(0, 8)).sort();
+		if (hashes.join() !== (this.#failingClients ?? []).join()) this.#failingClients = hashes;
 	}
 
 	/** Updates `problem` from the latest probe results and the visitors' requests. */
 	decide(probes: ProbeFindings, clock: Clock): void {
 		const nowMs = clock.monotonicMs();
-		this.#probeWorks = probes.state === "works";
 		if (this.#hasProbeEndedStreak(probes)) {
 			this.#streak = undefined;
 			this.#failingClients = undefined;
 		}
-		this.#updateFailingClients();
+		this.#updateFailingClients(nowMs);
 
 		const previous = this.#verdict;
 		const next = this.#diagnose(probes, nowMs);
@@ -173,19 +173,19 @@ export class RouteFailure {
 	/** Returns the route's current problem, if any. While the evidence is not conclusive, the previous verdict stays. */
 	#diagnose(probes: ProbeFindings, nowMs: number): Verdict | undefined {
 		const hasLasted = ({ sinceMs }: FailingProbes) => nowMs - sinceMs >= probesFailMs;
-		const streak = this.#streak;
+		const streak = this.#seriousStreak(nowMs);
 
-		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes) : this.#verdict;
+		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes, nowMs) : this.#verdict;
 
 		// Probes bypass forward auth, so their success says nothing about it.
-		if (streak?.hasLasted && isForwardAuthFailure(streak)) return this.#diagnoseStreak(streak, "off");
+		if (streak && isForwardAuthFailure(streak)) return this.#diagnoseStreak(streak, "off", nowMs);
 
 		if (probes.state === "unknown") {
 			const hasRecovered = this.#verdict?.evidence === "counts" && streak === undefined;
 			return hasRecovered ? undefined : this.#verdict;
 		}
 
-		const streakVerdict = streak?.hasLasted ? this.#diagnoseStreak(streak, probes.state) : undefined;
+		const streakVerdict = streak && this.#diagnoseStreak(streak, probes.state, nowMs);
 		const failing = "failing" in probes ? probes.failing : undefined;
 		if (streakVerdict?.isDown || failing === undefined || !hasLasted(failing)) return streakVerdict;
 
@@ -193,7 +193,7 @@ export class RouteFailure {
 	}
 
 	/** Reports the route as down if its visitors fail as the probes do, and otherwise warns. */
-	#judgeFailingProbes(probes: FailingEverywhere): Verdict {
+	#judgeFailingProbes(probes: FailingEverywhere, nowMs: number): Verdict {
 		const { text, sinceMs } = probes;
 
 		if (this.#doVisitorsFail(probes)) {
@@ -204,10 +204,10 @@ export class RouteFailure {
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
 		}
 
-		const streak = this.#streak;
-		const hang = streak?.hasLasted && streak.isHang ? this.#diagnoseStreak(streak, "responds") : undefined;
+		const streak = this.#seriousStreak(nowMs);
+		const measured = streak && this.#diagnoseStreak(streak, "responds", nowMs);
 		const advice = "but few or no visitors fail; if that path is not meant to work, set ROUTE_PROBE to a different one";
-		return hang ?? { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
+		return measured ?? { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
 	}
 
 	/** Returns whether the visitors' requests show the outage that the probes suggest. */
@@ -242,39 +242,36 @@ export class RouteFailure {
 		return frontPageClients > 0 && assets * lost >= succeeded;
 	}
 
-	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off"): Verdict | undefined {
-		const { startMs, lastMs, failed, succeeded, isHang } = streak;
-		const { clients, abandoned } = this.#logged;
-		const affectsSeveralClients = clients.count(startMs) >= failingClientsMin;
-		const almostAllFail = failed >= 9 * succeeded;
-
-		// Anyone can give up on purpose, so only a probe that hangs too makes a hang an outage.
-		const cause = describeBalancerCause(streak);
-		const worksInPart = cause === undefined && (probe === "works" || isHang);
-		const isDown = !worksInPart && (affectsSeveralClients || almostAllFail);
-
-		// Keep the previous verdict unless a warning has become an outage. Its text then keeps the original numbers, so it
-		// is logged only once. An outage never turns back into a warning here; it only ends with the streak.
+	#diagnoseStreak(streak: FailureStreak, probe: "works" | "responds" | "off", nowMs: number): Verdict | undefined {
+		const { startMs, lastMs, doMostFail } = streak;
 		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
-		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
+		const hasSeveralClients = streak.clients.length >= failingClientsMin;
+
+		// A probe that works is a success too. And anyone can give up on purpose, so that alone is no outage.
+		const cause = describeBalancerCause(streak);
+		const mayWork = cause === undefined && (probe === "works" || streak.isMostly("gaveUp"));
+		const doesNothingWork = !mayWork && streak.doesNoneSucceed;
+		const isOutage = doesNothingWork && (hasSeveralClients || streak.isMostly("expiredHolds"));
+		const isDown = isOutage || (previous?.isDown === true && doMostFail);
 
 		// A whole office may share an address. Unlike a forgotten tab, it waits for the front page or for several pages.
+		const { clients, abandoned } = this.#logged;
 		const hasFrontPage = clients.count(startMs, (each) => each.gaveUp && each.isFrontPage) > 0;
-		const isWidespread = affectsSeveralClients || (isHang && (hasFrontPage || abandoned.hasSeveralPaths(startMs)));
-		if (!isDown && !isWidespread && lastMs - startMs < fewClientsMs) return undefined;
+		const isHang = streak.isMostly("gaveUp") && (hasFrontPage || (doMostFail && abandoned.hasSeveralPaths(startMs)));
 
-		const symptom = isHang ? "the site hangs, and visitors give up waiting" : "most requests fail";
-		const remark = cause ?? (probe === "works" ? "although the probe works" : undefined);
-		const text = [`${symptom}: ${streak.summary}`, remark].filter(Boolean).join(", ");
-		return { evidence: "counts", isDown, isHang, text, sinceMs: startMs };
+		const doMostKeepFailing = doMostFail && (previous !== undefined || lastMs - this.#mostFailSinceMs >= fewClientsMs);
+		if (!hasSeveralClients && !doesNothingWork && !isHang && !doMostKeepFailing) return undefined;
+
+		const text = [streak.describe(nowMs), cause].filter(Boolean).join(", ");
+		return { evidence: "counts", isDown, isHang: isHang && doMostFail, text, sinceMs: startMs };
 	}
 }
 
-const isForwardAuthFailure = ({ forwardAuthFailures, failed }: FailureStreak) => forwardAuthFailures > failed / 2;
+const isForwardAuthFailure = (streak: FailureStreak) => streak.isMostly("forwardAuthFailures");
 
 /** Describes failures that originate in the balancer itself, and that probing the instances cannot reveal. */
 function describeBalancerCause(streak: FailureStreak): string | undefined {
 	if (isForwardAuthFailure(streak))
 		return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
-	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;
+	return streak.isMostly("expiredHolds") ? "because no instance accepts connections" : undefined;
 }

@@ -1,6 +1,15 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../lib/traffic/index.ts";
+import { failingClientsMin } from "../../../lib/routes/index.ts";
+import {
+	addCounts,
+	departureSeconds,
+	failedRequests,
+	finishedRequests,
+	noCounts,
+	waitLimitMs,
+	waitLimitMsMin,
+} from "../../../lib/traffic/index.ts";
 import { withoutQuery } from "../options/probe.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
@@ -17,6 +26,9 @@ import { instanceSuffix, type MeteredInstance, type RouteMeter, type ServedRoute
 import { CountSuspicions } from "./suspicions.ts";
 import type { Symptom } from "./symptom.ts";
 import type { Visits } from "./visits.ts";
+
+/** The number of failed requests in each period whose paths are kept. */
+const pathsMax = 30;
 
 export interface FailedRequest {
 	readonly client: string;
@@ -52,6 +64,8 @@ const emptyLogSummary = () => ({
 	"hold-expired": 0,
 	"login-failed": 0,
 	"login-abandoned": 0,
+	clients: new Set<string>(),
+	paths: [] as string[],
 	firstMs: Infinity,
 	lastMs: -Infinity,
 });
@@ -122,8 +136,8 @@ export class RouteHealth {
 	}
 
 	/** Records a failed request from HAProxy's log, and schedules a probe of the instances that may have caused it. */
-	requestFailed(request: FailedRequest, symptom: Symptom, nowMs: number): void {
-		const { client, path, server, durationMs } = request;
+	requestFailed(request: FailedRequest, symptom: Exclude<Symptom, "cancelled">, nowMs: number): void {
+		const { client, path, server } = request;
 		const suffix = instanceSuffix(server, this.#served.backend.servers);
 		const instance = this.#meter.instances.get(suffix);
 		const isFrontPage = this.#isFrontPage(path);
@@ -137,12 +151,14 @@ export class RouteHealth {
 				this.probes.suspect(instance.id, "known symptom");
 				return;
 			}
-			this.#logged.gaveUp++;
 			this.#meter.addGiveUp(instance);
 		}
 
-		if (instance === undefined) this.#logged.firstMs = Math.min(this.#logged.firstMs, nowMs - durationMs);
-		this.#logged.lastMs = nowMs;
+		if (symptom !== "abandoned") this.#logFailure(request, instance, nowMs);
+		else if (this.#isPastLimit(request, isFrontPage)) {
+			this.#logged.gaveUp++;
+			this.#logFailure(request, instance, nowMs);
+		}
 
 		const isClientsFirstFailure = this.clients.add({
 			client,
@@ -155,6 +171,21 @@ export class RouteHealth {
 		const suspicion = isClientsFirstFailure || isFrontPage ? "new symptom" : "known symptom";
 		if (symptom === "hold-expired") this.probes.suspectAll(suspicion);
 		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
+	}
+
+	#logFailure({ client, path, durationMs }: FailedRequest, instance: MeteredInstance | undefined, nowMs: number): void {
+		const logged = this.#logged;
+		if (instance === undefined) logged.firstMs = Math.min(logged.firstMs, nowMs - durationMs);
+		logged.lastMs = nowMs;
+
+		if (logged.clients.size < failingClientsMin) logged.clients.add(client);
+		if (logged.paths.length < pathsMax) logged.paths.push(path);
+	}
+
+	/** Returns whether a client has waited long enough to count in the status. No slow report excuses the front page. */
+	#isPastLimit({ durationMs }: FailedRequest, isFrontPage: boolean): boolean {
+		const limitMs = isFrontPage ? waitLimitMsMin : waitLimitMs(this.#meter.total.total.counts);
+		return departureSeconds(durationMs) >= departureSeconds(limitMs);
 	}
 
 	/** Returns whether an abandoned request is a failure. It always is if the probe hangs too. */
@@ -229,7 +260,18 @@ export class RouteHealth {
 		const failedAtMs = lastMs >= startMs ? lastMs : nowMs;
 		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedAtMs };
 		const { Requests: started, ClientErrors: clientErrors } = instances;
-		return { ...times, ...waits, started, succeeded, clientErrors, failed, forwardAuthFailures, expiredHolds };
+		const sample = { clients: [...this.#logged.clients], paths: this.#logged.paths };
+		return {
+			...times,
+			...waits,
+			...sample,
+			started,
+			succeeded,
+			clientErrors,
+			failed,
+			forwardAuthFailures,
+			expiredHolds,
+		};
 	}
 
 	decide(ejected: Ejected | undefined): void {

@@ -7,7 +7,7 @@ import { type Candidate, Ejector } from "./ejector.ts";
 import type { Prober } from "./probes/prober.ts";
 import type { CurrentRoute } from "./probes/target.ts";
 import { type FailedRequest, RouteHealth } from "./route-health.ts";
-import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
+import { instanceSuffix, isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 import type { Symptom } from "./symptom.ts";
 import type { PeriodCounts } from "./tally.ts";
 
@@ -83,6 +83,12 @@ export class RouteWatch {
 
 	requestFailed(request: FailedRequest, symptom: Symptom, nowMs: number): void {
 		if (!isHttp(this.#served.route)) return;
+
+		if (symptom === "abandoned" || symptom === "cancelled") {
+			const instance = this.meter.instances.get(instanceSuffix(request.server, this.#served.backend.servers));
+			instance?.tally.addDeparture(symptom === "abandoned" ? request.durationMs : 0);
+		}
+		if (symptom === "cancelled") return;
 
 		this.health.requestFailed(request, symptom, nowMs);
 		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#lastReadAtMs + earlyReadingMs));

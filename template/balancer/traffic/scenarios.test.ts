@@ -63,6 +63,11 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 	"an API without a front page, and with one caller": {
 		visitors: [[1, 2_000, "/v1"]],
 		healthy: api,
+		broken: [app(notFound, { "/v1": error }), "warning"],
+	},
+	"the same with three callers": {
+		visitors: [[3, 2_000, "/v1"]],
+		healthy: api,
 		broken: [app(notFound, { "/v1": error }), "down"],
 	},
 	"an API without a front page, and a scanner": {
@@ -91,7 +96,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 		broken: [app(hang), "down"],
 	},
 	"a page that is broken on all replicas": {
-		visitors: [busy, [20, 470, "/broken"]],
+		visitors: [busy, [20, 1_470, "/broken"]],
 		replicas: 3,
 		healthy: app(ok, { "/broken": error }),
 		broken: [firstIs(app(error), app(ok, { "/broken": error })), "ejected"],
@@ -291,32 +296,47 @@ describe("a route", () => {
 		expect(site.verdict).toBe("all right");
 	});
 
-	it.each<[string, Reply, Verdict, Reply, number]>([
-		["404", notFound, "down", ok, 1],
-		["404", notFound, "down", { status: 401 }, 10],
-		["302", { status: 302 }, "warning", ok, 10],
-	])(
-		"does not recover by the %s of its front page, but by its API (%#)",
-		async (_, front, verdict, repaired, needed) => {
-			const site = new SimulatedSite(app(front, { "/v1": error }), 1);
-			const visit = async (path: string, times: number) => {
-				for (let done = 0; done < times; done++) {
-					site.visit("ada", path);
-					await site.run(40);
-				}
-			};
+	it("does not recover by the 404 of its front page, but by a success", async () => {
+		const site = new SimulatedSite(app(notFound, { "/v1": error }), 1);
+		const stop = startVisitors(site, [[3, 700, "/v1"]]);
+		await site.run(50);
+		stop();
+		startVisitors(site, [quiet]);
+		await site.run(240);
+		expect(site.verdicts.map((each) => each.verdict)).toEqual(["down"]);
 
-			const stop = startVisitors(site, [[3, 700, "/v1"]]);
-			await site.run(50);
-			stop();
-			await visit("/", 6);
-			expect(site.verdicts.map((each) => each.verdict)).toEqual([verdict]);
+		site.application = api;
+		site.visit("ada", "/v1");
+		await site.run(10);
+		expect(site.verdict).toBe("all right");
+	});
 
-			site.application = app(front, { "/v1": repaired });
-			await visit("/v1", needed);
-			expect(site.verdict).toBe("all right");
-		},
-	);
+	it("has a warning with current figures and the path while a tenth of its requests fail", async () => {
+		const site = new SimulatedSite(app(ok, { "/api/orders": error }), 1);
+		startVisitors(site, [[5, 500, "/"]]);
+		const stop = startVisitors(site, [[3, 3_000, "/api/orders"]]);
+		await site.run(100);
+		expect(site.problem?.text).toBe("20 of 140 requests failed in the last minute, mostly /api/orders");
+
+		startVisitors(site, [[5, 1_000, "/"]]);
+		await site.run(100);
+		expect(site.problem?.text).toBe("20 of 200 requests failed in the last minute, mostly /api/orders");
+
+		stop();
+		await site.run(15);
+		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning", "all right"]);
+	});
+
+	it("keeps one warning while a monitor succeeds between rare failed visits", async () => {
+		const site = new SimulatedSite(app(ok, { "/api": error }), 1);
+		startVisitors(site, [
+			[1, 30_000, "/"],
+			[3, 100_000, "/", "/api/a", "/api/b"],
+		]);
+		await site.run(1_800);
+
+		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning"]);
+	});
 
 	it.each([20, 33, 45, 46, 47, 70])("has no ejection if all replicas recover together after %d s", async (seconds) => {
 		const site = new SimulatedSite(app(error), 3);
@@ -343,7 +363,7 @@ describe("a route", () => {
 		const stop = startVisitors(site, [[1, 10_000, "/v1"]]);
 		await site.run(330);
 		stop();
-		expect(site.problem).toMatchObject({ isDown: false, text: expect.stringContaining("most requests fail") });
+		expect(site.problem).toMatchObject({ isDown: false, text: expect.stringContaining("mostly /v1") });
 
 		site.replaceInstances();
 		await site.run(10);
@@ -416,7 +436,7 @@ describe("a probe that fails because the application needs a login header", () =
 		startVisitors(site, [[5, 2_000, "/"]], 10_000);
 		await site.run(40);
 
-		expect(site.problem).toMatchObject({ isHang: true, text: expect.stringMatching(/^the site hangs/) });
+		expect(site.problem).toMatchObject({ isHang: true, text: expect.stringMatching(/got no response/) });
 	});
 });
 

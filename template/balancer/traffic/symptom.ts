@@ -8,6 +8,8 @@ export type Symptom =
 	 * The client waited for the response, and left before it arrived. `AbandonedRequests` decides if that is a failure.
 	 */
 	| "abandoned"
+	/** The client left at once, or during an upload. That says nothing about the instance. */
+	| "cancelled"
 	/** The request waited for an instance (`ROUTE_HOLD`), but none became available. */
 	| "hold-expired"
 	/** The forward auth service has failed or did not respond. */

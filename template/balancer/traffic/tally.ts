@@ -1,6 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic, TrafficCounts } from "../../../lib/api/index.ts";
-import { addCounts, countsSince, failedRequests, meanResponseMs, noCounts } from "../../../lib/traffic/index.ts";
+import {
+	addCounts,
+	countsSince,
+	departureSeconds,
+	failedRequests,
+	meanResponseMs,
+	noCounts,
+} from "../../../lib/traffic/index.ts";
 import type { TrafficIncrease } from "./server-meter.ts";
 
 export const noTraffic: RouteTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
@@ -33,6 +40,8 @@ export class Tally {
 	 * and `total` decides about ejections and deployments.
 	 */
 	gaveUp = 0;
+	/** See `InstanceTraffic.Departures`. */
+	readonly departures: number[] = [];
 	#periodStart = noCounts;
 	#gaveUpBeforePeriod = 0;
 
@@ -40,6 +49,13 @@ export class Tally {
 		// Gauges are current values and not sums, so the new ones replace the previous ones.
 		const withoutGauges = { ...this.total.counts, Open: 0, Waiting: 0, SlowestMs: 0 };
 		this.total = addIncreases({ ...this.total, counts: withoutGauges }, increase);
+	}
+
+	/** Counts a client that left without a response. */
+	addDeparture(waitedMs: number): void {
+		const seconds = departureSeconds(waitedMs);
+		while (this.departures.length < seconds) this.departures.push(0);
+		this.departures[seconds] = (this.departures[seconds] ?? 0) + 1;
 	}
 
 	/** Updates the report, and returns the counts of the period. */

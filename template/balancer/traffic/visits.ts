@@ -17,6 +17,9 @@ export interface Visits {
 	 */
 	readonly forwardAuthFailures: number;
 	readonly expiredHolds: number;
+	/** Some of the clients whose requests failed, and a sample of their paths. */
+	readonly clients: readonly string[];
+	readonly paths: readonly string[];
 	/** When the first failed request began, as far as the log shows. */
 	readonly failingSinceMs: number;
 	/** When the last request failed. */

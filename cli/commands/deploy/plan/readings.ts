@@ -12,6 +12,13 @@ export interface Reading extends InstanceTraffic {
 	readonly route: string;
 }
 
+/** A route's requests before the deployment. */
+export interface UsualTraffic extends TrafficCounts {
+	readonly successesPerMs?: number;
+	/** `InstanceTraffic.Departures`, as shares of all requests. */
+	readonly departureShares?: readonly number[];
+}
+
 export function listReadings(report: TrafficReport): readonly Reading[] {
 	return report.Balancers.flatMap(({ Node: balancer, Routes }) =>
 		Routes.flatMap(({ Address: route, Instances = [] }) => Instances.map((each) => ({ ...each, balancer, route }))),
@@ -50,14 +57,35 @@ export function countsBetween(earlier: Counters, now: Counters): TrafficCounts {
 	return [...now].map(([name, counts]) => countsSince(earlier.get(name), counts)).reduce(addCounts, noCounts);
 }
 
+/** Sums `InstanceTraffic.Departures` between two snapshots. */
+export function departuresBetween(earlier: readonly Reading[], now: readonly Reading[]): readonly number[] {
+	const earlierByKey = new Map(earlier.map((reading) => [readingKey(reading), reading.Departures]));
+
+	const sums: number[] = [];
+	for (const reading of now) {
+		const before = earlierByKey.get(readingKey(reading)) ?? [];
+		for (const [seconds, count] of (reading.Departures ?? []).entries())
+			sums[seconds] = (sums[seconds] ?? 0) + Math.max(0, count - (before[seconds] ?? 0));
+	}
+	return sums;
+}
+
 /**
  * Returns a route's recent requests across all balancers. Errors that may be older than `errorAgeMs` are left out,
  * because a rolled-back version must not excuse itself in the next run. The report must use the `summary` view.
  */
-export function recentCounts({ Balancers }: TrafficReport, route: string, errorAgeMs = Infinity): TrafficCounts {
+export function recentCounts({ Balancers }: TrafficReport, route: string, errorAgeMs = Infinity): UsualTraffic {
 	const details = Balancers.flatMap(({ Routes }) => Routes).filter(({ Address }) => Address === route);
 	const histories = details.flatMap(({ History }) => History ?? []);
-	return histories.map((history) => sumRecentSteps(history, errorAgeMs)).reduce(addCounts, noCounts);
+	const counts = histories.map((history) => sumRecentSteps(history, errorAgeMs)).reduce(addCounts, noCounts);
+	return { ...counts, successesPerMs: histories.reduce((sum, history) => sum + recentSuccessesPerMs(history), 0) };
+}
+
+/** Returns the higher rate of the last two steps, because the traffic may have begun during one of them. */
+function recentSuccessesPerMs({ Total, StepMs, EndMs }: TrafficHistory): number {
+	const successes = (step: number) =>
+		(Total.Requests.at(step) ?? 0) - (Total.ClientErrors.at(step) ?? 0) - (Total.Errors.at(step) ?? 0);
+	return Math.max(successes(-2) / StepMs, successes(-1) / (EndMs % StepMs || StepMs));
 }
 
 /** Adds up the newest time steps of a history, until they contain `usualRequests` requests. */

@@ -4,7 +4,10 @@ import { noCounts } from "../../../../lib/traffic/index.ts";
 import { findProbeObstacle } from "./probes.ts";
 import { TrafficWindow } from "./traffic-window.ts";
 
-const responses = (total: number, more: Partial<TrafficCounts> = {}): TrafficCounts => ({
+/** `left` clients have given up after `patience` seconds. */
+type Counts = TrafficCounts & { left?: number; patience?: number; expectedSuccesses?: number };
+
+const responses = (total: number, more: Partial<Counts> = {}): Counts => ({
 	...noCounts,
 	...{ Requests: total, Responses: total, ResponseMs: 10 * total, SlowestMs: 10 },
 	...more,
@@ -13,11 +16,15 @@ const usual = responses(200);
 const reports = responses(40, { ResponseMs: 40 * 20_000, SlowestMs: 20_000, Waiting: 40 });
 
 /** Watches for ten seconds, or longer while the result is undecided. */
-function watch(before: TrafficCounts, countsAt: (second: number) => TrafficCounts, toleratesBurst = false): string {
+function watch(before: TrafficCounts, countsAt: (second: number) => Counts, toleratesBurst = false): string {
 	const window = new TrafficWindow(before, toleratesBurst, 0);
 
 	for (let second = 1; second <= 10 || window.isUndecided(10_000, 1_000 * second); second++) {
-		const failure = window.update(countsAt(second), 1_000 * second);
+		const { left = 0, patience = 6, expectedSuccesses = 20 * second, ...counts } = countsAt(second);
+		const Open = counts.Requests - counts.Responses - left;
+		const departures = [...Array(patience).fill(0), left];
+
+		const failure = window.update({ counts: { ...counts, Open }, departures, expectedSuccesses }, 1_000 * second);
 		if (failure !== undefined) return failure;
 	}
 	return window.conclude() ?? "passes";
@@ -67,11 +74,24 @@ it.each<[string, TrafficCounts, (second: number) => TrafficCounts, RegExp]>([
 		(at) => responses(7 * at, { Requests: 10 * at, Waiting: 3 * at }),
 		/unanswered/,
 	],
-	["visitors give up on a third", usual, (at) => responses(7 * at, { Requests: 10 * at }), /unanswered/],
+	[
+		"visitors give up on a third",
+		usual,
+		(at) => responses(7 * at, { Requests: 10 * at, left: 3 * Math.max(0, at - 6) }),
+		/unanswered/,
+	],
+	[
+		"visitors cancel a third",
+		usual,
+		(at) => responses(7 * at, { Requests: 10 * at, left: 3 * Math.max(0, at - 4), patience: 4 }),
+		/passes/,
+	],
+	["a scanner joins the visitors", usual, (at) => responses(80 * at, { ClientErrors: 60 * at }), /passes/],
+	["a scanner is alone", usual, (at) => responses(60 * at, { ClientErrors: 60 * at, expectedSuccesses: 0 }), /passes/],
 	[
 		"visitors had given up while they were held",
 		usual,
-		(at) => responses(10 * at, { Requests: 10 * at + 300 }),
+		(at) => responses(10 * at, { Requests: 10 * at + 300, left: 300 }),
 		/passes/,
 	],
 	[

@@ -1,28 +1,25 @@
 import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import {
 	approximatePValue,
-	countRequestsWithoutResponse,
 	countsSince,
 	failedRequests,
 	finishedRequests,
-	meanResponseMs,
 	noCounts,
 } from "../../../../lib/traffic/index.ts";
+import { OverdueRequests } from "./overdue-requests.ts";
+import type { UsualTraffic } from "./readings.ts";
 
 /**
  * Decides whether real traffic has become worse since a deployment switched to the new version. There are three
- * symptoms: failures (5xx responses and broken connections), client errors (4xx), and requests that stay unanswered.
+ * symptoms: failures (5xx responses and broken connections), 4xx responses in place of successes, and overdue requests.
  * Each is compared with the route's usual traffic, which was recorded before the deployment.
  */
 
 /** The minimum number of requests with each symptom that can fail a deployment while it is being watched. */
 const failuresMin = 5;
 const clientErrorsMin = 10;
-const overdueMin = 3;
-/** Unanswered requests must also make up this share of all requests, beyond those that are usually waiting. */
-const overdueShareMin = 0.1;
-/** Visitors who gave up while their request was held show up as unanswered in this time after the release. */
-const releaseMs = 4_000;
+/** Visitors come in bursts, so it takes this many missing successes to decide before the end of the watch. */
+const missingSuccessesMin = 100;
 /**
  * The p-values at which an increase in failures is significant. The test is repeated many times during a watch, so a
  * route that always has some failures needs the stricter level to avoid false alarms.
@@ -32,17 +29,21 @@ const significance = { withoutUsualFailures: 1e-4, withUsualFailures: 1e-7 };
  * A symptom that lasts no longer than this is a harmless burst. To be confirmed, it must also show in later requests.
  */
 const burstMs = 1_000;
-/**
- * Bounds for how long a request may stay unanswered. The limit is never below `min`, because cold starts are slow.
- * `withoutBaseline` is the limit if there are no earlier responses to compare with.
- */
-const overdueLimitsMs = { min: 5_000, withoutBaseline: 30_000 };
 /** If there are too few failures to decide, the watch is extended to at most this many times its normal length. */
 const extensionFactorMax = 3;
 
 const ratio = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
 const failureRate = (counts: TrafficCounts) => ratio(failedRequests(counts), finishedRequests(counts));
 const clientErrorRate = (counts: TrafficCounts) => ratio(counts.ClientErrors, finishedRequests(counts));
+
+/** The totals since the switch. */
+export interface WatchedTotals {
+	readonly counts: TrafficCounts;
+	/** See `InstanceTraffic.Departures`. */
+	readonly departures: readonly number[];
+	/** How many requests would have succeeded by now, at the rate before the switch. */
+	readonly expectedSuccesses: number;
+}
 
 /** Compares the requests since a switch to the new version with those before the deployment. Does no I/O. */
 export class TrafficWindow {
@@ -52,9 +53,11 @@ export class TrafficWindow {
 	readonly usual: TrafficCounts;
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
-	#abandonedAtRelease = 0;
-	/** Since when too many requests have been unanswered. */
-	#backlogSinceMs: number | undefined;
+	readonly #overdue: OverdueRequests;
+	/** How many successes are missing, if that is most of the expected ones. */
+	#missingSuccesses = 0;
+	/** Describes 4xx responses that have taken the place of the successes. */
+	#refusals: string | undefined;
 	/** Set while a symptom awaits confirmation: when it was first seen, and the counts after the initial burst. */
 	#unconfirmed: { readonly atMs: number; counts: TrafficCounts } | undefined;
 
@@ -62,8 +65,9 @@ export class TrafficWindow {
 	 * With `toleratesBurst`, failures count only if they persist. This is meant for traffic that involves containers that
 	 * were not replaced, because their pooled connections to a replaced service may each fail once.
 	 */
-	constructor(usual: TrafficCounts, toleratesBurst: boolean, startMs: number) {
+	constructor(usual: UsualTraffic, toleratesBurst: boolean, startMs: number) {
 		this.usual = usual;
+		this.#overdue = new OverdueRequests(usual);
 		this.#toleratesBurst = toleratesBurst;
 		this.#startMs = startMs;
 	}
@@ -72,25 +76,28 @@ export class TrafficWindow {
 	 * Records the counts since the start of the window. Returns a description of how they are worse than usual, or
 	 * undefined if they are not.
 	 */
-	update(counts: TrafficCounts, nowMs: number): string | undefined {
+	update({ counts, departures, expectedSuccesses }: WatchedTotals, nowMs: number): string | undefined {
 		this.counts = counts;
+
+		const missing = expectedSuccesses - (counts.Responses - counts.ClientErrors - counts.ServerErrors);
+		this.#missingSuccesses = missing > expectedSuccesses / 2 ? missing : 0;
 
 		const errors = this.#findErrors(counts);
 		if (errors !== undefined && !this.#toleratesBurst) return errors;
 
-		const symptom = errors ?? this.#findClientErrors(counts);
-		return this.#confirm(symptom, nowMs) ?? this.#findOverdue(nowMs);
+		const confirmed = this.#confirm(errors ?? this.#findClientErrors(counts), nowMs);
+		this.#refusals = errors === undefined ? confirmed : undefined;
+
+		const isCertain = errors !== undefined || this.#missingSuccesses >= missingSuccessesMin;
+		return (isCertain ? confirmed : undefined) ?? this.#overdue.update(counts, departures, nowMs - this.#startMs);
 	}
 
 	/** Returns whether the watch should continue beyond its `monitor` time. */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
-		const { counts } = this;
 		const watchedMs = nowMs - this.#startMs;
 
 		// If requests are piling up, wait long enough for them to become overdue.
-		const isUnresponsive = counts.Requests > this.#abandonedAtRelease && finishedRequests(counts) === 0;
-		const hasBacklog = this.#backlogSinceMs !== undefined;
-		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueAfterMs + monitorMs) return true;
+		if (this.#overdue.isUndecided && watchedMs < 2 * this.#overdue.limitMs + monitorMs) return true;
 
 		return (this.hasMoreFailures || this.#unconfirmed !== undefined) && watchedMs < extensionFactorMax * monitorMs;
 	}
@@ -101,6 +108,8 @@ export class TrafficWindow {
 	 */
 	conclude(): string | undefined {
 		const { counts, usual } = this;
+		if (this.#refusals !== undefined && this.#missingSuccesses >= clientErrorsMin) return this.#refusals;
+
 		const [failed, rate, usualRate] = [failedRequests(counts), failureRate(counts), failureRate(usual)];
 
 		// A low-traffic site never has enough requests for the statistical test in `update`, so use simple thresholds.
@@ -145,6 +154,9 @@ export class TrafficWindow {
 	}
 
 	#findClientErrors(counts: TrafficCounts): string | undefined {
+		// A scanner adds 4xx responses, but takes no success away.
+		if (this.#missingSuccesses === 0) return undefined;
+
 		const areUsuallyRare = finishedRequests(this.usual) >= failuresMin && clientErrorRate(this.usual) < 0.25;
 		if (!areUsuallyRare || counts.ClientErrors < clientErrorsMin || clientErrorRate(counts) <= 0.5) return undefined;
 
@@ -172,39 +184,5 @@ export class TrafficWindow {
 
 		const since = countsSince(this.#unconfirmed.counts, this.counts);
 		return (this.#findErrors(since) ?? this.#findClientErrors(since)) === undefined ? undefined : symptom;
-	}
-
-	/** Returns a description if too many requests have been unanswered for too long. */
-	#findOverdue(nowMs: number): string | undefined {
-		const { counts, usual } = this;
-		const watchedMs = nowMs - this.#startMs;
-		const withoutResponse = countRequestsWithoutResponse(counts);
-		if (watchedMs < releaseMs) this.#abandonedAtRelease = Math.max(0, withoutResponse - counts.Waiting);
-
-		// Long polls were waiting before the deployment, too. Other requests are in progress for as long as this version
-		// takes to respond, which is long while it works off the held ones. Allow twice as many of both.
-		const inProgress = (counts.Requests * meanResponseMs(counts)) / Math.max(1, watchedMs);
-		const unanswered = withoutResponse - this.#abandonedAtRelease;
-		const excess = unanswered - 2 * Math.max(usual.Waiting, inProgress);
-
-		const hasBacklog = excess >= Math.max(overdueMin, overdueShareMin * counts.Requests);
-		this.#backlogSinceMs = hasBacklog ? (this.#backlogSinceMs ?? nowMs) : undefined;
-		if (nowMs - (this.#backlogSinceMs ?? nowMs) < this.#overdueAfterMs) return undefined;
-
-		const limit = `${Math.round(this.#overdueAfterMs / 1_000)} s`;
-		return `left ${unanswered} of ${counts.Requests} requests unanswered, some for over ${limit}`;
-	}
-
-	/**
-	 * How long a request may wait before it is overdue: twice as long as the slowest response before the deployment. That
-	 * response may be an outlier, so the limit is capped at 30 seconds or four times the mean, whichever is longer.
-	 */
-	get #overdueAfterMs(): number {
-		const { usual } = this;
-		if (usual.Responses === 0) return overdueLimitsMs.withoutBaseline;
-
-		const capMs = Math.max(overdueLimitsMs.withoutBaseline, 4 * meanResponseMs(usual));
-		const slowestMs = Math.max(usual.SlowestMs, meanResponseMs(usual));
-		return Math.max(overdueLimitsMs.min, Math.min(2 * slowestMs, capMs));
 	}
 }

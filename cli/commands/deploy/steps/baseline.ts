@@ -1,12 +1,12 @@
-import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
+import type { InstanceProbe, TrafficReport } from "../../../../lib/api/index.ts";
 import { groupBy } from "../../../../lib/collections/group-by.ts";
-import { addCounts, countRequestsWithoutResponse, failedRequests, noCounts } from "../../../../lib/traffic/index.ts";
+import { addCounts, failedRequests, noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, pollTicks } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
-import { listReadings, type Reading, recentCounts } from "../plan/readings.ts";
+import { departuresBetween, listReadings, type Reading, recentCounts, type UsualTraffic } from "../plan/readings.ts";
 import type { Session } from "../session.ts";
 import { balancerMsMax, silenceError } from "./balancers.ts";
 import { type RouteMember, RouteMembers } from "./members.ts";
@@ -23,7 +23,7 @@ export interface RouteBaseline {
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 	readonly containers: readonly Container[];
 	/** The route's recent requests. */
-	readonly usual: TrafficCounts;
+	readonly usual: UsualTraffic;
 }
 
 /** The state of the project's routes before the deployment. The new version must do at least as well. */
@@ -32,6 +32,8 @@ export interface Baseline {
 	readonly routes: ReadonlyMap<string, RouteBaseline>;
 	/** All instances of these routes at all balancers. */
 	readonly report: TrafficReport;
+	/** The monotonic time of `report`. */
+	readonly readAtMs: number;
 	readonly members: RouteMembers;
 }
 
@@ -55,6 +57,7 @@ export async function readBaseline(
 	let { report, probed } = await probeOnce(agent, members, unproven, context);
 	const failed = probed.filter((reading) => reading.Probe?.State === "fails" && !members.isCritical(reading));
 	if (failed.length > 0) ({ report, probed } = await probeOnce(agent, members, unproven, context));
+	const readAtMs = context.clock.monotonicMs();
 
 	for (const { container, onHost } of findUnserved(members, listReadings(report)))
 		context.output.warn(
@@ -74,7 +77,7 @@ export async function readBaseline(
 		});
 	}
 
-	return { routes, report, members };
+	return { routes, report, readAtMs, members };
 }
 
 /**
@@ -121,18 +124,15 @@ function findUnserved(members: RouteMembers, readings: readonly Reading[]): read
  * Returns a route's usual traffic. Its recent history may include the errors of a version that is gone, so it
  * keeps only as many errors as the running containers have caused in their lifetime.
  */
-function usualTraffic(recent: TrafficCounts, readings: readonly Reading[]): TrafficCounts {
+export function usualTraffic(recent: UsualTraffic, readings: readonly Reading[]): UsualTraffic {
 	const own = readings.map(({ Counts }) => Counts).reduce(addCounts, noCounts);
-
-	// On some routes, clients regularly disconnect before their long poll gets a response, so these requests look
-	// unanswered forever. If that affects more than a quarter of all requests, count them as normally waiting.
-	const abandoned = countRequestsWithoutResponse(own);
 
 	return {
 		...recent,
 		ServerErrors: Math.min(recent.ServerErrors, failedRequests(own)),
 		ClientErrors: Math.min(recent.ClientErrors, own.ClientErrors),
 		SlowestMs: own.SlowestMs,
-		Waiting: abandoned > own.Requests / 4 ? Math.max(own.Waiting, abandoned) : own.Waiting,
+		Waiting: own.Waiting,
+		departureShares: departuresBetween([], readings).map((count) => count / Math.max(1, own.Requests)),
 	};
 }

@@ -2,12 +2,13 @@ import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import { groupBy } from "../../../../lib/collections/group-by.ts";
 import {
 	addCounts,
+	countRequestsWithoutResponse,
 	failedRequests,
 	finishedRequests,
 	meanResponseMs,
 	noCounts,
 } from "../../../../lib/traffic/index.ts";
-import { countsBetween, instanceCounters, type Reading, routeCounters } from "../plan/readings.ts";
+import { countsBetween, departuresBetween, instanceCounters, type Reading, routeCounters } from "../plan/readings.ts";
 import { TrafficWindow } from "../plan/traffic-window.ts";
 import { type BalancerView, balancerMsMax, type CompleteView } from "./balancers.ts";
 import type { Baseline } from "./baseline.ts";
@@ -23,6 +24,8 @@ interface Selection {
 interface WatchedRoute {
 	readonly route: string;
 	readonly window: TrafficWindow;
+	/** The rate of successful requests just before the switch. */
+	readonly successesPerMs: number;
 	/**
 	 * The view since which the balancers' own errors count; undefined if they do not count, because the route was broken
 	 * before the deployment.
@@ -56,7 +59,8 @@ export class RouteTraffic {
 			const before = baseline.routes.get(route);
 			const wasWorking = before !== undefined && (before.probe?.State !== "fails" || before.usual.Responses > 0);
 			const window = new TrafficWindow(before?.usual ?? noCounts, !readings.some(isNew), nowMs);
-			this.#watched.push({ route, window, ownErrorsSince: wasWorking ? start : undefined });
+			const successesPerMs = successesBeforeSwitch(route, baseline, start, nowMs);
+			this.#watched.push({ route, window, successesPerMs, ownErrorsSince: wasWorking ? start : undefined });
 		}
 	}
 
@@ -67,14 +71,23 @@ export class RouteTraffic {
 		if (!view.isComplete) return undefined;
 
 		return this.#findFailure((watched) => {
-			const judged = view.readings.filter((reading) => reading.route === watched.route && this.#isJudged(reading));
+			const readings = view.readings.filter((reading) => reading.route === watched.route);
+			const judged = readings.filter(this.#isJudged);
 
 			// Requests that exceed their ROUTE_HOLD are the cost of stopping first, and say nothing about the new version.
 			if (watched.ownErrorsSince !== undefined && judged.some(({ Role }) => Role === "held"))
 				watched.ownErrorsSince = view;
 
-			const counts = countsBetween(instanceCounters(this.#start.readings), instanceCounters(judged));
-			return watched.window.update(addCounts(counts, countOwnErrors(watched, view)), nowMs);
+			const startCounters = instanceCounters(this.#start.readings);
+			const counts = countsBetween(startCounters, instanceCounters(judged));
+			const share = counts.Requests / Math.max(1, countsBetween(startCounters, instanceCounters(readings)).Requests);
+
+			const totals = {
+				counts: addCounts(counts, countOwnErrors(watched, view)),
+				departures: departuresBetween(this.#start.readings, judged),
+				expectedSuccesses: share * watched.successesPerMs * (nowMs - this.#startMs),
+			};
+			return watched.window.update(totals, nowMs);
 		});
 	}
 
@@ -116,13 +129,27 @@ export class RouteTraffic {
 		const requests = Math.max(now.Requests, finishedRequests(now));
 		const comparison = usual.Requests === 0 ? "" : ` (before: ${describeQuality(usual)} in ${usual.Requests})`;
 		const lowTrafficNote = requests < 5 ? "; too little traffic to judge, so only probes and checks were used" : "";
-		return `${formatCount(requests, "request")}, ${describeQuality(now)}${comparison}${lowTrafficNote}`;
+		const others = [
+			now.ClientErrors > 0 ? `; ${now.ClientErrors} with 4xx` : "",
+			countRequestsWithoutResponse(now) > 0 ? `; ${countRequestsWithoutResponse(now)} cancelled or still waiting` : "",
+		].join("");
+		return `${formatCount(requests, "request")}, ${describeQuality(now)}${comparison}${others}${lowTrafficNote}`;
 	}
 
 	#findFailure(evaluate: (watched: WatchedRoute) => string | undefined): string | undefined {
 		const failures = this.#watched.map((watched) => [watched.route, evaluate(watched)] as const);
 		return failures.find(([, text]) => text !== undefined)?.join(" ");
 	}
+}
+
+/**
+ * Returns the successes per millisecond that a route had both before the deployment and up to the switch. Visitors who
+ * have left by then are not missed afterwards. Held requests count as successes.
+ */
+function successesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number): number {
+	const since = countsBetween(routeCounters(baseline.report, route), routeCounters(start.report, route));
+	const latest = (since.Requests - since.ClientErrors) / Math.max(1, nowMs - baseline.readAtMs);
+	return Math.min(latest, baseline.routes.get(route)?.usual.successesPerMs ?? 0);
 }
 
 /** Counts the errors of a route that no instance has caused, such as those of a missing forward auth service. */

@@ -1,3 +1,4 @@
+import type { RouteTrafficDetail } from "../../../../lib/api/index.ts";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { parseRouteAddress } from "../../../../lib/routes/index.ts";
 import type { Counters } from "../../../haproxy/index.ts";
@@ -7,8 +8,10 @@ import { emptyContext } from "../../options/option.ts";
 import { buildBackend } from "../../proxy/backends.ts";
 import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
+import { History } from "../history.ts";
 import { Prober } from "../probes/prober.ts";
 import type { SendProbe } from "../probes/send.ts";
+import { instanceCounts } from "../questions.ts";
 import { BackendMeter } from "../route-meter.ts";
 import { type RouteEvent, RouteWatch } from "../route-watch.ts";
 import type { Symptom } from "../symptom.ts";
@@ -50,6 +53,7 @@ export class SimulatedSite {
 	login: (client: string) => number = () => 200;
 	readonly #watch: RouteWatch;
 	readonly #meter = new BackendMeter();
+	readonly #history = new History();
 	readonly #rows = new Map<string | undefined, Row>();
 	readonly #cookies = new Map<string, string>();
 	#route: Route;
@@ -67,12 +71,28 @@ export class SimulatedSite {
 			currentRoute: () => this.#route,
 			onEvent: (event) => this.events.push(event),
 			onEjections: () => this.#watch.follow(this.#served()),
-			onProblem: () => this.verdicts.push({ verdict: this.verdict, atMs: this.clock.monotonicMs() }),
+			onProblem: () => {
+				const { verdict } = this;
+				if (verdict !== this.verdicts.at(-1)?.verdict) this.verdicts.push({ verdict, atMs: this.clock.monotonicMs() });
+			},
 		});
 		this.every(readingMs, () => {
 			this.#read();
-			this.#watch.endPeriod(readingMs / 1_000, this.clock.monotonicMs());
+			const { total, instances } = this.#watch.endPeriod(readingMs / 1_000, this.clock.monotonicMs());
+
+			const endMs = this.clock.nowMs();
+			this.#history.advance(endMs);
+			this.#history.add(this.#route.key, { startMs: endMs - readingMs, endMs }, total, instances);
 		});
+	}
+
+	/** Returns what `GET /v1/disco/traffic` would, with the counts and the summary together. */
+	readTraffic(): RouteTrafficDetail {
+		this.#read();
+		const History = this.#history.read(this.#route.key, "summary");
+		const Instances = instanceCounts(this.#watch, [], { connectError: () => "" }, () => undefined);
+		const Counts = this.#watch.meter.total.total.counts;
+		return { Address: this.#route.key, Service: "shop", Instances, Counts, ...(History && { History }) };
 	}
 
 	get problem() {
@@ -107,7 +127,7 @@ export class SimulatedSite {
 		return () => timer.cancel();
 	}
 
-	/** Simulates a deployment, by giving all instances a new `CreateIndex`. */
+	/** Simulates a deployment, by replacing all instances with new ones. */
 	replaceInstances(): void {
 		const { claims, options } = this.#route;
 		this.#route = routeWith(claims.length, options, (claims[0]?.instance.CreateIndex ?? 0) + 1);
@@ -200,12 +220,12 @@ export class SimulatedSite {
 	}
 }
 
-function abandon(rows: readonly Row[], waitedMs: number): Symptom | undefined {
+function abandon(rows: readonly Row[], waitedMs: number): Symptom {
 	for (const row of rows) {
 		row.open--;
 		row.clientAborts++;
 	}
-	return waitedMs < 1_000 ? undefined : "abandoned";
+	return waitedMs < 1_000 ? "cancelled" : "abandoned";
 }
 
 function respond(rows: readonly Row[], { status, isStream, isGrpcFailure }: Reply, ms: number): Symptom | undefined {
@@ -248,7 +268,13 @@ const emptyRow: Row = {
 export function routeWith(replicas: number, options: RouteOptions, CreateIndex = 1, text = "shop.test"): Route {
 	const address = parseRouteAddress(text);
 	const claims = Array.from({ length: replicas }, (_, at): Claim => {
-		const identity = { Node: "m1", ID: `shop-${at + 1}`, Name: "shop", Address: "192.0.2.9", Port: at + 1 };
+		const identity = {
+			Node: "m1",
+			ID: `shop-${(CreateIndex - 1) * replicas + at + 1}`,
+			Name: "shop",
+			Address: "192.0.2.9",
+			Port: at + 1,
+		};
 		const health = { Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 } } as const;
 		return { address, options, instance: { ...identity, ...health, Tags: [], Meta: {}, CreateIndex, ModifyIndex: 1 } };
 	});
