@@ -77,11 +77,11 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 			});
 			return JSON.parse(body.toString("utf8")) as RequestLog;
 		},
-		async traffic({ Routes: route, Services: service, View: view, Probe: probe }, options) {
+		async traffic({ Routes: route, Services: service, View: view, Probe: probe, Uploads: uploads }, options) {
 			const { body } = await requester.call({
 				...options,
 				path: v1("disco", "traffic"),
-				query: { route, service, view, probe },
+				query: { route, service, view, probe, uploads },
 			});
 			return JSON.parse(body.toString("utf8")) as TrafficReport;
 		},

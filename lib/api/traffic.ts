@@ -41,6 +41,8 @@ export interface TrafficQuestion {
 	 * probes, so poll with the same token until no probe is pending.
 	 */
 	readonly Probe?: string;
+	/** Adds `UploadedBytes` to the `counts` view. This is slow, because HAProxy has to list all its streams. */
+	readonly Uploads?: boolean;
 }
 
 /** The result of a test request from the balancer to an instance. */
@@ -86,6 +88,11 @@ export interface InstanceTraffic {
 	 * Aborted uploads count as 0. Absent if there are none, and in the reports of balancers up to 0.7.0.
 	 */
 	readonly Departures?: readonly number[];
+	/**
+	 * The bytes received so far of the requests that have no response headers yet, in all HAProxy processes. Present only
+	 * on request. Balancers up to 0.7.0 omit it.
+	 */
+	readonly UploadedBytes?: number;
 	/**
 	 * Absent if the query has no probe token. Also absent if this balancer does not probe the instance: for TCP routes,
 	 * redirects, `ROUTE_PROBE=false`, and instances behind the mTLS link.

@@ -23,6 +23,12 @@ export interface MasterStatus {
 	readonly load: "running" | "succeeded" | "failed";
 }
 
+interface UnansweredRequest {
+	readonly backend: string;
+	readonly server: string;
+	readonly receivedBytes: number;
+}
+
 /**
  * Controls the HAProxy master process through its socket. While it reloads, the master refuses or closes connections.
  */
@@ -125,6 +131,25 @@ export class HaproxyMaster {
 			}
 		}
 		return counts;
+	}
+
+	/** Lists the HTTP requests of all workers that have no response headers yet. Fails with the errors of `HaproxyClient`. */
+	async listUnansweredRequests(timeoutMs: number): Promise<readonly UnansweredRequest[]> {
+		const processes = await this.#client.askMaster(this.#path, "show proc", timeoutMs);
+		const replies: string[] = [];
+		for (const send of this.#createWorkerSenders(processes, timeoutMs)) replies.push(await send("show sess all"));
+
+		return (
+			replies
+				.flatMap((reply) => reply.split(/^0x/m))
+				// The status is -1 at first, and 0 after an interim response such as 100 Continue.
+				.filter((stream) => /^ {2}txn=.* status=(?:-1|0) /m.test(stream))
+				.map((stream) => ({
+					backend: /^ {2}backend=(\S+)/m.exec(stream)?.[1] ?? "",
+					server: /^ {2}server=(\S+)/m.exec(stream)?.[1] ?? "",
+					receivedBytes: Number(/^ {2}req=.* total=(\d+)/m.exec(stream)?.[1] ?? 0),
+				}))
+		);
 	}
 
 	/**

@@ -36,6 +36,7 @@ const instanceBody = objectOf(
 		Reachable: boolean,
 		Counts: countsBody,
 		Departures: numbers,
+		UploadedBytes: number,
 		Probe: probeBody,
 		Role: text,
 	},
@@ -83,6 +84,7 @@ export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>)
 			Reachable,
 			Counts,
 			Departures,
+			UploadedBytes,
 			Probe,
 			Role,
 		}): InstanceTraffic => ({
@@ -94,6 +96,7 @@ export function toRouteTrafficDetail(input: ReturnType<typeof routeTrafficBody>)
 			...(Reachable !== undefined && { Reachable }),
 			Counts: { ...noCounts, ...Counts },
 			...(Departures && { Departures }),
+			...(UploadedBytes !== undefined && { UploadedBytes }),
 			...(Probe && { Probe: toInstanceProbe(Probe) }),
 			...(Role !== undefined && { Role: roles.find((role) => role === Role) ?? "none" }),
 		}),
@@ -150,6 +153,7 @@ export function parseTrafficQuestion(
 	Services: readonly string[],
 	View: string,
 	Probe?: string,
+	Uploads = false,
 ): TrafficQuestion {
 	if (View !== "counts" && View !== "summary" && View !== "history")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; use counts, summary or history");
@@ -168,5 +172,6 @@ export function parseTrafficQuestion(
 		Services: Services.map(truncateText),
 		View,
 		...(Probe !== undefined && { Probe }),
+		...(Uploads && { Uploads }),
 	};
 }

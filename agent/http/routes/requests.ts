@@ -38,7 +38,7 @@ export const requestRoutes: readonly Route[] = [
 			GET: {
 				summary:
 					"Read the current traffic counters or the last hour of traffic for the given routes, from all balancers",
-				query: ["dc", "route", "service", "view", "probe"],
+				query: ["dc", "route", "service", "view", "probe", "uploads"],
 			},
 		},
 		methods: { GET: { permission: "guarded", calls: ["consumers.traffic"], handle: readTraffic } },
@@ -56,7 +56,13 @@ async function readTraffic(request: ApiRequest, { endpoints }: Context): Promise
 function parseTrafficParameters({ query }: ApiRequest): TrafficQuestion {
 	try {
 		const view = query.first("view") ?? "counts";
-		return parseTrafficQuestion(query.all("route"), query.all("service"), view, query.first("probe"));
+		return parseTrafficQuestion(
+			query.all("route"),
+			query.all("service"),
+			view,
+			query.first("probe"),
+			query.has("uploads"),
+		);
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}

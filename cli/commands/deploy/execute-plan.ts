@@ -49,7 +49,7 @@ export async function executePlan(
 		return { report: withExistingOutages(report, routes), isCommitted: false };
 	}
 
-	const run = { ...session, routes, project: project.name };
+	const run = { ...session, command, routes, project: project.name };
 	const deployment = new Deployment(plan, run, { command, selectionFlags: userOptions.selectionFlags });
 	const report = await deployment.run(session.startMs);
 

@@ -12,6 +12,7 @@ import type { Route } from "../routes/types.ts";
 import { openInPreviousProcesses } from "./previous-processes.ts";
 import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
+import { readUploads, type UploadCounter } from "./uploads.ts";
 import type { TrafficWatch } from "./watch.ts";
 
 /**
@@ -42,7 +43,7 @@ interface Sources {
  * other views return the recorded history. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`.
  */
 export async function handleTrafficQuestion(
-	{ Routes, Services, View, Probe: probeToken }: TrafficQuestion,
+	{ Routes, Services, View, Probe: probeToken, Uploads }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw trafficUnknownError("the routes have not been read yet");
@@ -67,6 +68,7 @@ export async function handleTrafficQuestion(
 	// among the old processes instead of being missed.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
 	const oldProcessRows = await openInPreviousProcesses(masterSocket, clock);
+	const countUploads = Uploads ? await readUploads(masterSocket) : undefined;
 
 	return watches.map((watch) => {
 		if (watch === undefined) throw trafficUnknownError("HAProxy did not return its counters");
@@ -74,7 +76,7 @@ export async function handleTrafficQuestion(
 		const { route } = watch.served;
 		const probeState = (claim: Claim) =>
 			probeToken === undefined ? undefined : traffic.requestedProbes.startOrGet(probeToken, route, claim);
-		const Instances = instanceCounts(watch, oldProcessRows, reachability, probeState);
+		const Instances = instanceCounts(watch, oldProcessRows, reachability, probeState, countUploads);
 		const IsLoading = !traffic.isLoaded(watch.served);
 		return {
 			...routeIdentity(route),
@@ -103,6 +105,7 @@ export function instanceCounts(
 	oldProcessRows: readonly Counters[],
 	reachability: Reachability,
 	probeState: (claim: Claim) => InstanceProbe | undefined,
+	countUploads?: UploadCounter,
 ): readonly InstanceTraffic[] {
 	const { route, backend } = served;
 	const routeRows = oldProcessRows.filter((row) => backendNumber(row.backend) === route.number);
@@ -138,6 +141,7 @@ export function instanceCounts(
 			...(connectError !== undefined && { Reachable: connectError === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 			...(tally?.departures.length && { Departures: [...tally.departures] }),
+			...(countUploads && { UploadedBytes: countUploads(served, suffix) }),
 			...(Probe && { Probe }),
 			Role: instance.Gate?.Role ?? "none",
 		};

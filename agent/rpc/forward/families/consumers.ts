@@ -103,7 +103,10 @@ const requestLogDecoder = objectWith({
 	Silent: listOf(text),
 });
 
-const trafficQueryDecoder = objectWith({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
+const trafficQueryDecoder = objectWith(
+	{ Routes: listOf(text), Services: listOf(text), View: text },
+	{ Probe: text, Uploads: boolean },
+);
 const trafficReportDecoder = objectWith({
 	Balancers: listOf(objectWith({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
@@ -190,8 +193,11 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 		servedRead(
 			methods.traffic,
 			async ({ Question }, options) => {
-				const { Routes, Services, View, Probe } = parseCheckedJson<TrafficQuestion>(Question, trafficQueryDecoder);
-				return consumers.traffic(parseTrafficQuestion(Routes, Services, View, Probe), options);
+				const { Routes, Services, View, Probe, Uploads } = parseCheckedJson<TrafficQuestion>(
+					Question,
+					trafficQueryDecoder,
+				);
+				return consumers.traffic(parseTrafficQuestion(Routes, Services, View, Probe, Uploads), options);
 			},
 			(value) => ({ Traffic: JSON.stringify(value) }),
 		),

@@ -104,8 +104,12 @@ export class DirectAgent {
 	 * distinct value. `Silent` lists the nodes whose balancers did not respond, except those that have failed or left the
 	 * cluster.
 	 */
-	async traffic(services: readonly string[], probe?: string): Promise<TrafficReport> {
-		const report = await this.#client.consumers.traffic({ Services: services, ...(probe && { Probe: probe }) });
+	async traffic(services: readonly string[], probe?: string, Uploads = false): Promise<TrafficReport> {
+		const report = await this.#client.consumers.traffic({
+			Services: services,
+			Uploads,
+			...(probe && { Probe: probe }),
+		});
 		if (report.Silent.length === 0) return report;
 
 		const notAlive = (await this.#client.agent.members()).filter(({ Status }) => Status !== aliveStatus);

@@ -69,7 +69,8 @@ export class StopFirst extends Rollout {
 		const mayStartReplaced = target.containers.some(isRunning);
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
-		await this.#drain(target.containers, run);
+		const awaitsUploads = run.command === "deploy" && target.service.definition.stop_grace_period !== undefined;
+		await this.#drain(target.containers, run, awaitsUploads ? target.service.graceMs : 0);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.onHost}`);
 
 		// Compose does not know about the containers from before a rename, so we remove those ourselves.
@@ -94,9 +95,9 @@ export class StopFirst extends Rollout {
 	}
 
 	/** Waits for the containers' requests. Their maintenance moves sticky sessions, and removes them from DNS. */
-	async #drain(containers: readonly Container[], run: Run): Promise<void> {
+	async #drain(containers: readonly Container[], run: Run, uploadsMs = 0): Promise<void> {
 		await setMaintenance(this.target, containers, "hold");
-		await awaitHold(this.target, containers, run);
+		await awaitHold(this.target, containers, run, uploadsMs);
 	}
 
 	/**
