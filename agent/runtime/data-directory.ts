@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { uuid } from "../../lib/env/index.ts";
@@ -10,6 +11,8 @@ import { type DirectoryLock, lockDir } from "./directory-lock.ts";
 export interface DataDirectory {
 	readonly path: string;
 	readonly nodeId: string;
+	/** Whether no agent has run in this directory before. */
+	readonly isNew: boolean;
 	readonly lock: DirectoryLock;
 	/** Releases the lock, so that another agent can use the directory. May be called several times. */
 	release(): void;
@@ -44,7 +47,14 @@ export async function openDataDir(
 
 	try {
 		await checkSubdirs(path, logger);
-		return { path, nodeId: await loadNodeId(path, configuredNodeId, recoverId, logger), lock, release: lock.release };
+		const isNew = !existsSync(join(path, "node-id"));
+		return {
+			path,
+			isNew,
+			nodeId: await loadNodeId(path, configuredNodeId, recoverId, logger),
+			lock,
+			release: lock.release,
+		};
 	} catch (error) {
 		lock.release();
 		throw error instanceof DiscoError ? error : unusableDirError(path, error);

@@ -12,6 +12,7 @@ import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { createAgentShutdown } from "./agent-shutdown.ts";
+import { announceJoining } from "./announce-joining.ts";
 import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
 import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
@@ -177,6 +178,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 
 	startIdentity(context, datacenter, rpcTls);
 	startTagPublishers(context, datacenter);
+	if (dir?.isNew) startJoiningTag(context, datacenter);
 	startCertificateWatch(context, rpcTls);
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
@@ -271,6 +273,16 @@ function startTagPublishers(context: AgentContext, { server, pool, members }: Ow
 	}
 	if (server !== undefined)
 		startBackups(context, { engine: server.engine, members, setTag: (name, value) => pool?.setTag(name, value) });
+}
+
+/** Announces the first start of an agent that has used a join token. */
+function startJoiningTag(
+	{ config: { identity }, consumers, clock, opened: closers }: AgentContext,
+	{ pool }: OwnDatacenter,
+): void {
+	if (identity === undefined || identity.founding !== undefined || consumers === undefined || pool === undefined)
+		return;
+	closers.push(announceJoining({ setTag: pool.setTag, tools: () => consumers.tools(), clock }));
 }
 
 /** Warns when this agent's certificates are about to expire or have expired. */

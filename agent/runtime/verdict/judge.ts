@@ -6,6 +6,8 @@ import { routesAfterLoss } from "../../../lib/api/verdict/lost-machines.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
 import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
+import { withoutArrivalReports } from "../../../lib/api/verdict/planned/arrivals.ts";
+import { withRunningDeployments } from "../../../lib/api/verdict/planned/deployments.ts";
 import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { incidentPrefix } from "../../../lib/routes/incidents.ts";
@@ -156,9 +158,10 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		const isBalancerExpected = (name: string) =>
 			startedAgoMs < reportMsMax || hasAgentFailed(name, pool) || hasSilentBalancer(name, tools);
 
-		const reportedRoutes = withCrashLoops(mergeRoutesCached(balancers), tools);
+		const reports = withoutArrivalReports({ members, balancers, unhealthy: datacenterFacts.unhealthy }, clock.nowMs());
+		const reportedRoutes = withCrashLoops(mergeRoutesCached(reports), tools);
 
-		const facts: Facts = {
+		const facts = withRunningDeployments({
 			...emptyDoctorFacts,
 			...agent,
 			...datacenterFacts,
@@ -177,7 +180,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 				consumers !== undefined && datacenterFacts.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: datacenterFacts.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...datacenterFacts.unchecked],
-		};
+		});
 
 		const verdict = buildVerdict(facts, clock.nowMs());
 		const isComplete = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;

@@ -121,7 +121,7 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		tools: announcedTools?.value ?? [],
 		// Ignore an error here: most tokens that can read the status cannot read keys, and that must not turn the status
 		// into "unknown".
-		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
+		...parseDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announcedTools !== undefined && announcedTools.filteredByAcls !== true,
 		isFiltered: [services, criticalChecks, warningChecks, announcedTools].some(
@@ -155,17 +155,18 @@ function toServerFacts(
 	return buildServerFacts(raftServers, serverHealth, members);
 }
 
-/** Returns the progress of the deployments whose lock is not held by a session, by project. */
-function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, DeploymentProgress> {
+/** Returns the progress of the deployments by project. A deployment is running if a session holds its lock. */
+function parseDeployments(records: readonly KvRecord[]) {
+	const running = new Map<string, DeploymentProgress>();
 	const idle = new Map<string, DeploymentProgress>();
 	for (const { key, value, session } of records.slice(0, deploymentKeysMax)) {
 		const project = parseDeploymentKey(key, "lock");
-		if (project === undefined || session) continue;
+		if (project === undefined) continue;
 
 		const progress = parseProgress(Buffer.from(value).toString());
-		if (progress !== undefined) idle.set(project, progress);
+		if (progress !== undefined) (session ? running : idle).set(project, progress);
 	}
-	return idle;
+	return { deployments: idle, runningDeployments: running };
 }
 
 /** Resolves with the result, or with the error if the request fails or times out. */

@@ -11,9 +11,11 @@ import {
 } from "../../../lib/api/verdict/machine/certificates.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
 import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
+import { withoutArrivalReports } from "../../../lib/api/verdict/planned/arrivals.ts";
 import { buildVerdict, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
+import { mergeRoutes } from "../../../lib/routes/index.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
@@ -50,7 +52,9 @@ const aliveStatus = 1;
  */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
-		return buildVerdict(await gatherFacts(client, options), options.nowMs());
+		const facts = await gatherFacts(client, options);
+		const routes = mergeRoutes(withoutArrivalReports(facts, options.nowMs()));
+		return buildVerdict({ ...facts, routes }, options.nowMs());
 	} catch (error) {
 		const failure = classifyError(error);
 		if (failure === undefined) throw error;

@@ -184,6 +184,8 @@ export interface Facts {
 	readonly routes: readonly MergedRoute[];
 	/** The deployment progress of each project whose lock is not held by a running `disco deploy`. */
 	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
+	/** The same for each project whose lock is held. */
+	readonly runningDeployments?: ReadonlyMap<string, DeploymentProgress>;
 	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
 	/** The requests for facts that failed. */

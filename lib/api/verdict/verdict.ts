@@ -4,6 +4,8 @@ import { about, compareProblems, type Finding, failure, problemsPerCodeMax } fro
 import { buildHeadline, type Loss } from "./headline.ts";
 import { describeLoss, describeSitesDown, findLostMachines, routesAfterLoss, withSitesDown } from "./lost-machines.ts";
 import { buildOverview } from "./overview.ts";
+import { withArrivals } from "./planned/arrivals.ts";
+import { findSparedMachines, withoutAbsence } from "./planned/maintenance.ts";
 import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
@@ -60,10 +62,11 @@ export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const isFalseAlarm = ({ Code, Subject }: Finding) =>
 		Subject?.Kind === "service" && excused.has(Subject.Name) && serviceHealthCodes.includes(Code);
 
-	const lost = findLostMachines(facts);
+	const spared = findSparedMachines(facts);
+	const lost = findLostMachines(facts).filter((node) => !spared.includes(node));
 	const tracedFacts = { ...facts, routes: routesAfterLoss(facts) };
 	const findings = [...rules.flatMap((rule) => rule(tracedFacts, nowMs)), ...health.found];
-	const problems = findings
+	const problems = withoutAbsence(withArrivals(findings, facts, nowMs), spared, facts)
 		.filter((finding) => !isFalseAlarm(finding))
 		.map((finding) => withSitesDown(finding, lost, facts))
 		.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since }));

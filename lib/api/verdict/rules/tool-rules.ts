@@ -3,6 +3,7 @@ import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 import { findLostMachines } from "../lost-machines.ts";
+import { findSparedMachines } from "../planned/maintenance.ts";
 
 /** For this long after its start, a tool that is not ready is reported as starting, not as broken. */
 const startMsMax = 10_000;
@@ -34,7 +35,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	(facts, nowMs) => {
 		const otherTools = facts.tools.filter((tool) => !isBalancer(tool));
-		const lostMachines = new Set(findLostMachines(facts));
+		const lostMachines = new Set([...findLostMachines(facts), ...findSparedMachines(facts)]);
 		return [...facts.balancers, ...otherTools].flatMap((tool) => findToolProblems(tool, lostMachines, nowMs));
 	},
 ];
