@@ -81,7 +81,7 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 			const { body } = await requester.call({
 				...options,
 				path: v1("disco", "traffic"),
-				query: { route, service, view, probe, uploads },
+				query: { route, service, view, probe, uploads: uploads ? "true" : undefined },
 			});
 			return JSON.parse(body.toString("utf8")) as TrafficReport;
 		},

@@ -1,3 +1,4 @@
+import type { RouteStatus, StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
 import { type DeploymentProgress, type DeploymentResult, withoutHolds } from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
@@ -46,6 +47,13 @@ export class ClusterModel {
 	isLoading = false;
 	/** The other projects whose deployments are holding requests. */
 	otherHolds: readonly string[] = [];
+	/** False if the hosts have version 0.7.0. */
+	hasStatus = true;
+	/** Returns the routes in the status, given the project's own. */
+	listRoutes = (own: StatusRoute): readonly StatusRoute[] => [own];
+	/** The addresses that the command has removed. */
+	readonly forgotten: string[] = [];
+	readonly #uploadedBytes = new Map<string, number>();
 
 	constructor(dockers: readonly DockerModel[], clock: Clock) {
 		this.dockers = dockers;
@@ -137,6 +145,31 @@ export class ClusterModel {
 		this.#count([key], { Open: -1, Waiting: -1 });
 	}
 
+	/** Sends a body for `sendSeconds`, and gets its response after `totalSeconds`. Returns the seconds that it lasted. */
+	async upload(sendSeconds: number, totalSeconds: number): Promise<number> {
+		const { docker, container, key } = this.#inRotation()[0] as Routed;
+		this.#count([key], { Requests: 1, Open: 1, Waiting: 1 });
+
+		let seconds = 0;
+		for (; seconds < totalSeconds && docker.running().includes(container); seconds++) {
+			this.#uploadedBytes.set(key, 1 + Math.min(seconds, sendSeconds));
+			await pause(1_000, this.#clock);
+		}
+		this.#uploadedBytes.delete(key);
+		this.#count([key], { Responses: 1, Open: -1, Waiting: -1 });
+		return seconds;
+	}
+
+	#status(): RouteStatus {
+		const Instances = this.#routed().map(({ id, docker }) => ({ ID: id, Node: docker.node }));
+		const isDown = !this.responses("/").some((status) => status === 200 || status === 400);
+		const own = { Address: route, Service: "shop-web", Total: Instances.length, Instances };
+
+		const listed = this.listRoutes(isDown ? { ...own, downReason: "it fails" } : own);
+		const routes = listed.filter(({ Address }) => !this.forgotten.includes(Address));
+		return { routes, isKnown: this.#report(undefined).Balancers.length > 0, isTruncated: false };
+	}
+
 	#probe(instance: Routed, token: string): InstanceProbe {
 		const key = `${instance.container.id} ${token}`;
 		const pending = { State: "pending", Text: "GET / has no response yet" } as const;
@@ -165,6 +198,7 @@ export class ClusterModel {
 				const isLocal = docker.node === node && this.#isHealthy(instance);
 				return {
 					...{ ID: id, Node: docker.node, InRotation: inRotation.includes(key), Ejected: false, Counts: counts(key) },
+					UploadedBytes: this.#uploadedBytes.get(key) ?? 0,
 					Role: this.#gate(instance)?.Role ?? ("none" as const),
 					...(isLocal && !this.#maintenance.has(container) && { Reachable: docker.listens(container) }),
 					...(docker.node === node && token && { Probe: this.#probe(instance, token) }),
@@ -210,6 +244,8 @@ export class ClusterModel {
 			traffic: async (_services: readonly string[], token?: string) => this.#report(token),
 			recentTraffic: async () => this.#recent(),
 			routeProblems: async () => [],
+			routeStatus: async () => this.#status(),
+			forgetRoute: async ({ Address }: StatusRoute) => void this.forgotten.push(Address),
 			readLock: async () => ({
 				holder: "none",
 				progress: this.progress,

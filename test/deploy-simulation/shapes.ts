@@ -16,6 +16,7 @@ export interface Shape {
 	readonly hasHealthCheck: boolean;
 	/** Whether the application and the database have a health check that gives up after 25 seconds. */
 	readonly hasQuickChecks?: boolean;
+	readonly stopGracePeriod?: string;
 	readonly restarts?: boolean;
 	/** Whether the application has `failure_action: rollback`. */
 	readonly alwaysRollsBack?: boolean;
@@ -85,6 +86,7 @@ export function describeProject(shape: Shape, version: Version) {
 		...image("web", number, behaviour),
 		environment: { ...(!shape.hasNginx && routed), ...(version.setting && { SETTING: version.setting }) },
 		volumes: shape.hasUploads ? [{ type: "bind", source: `${directory}/uploads`, target: "/uploads" }] : [],
+		...(shape.stopGracePeriod && { stop_grace_period: shape.stopGracePeriod }),
 		deploy: { replicas: shape.replicas, update_config },
 		depends_on,
 		...(shape.hasHealthCheck && { healthcheck: {} }),

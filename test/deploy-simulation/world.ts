@@ -128,6 +128,7 @@ export class World {
 		const listed = this.dockers.filter(({ node }) => nodes?.includes(node) ?? true);
 		const hosts = listed.map((docker) => ({
 			...{ node: docker.node, nodes: this.dockers.map(({ node }) => node), disco: undefined },
+			hasStatus: cluster.hasStatus,
 			engine: killable(docker.engine()),
 			agent: killable(cluster.agent(docker)),
 			compose: killable(new ComposeModel(docker, project, registry, clock)),

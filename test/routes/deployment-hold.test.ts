@@ -1,4 +1,6 @@
-import { connect } from "node:net";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -90,6 +92,36 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 
 		await register(site.agent.client, "tcp/tcp", site.shop, labels);
 		expect(await response).toContain("200 OK");
+	});
+
+	test("the balancer reports an upload's progress until its response begins, also after a reload", async () => {
+		const { client } = site.agent;
+		const server = createServer((request, response) => request.resume().on("end", () => response.write("open")));
+		await once(server.listen(0, site.host), "listening");
+		onTestFinished(() => server.close().closeAllConnections());
+
+		const address = { Address: site.host, Port: (server.address() as AddressInfo).port };
+		await register(client, "upload/upload", address, { route: "http://upload.test" });
+		const read = async () =>
+			(await client.consumers.traffic({ Services: ["upload"], Uploads: true })).Balancers[0]?.Routes[0]?.Instances?.[0];
+		const readBytes = async () => (await read())?.UploadedBytes;
+		await expect.poll(read).toMatchObject({ InRotation: true, UploadedBytes: 0 });
+		await expect.poll(() => ask(`show map ${site.dir}/data/run/routes.map`)).toContain("upload.test");
+
+		const socket = connect(site.balancer.httpPort, site.host);
+		onTestFinished(() => void socket.destroy());
+		socket.write("PUT / HTTP/1.1\r\nhost: upload.test\r\nexpect: 100-continue\r\ncontent-length: 300000\r\n\r\n");
+		expect(String(await once(socket, "data"))).toContain("100 Continue");
+		socket.write(Buffer.alloc(100_000));
+		await expect.poll(readBytes).toBeGreaterThanOrEqual(100_000);
+
+		await register(client, "reload/reload", site.shop, { route: "http://reload.test", route_timeout: "77s" });
+		await site.balancer.until("http://reload.test", "shop");
+		socket.write(Buffer.alloc(100_000));
+		await expect.poll(readBytes).toBeGreaterThanOrEqual(200_000);
+
+		socket.write(Buffer.alloc(100_000));
+		await expect.poll(read).toMatchObject({ UploadedBytes: 0, Counts: { Open: 1 } });
 	});
 
 	test("an explicit hold time is an upper limit", async () => {

@@ -4,14 +4,25 @@ import { createServiceReport, describeContainers, describeRollback, summarizeTar
 import { BadVersion, Halt } from "./errors.ts";
 import { formatSeconds, type Report, type ServiceReport } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
-import { decideOutcome, describeOutages, type Ending, type Outage, type UnfinishedService } from "./plan/outcome.ts";
+import {
+	decideOutcome,
+	describeOutages,
+	type Ending,
+	type Judgement,
+	type Outage,
+	type UnfinishedService,
+} from "./plan/outcome.ts";
 import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
+import { RouteMembers } from "./steps/members.ts";
 import { restartOrphans } from "./steps/orphans.ts";
 import { printError, Recovery } from "./steps/recovery.ts";
 import type { Run } from "./steps/run-context.ts";
 import { type Plan, Sequence } from "./steps/sequence.ts";
+import { consultStatus } from "./steps/status.ts";
 import { readContainers } from "./steps/target.ts";
+
+const unknownJudgement: Judgement = { outages: undefined, alsoDown: undefined };
 
 /** Runs a plan, rolls it back after a failure, and reports the actual outcome (docs/internals/deploy.md). */
 export class Deployment {
@@ -51,12 +62,34 @@ export class Deployment {
 	}
 
 	async #finishSuccessfully(): Promise<Report> {
-		const { routes, output } = this.#run;
+		const { routes, removedRoutes, journal, output } = this.#run;
 		const { outages, degraded } = await routes.findOutages(this.#run);
 		// The probes before the commit have passed, so only a route that was removed on purpose can be left.
 		for (const { route, reason } of degraded) output.line(`Warning: ${route} no longer works as before: ${reason}`);
 
-		return this.#finish("completed", outages, this.#toleratedFailure ?? (describeOutages(outages) || undefined));
+		if (journal.removing.length > 0) await this.#tryStep(() => removedRoutes.forgetDropped(this.#run));
+
+		const judgement = await this.#judge(outages, { needsCertificates: true });
+		const cause = this.#toleratedFailure ?? (describeOutages(judgement.outages ?? []) || undefined);
+		return this.#finish("completed", judgement, cause);
+	}
+
+	/** Adds the status to the command's own findings. */
+	async #judge(outages: Judgement["outages"], options: { readonly needsCertificates: boolean }): Promise<Judgement> {
+		if (outages === undefined) return unknownJudgement;
+		const { journal } = this.#run;
+
+		const judgement = await this.#tryStep(async () => {
+			// The status excuses these routes as long as the record names them.
+			journal.routes.clear();
+			journal.removing = [];
+			await journal.save();
+
+			// Ctrl-C ends the wait, unless it came earlier.
+			const { run } = this.#sequence;
+			return consultStatus(this.#plan.hosts, outages, run.signal.aborted ? this.#run : run, options);
+		});
+		return judgement ?? { outages, alsoDown: undefined };
 	}
 
 	get #toleratedFailure(): string | undefined {
@@ -66,11 +99,14 @@ export class Deployment {
 	/** Rolls back after a failure, as far as that is safe, and reports the state in which the project is left. */
 	async #fail(error: DiscoError): Promise<Report> {
 		const { startedRollouts, isCommitted } = this.#sequence;
-		const { output } = this.#run;
+		const { output, routes, removedRoutes } = this.#run;
 		printError(error, output);
 
 		const cause = this.#describeCause(error);
-		if (error instanceof Halt || isCommitted) return this.#finish("halted", undefined, cause);
+		if (error instanceof Halt || isCommitted) return this.#finish("halted", unknownJudgement, cause);
+
+		// This finds the added services before the rollback removes them, and must not delay it.
+		const members = this.#tryStep(() => RouteMembers.read(this.#plan.hosts));
 
 		const failedRollouts = startedRollouts.filter(
 			({ target }) => error instanceof BadVersion && target.service.name === error.service,
@@ -82,7 +118,12 @@ export class Deployment {
 		await this.#tryStep(() => this.#restoreRoutes());
 
 		const outages = await this.#tryStep(() => this.#findOutages());
-		return this.#finish(mustPause ? "paused" : "reverted", outages, cause);
+		const services = [...((await members)?.services ?? []), ...routes.baseline.members.services];
+		if (outages?.length === 0 && this.#listUnfinished().length === 0)
+			await this.#tryStep(() => removedRoutes.forgetAdded(services, this.#run));
+
+		const judgement = await this.#judge(outages, { needsCertificates: false });
+		return this.#finish(mustPause ? "paused" : "reverted", judgement, cause);
 	}
 
 	/**
@@ -171,7 +212,11 @@ export class Deployment {
 	 * Records the outcome in the cluster, and builds the report. Prints each service's state if `text` alone is not
 	 * enough.
 	 */
-	async #finish(course: Ending["course"], outages: Ending["outages"], cause: string | undefined): Promise<Report> {
+	async #finish(
+		course: Ending["course"],
+		{ outages, alsoDown }: Judgement,
+		cause: string | undefined,
+	): Promise<Report> {
 		const { output, journal, routes, clock } = this.#run;
 		const { targets } = this.#plan;
 		const touched = this.#sequence.startedRollouts.map(({ target }) => target).filter((target) => !isTask(target));
@@ -181,6 +226,7 @@ export class Deployment {
 			duration: formatSeconds(clock.monotonicMs() - this.#startMs),
 			toleratedFailure: this.#toleratedFailure,
 			outages,
+			alsoDown,
 			wasDownBefore:
 				outages?.every(({ route }) => routes.baseline.routes.get(route)?.probe?.State === "fails") ?? false,
 			touched: [...new Set(touched.map(({ service }) => service.name))],

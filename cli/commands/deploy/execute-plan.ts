@@ -2,14 +2,16 @@ import { Deployment } from "./deployment.ts";
 import { createServiceReport, describeTarget } from "./describe.ts";
 import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
-import { describeOutages, type Ending } from "./plan/outcome.ts";
+import { describeHealth, type Ending, type Judgement } from "./plan/outcome.ts";
 import { isTask, type Update } from "./plan/plan.ts";
 import type { Session } from "./session.ts";
 import { awaitBalancers } from "./steps/balancers.ts";
 import { readBaseline } from "./steps/baseline.ts";
+import { RemovedRoutes } from "./steps/removed-routes.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import { rejectUnsafePlan, requireCurrentBalancers } from "./steps/safety-checks.ts";
 import type { Plan } from "./steps/sequence.ts";
+import { consultStatus, readStatus } from "./steps/status.ts";
 
 /**
  * Validates a plan, records the state of the routes as a baseline, and runs the deployment. A dry run only prints the
@@ -46,10 +48,14 @@ export async function executePlan(
 
 	if (!hasWork) {
 		const report = printPlan(plan, hasWork, session);
-		return { report: withExistingOutages(report, routes), isCommitted: false };
+		const judgement = await consultStatus(hosts, routes.findOutagesBefore(), session, { needsCertificates: true });
+		return { report: withExistingOutages(report, judgement), isCommitted: false };
 	}
 
-	const run = { ...session, command, routes, project: project.name };
+	const before = await readStatus(hosts[0], session);
+	const removedRoutes = new RemovedRoutes(hosts, [...replaced, ...orphans], before);
+
+	const run = { ...session, command, routes, removedRoutes, project: project.name };
 	const deployment = new Deployment(plan, run, { command, selectionFlags: userOptions.selectionFlags });
 	const report = await deployment.run(session.startMs);
 
@@ -74,10 +80,10 @@ function warnOfMissingRestartPolicy(updates: readonly Update[], { Services }: Re
 }
 
 /** Turns the report of a deployment with nothing to do into a failure if some routes are already down. */
-function withExistingOutages(report: Report, routes: ProjectRoutes): Report {
-	const outages = routes.findOutagesBefore();
-	if (outages.length === 0) return report;
-	return { ...report, Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` };
+function withExistingOutages(report: Report, judgement: Judgement): Report {
+	const health = describeHealth(judgement);
+	if (judgement.outages?.length) return { ...report, Outcome: "failed", Text: `Nothing has changed, but ${health}` };
+	return judgement.alsoDown?.length ? { ...report, Text: `${report.Text} ${health}` } : report;
 }
 
 function printPlan({ targets, orphans }: Plan, hasWork: boolean, { output }: Session): Report {

@@ -13,9 +13,12 @@ import {
 	releasesKey,
 	replacementReason,
 } from "../../../../lib/catalog/deployments.ts";
+import { parseRouteAddress } from "../../../../lib/routes/index.ts";
 import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
+import { ownerKey, placeName, readOwners } from "../../../../template/balancer/index.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
+import { type RouteStatus, type StatusRoute, toRouteStatus } from "../plan/route-status.ts";
 import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
 
 export interface LockState {
@@ -26,6 +29,16 @@ export interface LockState {
 	readonly otherHolds?: readonly string[];
 }
 
+interface Identity {
+	readonly node: string;
+	readonly id: string;
+	readonly clusterIds: readonly string[];
+	readonly nodes: readonly string[];
+	/** Whether `routeStatus` and `forgetRoute` exist. The tunnel of 0.7.0 exits if they are called. */
+	readonly hasStatus?: boolean;
+}
+
+const statusTimeoutMs = 8_000;
 const sessionTtl = "15s";
 const renewMs = 4_000;
 /** The status code of a gossip member that is alive. */
@@ -52,7 +65,7 @@ export class DirectAgent {
 	}
 
 	/** Returns this node's name and ID, and those of all nodes in its cluster. Fails if the cluster has no quorum. */
-	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[]; nodes: readonly string[] }> {
+	async identify(): Promise<Identity> {
 		const { value: nodes } = await this.#client.catalog.nodes(consistentRead).catch((error: unknown) => {
 			if (!(error instanceof HttpStatusError && error.body.includes(noLeaderText))) throw error;
 			throw deployError(
@@ -62,7 +75,7 @@ export class DirectAgent {
 
 		const { NodeName, NodeID } = (await this.#client.agent.self()).Config;
 		const clusterIds = [NodeID, ...nodes.map(({ ID }) => ID)];
-		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node) };
+		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node), hasStatus: true };
 	}
 
 	/** Returns the service instances that are registered on this agent, with their routes and health. */
@@ -128,6 +141,22 @@ export class DirectAgent {
 		return [
 			...new Set(serviceRoutes.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`))),
 		];
+	}
+
+	/** Returns what `disco status` says about the routes. */
+	async routeStatus(): Promise<RouteStatus> {
+		return toRouteStatus(await this.#client.status.verdict({ routes: true, timeoutMs: statusTimeoutMs }));
+	}
+
+	/**
+	 * Removes a route without instances, as `disco routes remove` does. A name that is pinned to one container stays,
+	 * because an instance with other data could take it over.
+	 */
+	async forgetRoute({ Address, Service, Project }: StatusRoute): Promise<void> {
+		const place = placeName({ ...parseRouteAddress(Address), ...(Project && { scope: Project }) });
+		const record = (await readOwners(this.#client)).find(({ key }) => key === ownerKey(place));
+		if (record?.owner.Service === Service && record.owner.Primary === undefined)
+			await this.#client.kv.delete(record.key, { cas: record.cas });
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), the progress in it, and the last result. */

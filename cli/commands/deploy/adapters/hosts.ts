@@ -16,6 +16,8 @@ export interface Host {
 	readonly nodes: readonly string[];
 	readonly engine: Engine;
 	readonly compose: Compose;
+	/** Absent if the host runs 0.7.0, whose agent lacks `routeStatus` and `forgetRoute`. */
+	readonly hasStatus?: boolean;
 	readonly agent: DeployAgent;
 	/** The disco-edge or disco-all container; undefined with a separate agent. */
 	readonly disco: Container | undefined;

@@ -94,6 +94,8 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 		traffic: remoteMethod("traffic"),
 		recentTraffic: remoteMethod("recentTraffic"),
 		routeProblems: remoteMethod("routeProblems"),
+		routeStatus: remoteMethod("routeStatus"),
+		forgetRoute: remoteMethod("forgetRoute"),
 		readLock: remoteMethod("readLock"),
 		writeLock: remoteMethod("writeLock"),
 		writeResult: remoteMethod("writeResult"),

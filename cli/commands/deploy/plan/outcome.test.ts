@@ -7,6 +7,7 @@ const choices = {
 	course: ["completed", "reverted", "paused", "halted"],
 	toleratedFailure: [undefined, "web-1 exited"],
 	outages: [undefined, [], down],
+	alsoDown: [undefined, [], [{ route: "blog.test", reason: "it has no instance" }]],
 	touched: [[], ["web"]],
 	unfinished: [[], ...["image", "settings", "none"].map((wayBack) => [{ name: "db", wayBack }])],
 };
@@ -19,9 +20,16 @@ it("every last line says whether the routes work, and every failure says what to
 	for (const ending of endings) {
 		const { outcome, text } = decideOutcome(ending);
 
-		expect(text.includes("No route is down."), text).toBe(ending.outages?.length === 0);
+		expect(text.includes("No route is down."), text).toBe(
+			ending.outages?.length === 0 && ending.alsoDown?.length === 0,
+		);
 		expect(text.includes("shop.test is down"), text).toBe(ending.outages === down);
-		expect(text.includes("is unknown"), text).toBe(ending.outages === undefined);
+		expect(text.includes("is unknown"), text).toBe(
+			ending.outages === undefined || (ending.outages.length === 0 && ending.alsoDown === undefined),
+		);
+		expect(text.includes("blog.test is down"), text).toBe(
+			ending.outages !== undefined && ending.alsoDown?.length === 1,
+		);
 		if (outcome === "failed") expect(text).toMatch(/: disco (?:deploy|rollback) -H m1|Fix the cause/);
 		else expect(ending.outages).toEqual([]);
 	}

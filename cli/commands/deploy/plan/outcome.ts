@@ -7,6 +7,17 @@ const outagesMax = 3;
 export interface Outage {
 	readonly route: string;
 	readonly reason: string;
+	readonly lacksCertificate?: boolean;
+	/** Set if `disco status` does not count the route as down. */
+	readonly isUnconfirmed?: boolean;
+}
+
+/** The state of the routes at the end of a deployment. */
+export interface Judgement {
+	/** The outages that fail the command. Undefined if the state of the routes is unknown. */
+	readonly outages: readonly Outage[] | undefined;
+	/** The other routes, of any project, that `disco status` counts as down. Undefined if the status is unknown. */
+	readonly alsoDown: readonly Outage[] | undefined;
 }
 
 /** A service that a failed deployment has not returned to its previous version. */
@@ -19,7 +30,7 @@ export interface UnfinishedService {
 }
 
 /** The facts at the end of a deployment. */
-export interface Ending {
+export interface Ending extends Judgement {
 	readonly command: "deploy" | "rollback";
 	/**
 	 * - `completed`: all steps have run.
@@ -31,8 +42,6 @@ export interface Ending {
 	readonly duration: string;
 	/** The failure that `failure_action: continue` has tolerated. */
 	readonly toleratedFailure: string | undefined;
-	/** Undefined if the state of the routes is unknown. */
-	readonly outages: readonly Outage[] | undefined;
 	/** Whether all these outages began before the deployment. */
 	readonly wasDownBefore: boolean;
 	/** The services that the deployment has begun to change. */
@@ -54,7 +63,7 @@ export function decideOutcome(ending: Ending): { outcome: DeploymentResult["Outc
 	const isSettled = isDeployed || isRolledBack;
 
 	const nextSteps = isSettled ? [remind(ending)] : [warnOfConversion(ending), advise(ending)];
-	const sentences = [describeState(ending), describeHealth(outages), ...nextSteps];
+	const sentences = [describeState(ending), describeHealth(ending), ...nextSteps];
 	const text = sentences.filter(Boolean).join(" ");
 	if (isDeployed) return { outcome: "deployed", text };
 	return { outcome: isRolledBack ? "rolled-back" : "failed", text };
@@ -68,19 +77,25 @@ function describeState(ending: Ending): string {
 	if (course === "paused") return `Paused because failure_action is set to pause, so ${names} is not rolled back.`;
 	if (course === "completed") {
 		const done = command === "deploy" ? "Deployed" : `Rolled back ${touched.join(", ")}`;
-		return toleratedFailure === undefined ? `${done} in ${duration}.` : `${done}, although ${toleratedFailure}.`;
+		if (toleratedFailure !== undefined) return `${done}, although ${toleratedFailure}.`;
+
+		const version = command === "deploy" ? "new" : "older";
+		return `${done} in ${duration}: the ${version} version ${outages?.length === 0 ? "is serving" : "stays in place"}.`;
 	}
 
 	if (names !== "")
 		return `Failed, and ${names} ${command === "deploy" ? "is not rolled back" : "keeps the older image"}.`;
 	if (touched.length === 0) return "Failed before any service was replaced.";
 	if (command === "rollback") return "The older images failed, so the newer ones run again.";
-	return outages?.length === 0 ? `Rolled back: ${restored}.` : "Rolled back.";
+	return outages?.length === 0 ? `Rolled back: ${restored}.` : "Rolled back to the previous version.";
 }
 
-function describeHealth(outages: Ending["outages"]): string {
+export function describeHealth({ outages, alsoDown }: Judgement): string {
 	if (outages === undefined) return "The state of the routes is unknown.";
-	return outages.length === 0 ? "No route is down." : describeOutages(outages);
+	if (alsoDown?.length)
+		return `${describeOutages(outages)} According to disco status, ${describeOutages(alsoDown)}`.trim();
+	if (outages.length > 0) return describeOutages(outages);
+	return alsoDown === undefined ? "It is unknown whether a route is down; run disco status." : "No route is down.";
 }
 
 /** Returns what the user must still know if the requested or the previous version works. */
@@ -108,6 +123,8 @@ function advise({ command, course, outages, unfinished, wasDownBefore, selection
 		["disco", name, selectionFlags, ...words].filter(Boolean).join(" ");
 	const retry = `Fix the cause, and run: ${format(command)}`;
 
+	if (outages?.length && outages.every(({ lacksCertificate }) => lacksCertificate))
+		return "The balancer keeps trying to get a certificate; see disco routes.";
 	if (course === "completed") return "Fix the cause, or specify a working path with ROUTE_PROBE.";
 	if (course === "halted" || (course === "paused" && outages?.length === 0)) return retry;
 
@@ -124,9 +141,11 @@ function advise({ command, course, outages, unfinished, wasDownBefore, selection
 }
 
 export function describeOutages(outages: readonly Outage[]): string {
-	const texts = outages.slice(0, outagesMax).map(({ route, reason }) => `${route} is down: ${reason}.`);
+	const texts = outages
+		.slice(0, outagesMax)
+		.map(({ route, reason, isUnconfirmed }) => `${route} ${isUnconfirmed ? "fails" : "is down"}: ${reason}.`);
 
 	const omitted = outages.length - outagesMax;
-	if (omitted > 0) texts.push(`${omitted} more ${omitted === 1 ? "route is" : "routes are"} down.`);
+	if (omitted > 0) texts.push(`${omitted} more ${omitted === 1 ? "route is" : "routes are"} failing.`);
 	return texts.join(" ");
 }

@@ -32,6 +32,8 @@ export class Journal {
 	readonly healthy = new Set<string>();
 	/** The routes whose requests wait, whenever they have no instance, until this command ends. */
 	readonly routes = new Set<string>();
+	/** The addresses that this command is removing on purpose. */
+	removing: readonly string[] = [];
 	/** The time at which the last deployment was rolled back; 0 if it was not. */
 	rolledBackMs = 0;
 	/** Set while the last run is unfinished: the position of the release that `disco rollback` then returns to. */
@@ -119,6 +121,7 @@ export class Journal {
 		if (outcome !== "failed") this.rollbackIndex = undefined;
 		this.held.clear();
 		this.routes.clear();
+		this.removing = [];
 		this.#dropFinishedGates();
 		await this.save();
 
@@ -152,7 +155,8 @@ export class Journal {
 			const hasGates = this.switches.size + this.held.size + this.routes.size + this.healthy.size > 0;
 
 			const rollback = this.rollbackIndex !== undefined && { RollbackIndex: this.rollbackIndex };
-			const progress = { Author: this.author, Since: this.#since, Pending: this.pending, ...rollback };
+			const removal = this.removing.length > 0 && { Removing: this.removing };
+			const progress = { Author: this.author, Since: this.#since, Pending: this.pending, ...rollback, ...removal };
 			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
 		});
 	}

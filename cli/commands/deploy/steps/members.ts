@@ -56,7 +56,7 @@ export class RouteMembers {
 			: reading;
 	}
 
-	find({ Node, ID }: Reading): RouteMember | undefined {
+	find({ Node, ID }: Pick<Reading, "Node" | "ID">): RouteMember | undefined {
 		return this.all.find(({ host, instance }) => host.node === Node && instance.id === ID);
 	}
 }

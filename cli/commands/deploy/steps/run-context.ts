@@ -1,5 +1,6 @@
 import type { Context } from "../context.ts";
 import type { Journal } from "./journal.ts";
+import type { RemovedRoutes } from "./removed-routes.ts";
 import type { ProjectRoutes } from "./routes.ts";
 
 /** The state that the steps of one deployment share. */
@@ -8,6 +9,7 @@ export interface Run extends Context {
 	readonly project: string;
 	readonly journal: Journal;
 	readonly routes: ProjectRoutes;
+	readonly removedRoutes: RemovedRoutes;
 	/** Fails if a container that this deployment has started so far has failed. */
 	checkContainers(): Promise<void>;
 }

@@ -138,6 +138,7 @@ export class Sequence {
 	async retire(): Promise<void> {
 		const { hosts, orphans } = this.#plan;
 		await awaitDockerHealth(hosts, this.#run, () => this.#checkAll());
+		await this.#announceRemovals();
 		await this.#drainAll();
 		await this.#run.journal.save();
 
@@ -160,6 +161,20 @@ export class Sequence {
 			await watch(behindProxies, run);
 		}
 		await awaitDockerHealth(hosts, run, () => this.#checkAll());
+	}
+
+	/** Records which routes the new version no longer has, so that the status does not report them as down. */
+	async #announceRemovals(): Promise<void> {
+		const { removedRoutes, routes, journal } = this.#run;
+		const addresses = await removedRoutes.findDropped(routes.baseline.members);
+		if (addresses.length === 0) return;
+
+		// A route may also be missing because its new container has failed.
+		await this.#checkContainers();
+		if (this.startedRollouts.some(({ ignoredFailure }) => ignoredFailure)) return;
+
+		journal.removing = addresses;
+		await journal.save();
 	}
 
 	async #drainAll(): Promise<void> {
