@@ -12,7 +12,7 @@ interface Dependencies {
 	readonly clock: Clock;
 }
 
-/** Announces that this machine is joining, until its balancer serves or the time is up. Returns a function that stops. */
+/** Announces that this machine is joining, until its balancer serves or the time is up. Returns a stop function. */
 export function announceJoining({ setTag, tools, clock }: Dependencies): () => void {
 	const startMs = clock.monotonicMs();
 	let unreadyMs = startMs;

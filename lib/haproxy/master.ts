@@ -133,7 +133,7 @@ export class HaproxyMaster {
 		return counts;
 	}
 
-	/** Lists the HTTP requests of all workers that have no response headers yet. Fails with the errors of `HaproxyClient`. */
+	/** Lists all workers' HTTP requests without response headers. Fails with the errors of `HaproxyClient`. */
 	async listUnansweredRequests(timeoutMs: number): Promise<readonly UnansweredRequest[]> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", timeoutMs);
 		const replies: string[] = [];

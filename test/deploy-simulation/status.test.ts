@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import { deployError } from "../../cli/commands/deploy/errors.ts";
+import type { StatusRoute } from "../../cli/commands/deploy/plan/route-status.ts";
 import { good, runningWorld } from "./running-world.ts";
 import type { World } from "./world.ts";
 

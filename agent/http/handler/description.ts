@@ -94,6 +94,7 @@ export const parameters = {
 	tag: ["string", "tag of the service; can be repeated"],
 	timeout: ["string", "maximum time to wait for responses, such as 5s"],
 	to: ["string", "the new key or prefix"],
+	uploads: ["flag", "include the bytes received of the requests that have no response yet"],
 	values: ["flag", "search the values, too"],
 	type: ["string", "DNS record type: A (default), AAAA, ANY, SRV or TXT"],
 	wait: ["string", "maximum time to wait, such as 5m"],

@@ -120,8 +120,8 @@ describe("a machine in maintenance", () => {
 	});
 
 	it("gets a minute to start its balancer", () => {
-		const after = (ms: number) => balancer("n2", [unlinked("n1")], { StartedAt: new Date(nowMs - ms).toISOString() });
-		expect(judge({ unhealthy: [maintenance] }, lacking("n2"), after(20_000))).toBe("maintenance starting");
-		expect(judge({ unhealthy: [maintenance] }, lacking("n2"), after(61_000))).toContain("route-down");
+		const aged = (ms: number) => balancer("n2", [unlinked("n1")], { StartedAt: new Date(nowMs - ms).toISOString() });
+		expect(judge({ unhealthy: [maintenance] }, lacking("n2"), aged(20_000))).toBe("maintenance starting");
+		expect(judge({ unhealthy: [maintenance] }, lacking("n2"), aged(61_000))).toContain("route-down");
 	});
 });
