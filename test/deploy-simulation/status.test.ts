@@ -94,3 +94,14 @@ test.each([
 		expect(world.cluster.progress?.Removing).toBeUndefined();
 	}
 });
+
+test("a rollback that is killed while it waits for a certificate keeps its target", async () => {
+	const world = await runningWorld({ hasUploads: true });
+	await world.deploy(good(2));
+	world.cluster.listRoutes = (own) => [{ ...own, ...uncertified }];
+
+	const interruption = { kind: "kill", afterMs: 35_000 } as const;
+	expect(await world.deploy(good(2), { isRollback: true, interruption })).toBeUndefined();
+	await world.deploy(good(2), { isRollback: true });
+	expect(world.versions()).toEqual([1]);
+});

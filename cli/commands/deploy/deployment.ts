@@ -80,10 +80,7 @@ export class Deployment {
 		const { journal } = this.#run;
 
 		const judgement = await this.#tryStep(async () => {
-			// The status excuses these routes as long as the record names them.
-			journal.routes.clear();
-			journal.removing = [];
-			await journal.save();
+			await journal.releaseRoutes();
 
 			// Ctrl-C ends the wait, unless it came earlier.
 			const { run } = this.#sequence;

@@ -45,6 +45,7 @@ export class Journal {
 	/** The time at which this deployment began. */
 	#since = "";
 	#pending = new Map<string, readonly string[]>();
+	#storedPending: DeploymentProgress["Pending"] = {};
 
 	constructor(agent: DeployAgent, project: string, author: string, context: Context) {
 		this.author = author;
@@ -109,11 +110,23 @@ export class Journal {
 	}
 
 	/** Stores the record, which also proves that we still hold the lock. Throws `Halt` on failure. */
-	async save(): Promise<void> {
-		const isSaved = await this.#write().catch((error: unknown) => {
+	async save(pending?: DeploymentProgress["Pending"]): Promise<void> {
+		const isSaved = await this.#write(pending).catch((error: unknown) => {
 			throw new Halt(`cannot confirm the project's lock: ${errorMessage(error)}`);
 		});
 		if (!isSaved) throw new Halt("another deployment has taken the project's lock");
+	}
+
+	/**
+	 * Stops excusing routes in the status. The stored pending services stay, because the release is not recorded yet, and
+	 * a command that is killed now must count as unfinished.
+	 */
+	async releaseRoutes(): Promise<void> {
+		if (this.routes.size + this.removing.length === 0) return;
+
+		this.routes.clear();
+		this.removing = [];
+		await this.save(this.#storedPending);
 	}
 
 	/** Releases all held requests, and stores the deployment's result. */
@@ -144,7 +157,7 @@ export class Journal {
 	}
 
 	/** Acquires or keeps the lock, and stores the record. Returns false if another command holds the lock. */
-	#write(): Promise<boolean> {
+	#write(pending?: DeploymentProgress["Pending"]): Promise<boolean> {
 		return this.#writes.run(() => {
 			const gates: Gates = {
 				Switches: Object.fromEntries(this.switches),
@@ -156,7 +169,9 @@ export class Journal {
 
 			const rollback = this.rollbackIndex !== undefined && { RollbackIndex: this.rollbackIndex };
 			const removal = this.removing.length > 0 && { Removing: this.removing };
-			const progress = { Author: this.author, Since: this.#since, Pending: this.pending, ...rollback, ...removal };
+			const Pending = pending ?? this.pending;
+			this.#storedPending = Pending;
+			const progress = { Author: this.author, Since: this.#since, Pending, ...rollback, ...removal };
 			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
 		});
 	}
