@@ -2,7 +2,7 @@
 import type { RouteReport, Tool } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
-import { findNodesInMaintenance, isAboutMachine } from "./maintenance.ts";
+import { findNodesInMaintenance, isAboutMachine, isServedWithout } from "./maintenance.ts";
 
 /** An agent has this gossip tag after its first start, until its balancer serves or `arrivalMsMax` has passed. */
 export const joiningTag = "disco_joining";
@@ -17,7 +17,7 @@ function findArrivals(facts: ArrivalFacts, nowMs: number): readonly string[] {
 	const joining = facts.members.filter(({ Tags, Status }) => Status === aliveStatus && joiningTag in Tags);
 
 	const inMaintenance = findNodesInMaintenance(facts);
-	const hasOtherBalancer = facts.balancers.some(({ Node, Ready }) => Ready && !inMaintenance.includes(Node));
+	const hasOtherBalancer = isServedWithout(inMaintenance, facts);
 	const returning = facts.balancers.filter(
 		({ Node, StartedAt }) =>
 			hasOtherBalancer && inMaintenance.includes(Node) && Math.abs(nowMs - Date.parse(StartedAt)) < arrivalMsMax,

@@ -18,9 +18,9 @@ export function withRunningDeployments(facts: Facts): Facts {
 		return { ...summary, InstanceCount: InstanceCount - count, InstancesMaintenance: InstancesMaintenance - count };
 	});
 
-	const isRemoved = ({ Address, Project, Cause }: MergedRoute) => {
+	const isRemoved = ({ Address, Project, Ready }: MergedRoute) => {
 		const owners = Project === undefined ? running : [facts.runningDeployments?.get(Project)];
-		return Cause === "no-instance" && owners.some((progress) => progress?.Removing?.includes(Address));
+		return Ready === 0 && owners.some((progress) => progress?.Removing?.includes(Address));
 	};
 	const routes = facts.routes.map((route) => (isRemoved(route) ? asUpdating(route) : route));
 	return { ...facts, summaries, routes, unhealthy: facts.unhealthy.filter((check) => !isDrain(check)) };

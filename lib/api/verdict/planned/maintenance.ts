@@ -15,15 +15,20 @@ export function findNodesInMaintenance({ unhealthy }: Pick<Facts, "unhealthy">):
 	return unhealthy.filter(({ CheckID }) => CheckID === nodeMaintenanceId).map(({ Node }) => Node);
 }
 
+/** Returns whether another machine's balancer serves. `Ready` cannot show that, because even a lost link clears it. */
+export function isServedWithout(machines: readonly string[], { balancers }: Pick<Facts, "balancers">): boolean {
+	const others = balancers.filter(({ Node }) => !machines.includes(Node));
+	return others.some(({ Routes = [] }) => Routes.some(({ State }) => State === "ok" || State === "degraded"));
+}
+
 /** Returns the machines in maintenance, but only if the sites are known to work without them. */
 export function findSparedMachines(facts: Facts): readonly string[] {
-	const { leader, knowsAllTools, routes, balancers } = facts;
+	const { leader, knowsAllTools, routes } = facts;
 	const machines = findNodesInMaintenance(facts);
-	const hasOtherBalancer = balancers.some(({ Node, Ready }) => Ready && !machines.includes(Node));
 
 	// Any route counts, because a stopped machine's containers may have left the catalog.
 	const isSiteDown = routes.some(({ State, Cause }) => State === "down" && Cause !== "certificate");
-	return leader !== "" && knowsAllTools && hasOtherBalancer && !isSiteDown ? machines : [];
+	return leader !== "" && knowsAllTools && isServedWithout(machines, facts) && !isSiteDown ? machines : [];
 }
 
 export function isAboutMachine({ Subject }: Finding, node: string, { tools }: Facts): boolean {

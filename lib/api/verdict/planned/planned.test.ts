@@ -15,7 +15,7 @@ const working: RouteReport = {
 	...{ Address: "shop.test", Service: "shop", State: "ok", Ready: 1, Total: 1 },
 	...{ Problems: [], Options: [], Traffic, Instances: [instance] },
 };
-const down: RouteReport = { ...working, State: "down", Cause: "no-instance", Problems: ["it is gone"] };
+const down: RouteReport = { ...working, Ready: 0, State: "down", Cause: "no-instance", Problems: ["it is gone"] };
 const unlinked = (Node: string): RouteReport => ({
 	...{ ...down, Cause: "unreachable", Problems: [`shop@${Node}: no link`] },
 	Instances: [{ ...instance, Node, Way: "down", Problem: "no link" }],
@@ -62,7 +62,7 @@ describe("a deployment", () => {
 	it("excuses only the loss of the domain that it removes, and only while it runs", () => {
 		expect(judge(running, balancer("n1", [down]))).toBe("route-updating");
 		expect(judge(killed, balancer("n1", [down]))).toBe("route-down");
-		for (const other of [{ Address: "blog.test" }, { Project: "blog" }, { Cause: "check-failing" }] as const)
+		for (const other of [{ Address: "blog.test" }, { Project: "blog" }, { Ready: 1 }] as const)
 			expect(judge(running, balancer("n1", [{ ...down, ...other }]))).toBe("route-down");
 	});
 });
@@ -99,7 +99,7 @@ describe("a machine in maintenance", () => {
 		...shopWith({ InstancesCritical: 1 }),
 	};
 	const lacking = (node: string) =>
-		balancer("n1", [{ ...unlinked(node), State: "degraded" }], { Problems: [{ Code: "link-down", Peer: node }] });
+		balancer("n1", [{ ...unlinked(node), State: "degraded" }], { Ready: false, Problems: [{ Code: "link-down", Peer: node }] });
 
 	it("may be off while the sites work", () => {
 		expect(judge(off, lacking("n2"))).toBe("maintenance");
