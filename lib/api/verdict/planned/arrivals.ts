@@ -34,14 +34,14 @@ export function awaitsArrival({ Cause, Instances }: RouteReport, node: string, a
 	);
 }
 
-/** Returns the balancers whose routes are to be merged, without the reports that only await a machine. */
+/** Returns the balancers whose routes are to be merged, without the outages that only await a machine. */
 export function withoutArrivalReports(facts: ArrivalFacts, nowMs: number): readonly Tool[] {
 	const arrivals = findArrivals(facts, nowMs);
 	if (arrivals.length === 0) return facts.balancers;
 
 	return facts.balancers.map((balancer) => {
 		const { Node, Ready, Routes: all = [] } = balancer;
-		const Routes = all.filter((route) => !awaitsArrival(route, Node, arrivals));
+		const Routes = all.filter((route) => route.State !== "down" || !awaitsArrival(route, Node, arrivals));
 
 		// A report that is marked as incomplete does not count as a disagreement.
 		const isIncomplete = Routes.length < all.length || (!Ready && arrivals.includes(Node));

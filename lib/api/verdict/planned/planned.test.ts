@@ -80,6 +80,10 @@ describe("a machine that joins", () => {
 		expect(judge({}, ...balancers)).toBe(later);
 	});
 
+	it("leaves a route listed that still works", () => {
+		expect(judge(joining, balancer("n1", [{ ...unlinked("n2"), State: "degraded" }]))).toBe("route-degraded starting");
+	});
+
 	it("hides no other outage", () => {
 		for (const route of [down, unlinked("n3"), { ...down, Cause: "certificate" } as const])
 			expect(judge(joining, balancer("n1", [route]), balancer("n2", [route]))).toContain("route-down");
@@ -99,7 +103,10 @@ describe("a machine in maintenance", () => {
 		...shopWith({ InstancesCritical: 1 }),
 	};
 	const lacking = (node: string) =>
-		balancer("n1", [{ ...unlinked(node), State: "degraded" }], { Ready: false, Problems: [{ Code: "link-down", Peer: node }] });
+		balancer("n1", [{ ...unlinked(node), State: "degraded" }], {
+			Ready: false,
+			Problems: [{ Code: "link-down", Peer: node }],
+		});
 
 	it("may be off while the sites work", () => {
 		expect(judge(off, lacking("n2"))).toBe("maintenance");
