@@ -58,6 +58,7 @@ export function withoutAbsence(
 	const isExplained = (finding: Finding) => {
 		const { Code, Subject: { Name = "" } = {} } = finding;
 		if (Code === "no-spare-server") return lost.length > 0 && lost.every((node) => machines.includes(node));
+		if (Code === "service-critical") return !failingElsewhere.has(Name);
 		if (Code === "service-degraded")
 			return !failingElsewhere.has(Name) && !failingElsewhere.has("") && !hasRemovedServer;
 		if (Code === "route-degraded") return !degradedOtherwise.has(Name);

@@ -110,6 +110,8 @@ describe("a machine in maintenance", () => {
 
 	it("may be off while the sites work", () => {
 		expect(judge(off, lacking("n2"))).toBe("maintenance");
+		const unhealthy = [...off.unhealthy, check({ Node: "n2", ServiceID: "a", ServiceName: "shop" })];
+		expect(judge({ ...off, unhealthy }, lacking("n2"))).toBe("maintenance");
 		expect(judge({ ...off, unhealthy: [] }, lacking("n2"))).toContain("server-failed");
 	});
 
@@ -121,7 +123,7 @@ describe("a machine in maintenance", () => {
 
 	it("hides no problem of another machine, and no service that is down", () => {
 		const unhealthy = [...off.unhealthy, check({ ServiceID: "a", ServiceName: "shop" })];
-		expect(judge({ ...off, unhealthy }, lacking("n2"))).toContain("service-degraded");
+		expect(judge({ ...off, unhealthy }, lacking("n2"))).toContain("service-critical service-degraded");
 		expect(judge(off, lacking("n3"))).toBe("link-down maintenance route-degraded");
 		expect(judge({ ...off, ...shopWith({ InstancesCritical: 2 }) }, lacking("n2"))).toContain("service-down");
 	});
