@@ -13,9 +13,8 @@ import {
 	releasesKey,
 	replacementReason,
 } from "../../../../lib/catalog/deployments.ts";
-import { parseRouteAddress } from "../../../../lib/routes/index.ts";
 import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
-import { ownerKey, placeName, readOwners } from "../../../../template/balancer/index.ts";
+import { removeUnpinnedRoute } from "../../routes/owners.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
 import { type RouteStatus, type StatusRoute, toRouteStatus } from "../plan/route-status.ts";
@@ -148,15 +147,8 @@ export class DirectAgent {
 		return toRouteStatus(await this.#client.status.verdict({ routes: true, timeoutMs: statusTimeoutMs }));
 	}
 
-	/**
-	 * Removes a route without instances, as `disco routes remove` does. A name that is pinned to one container stays,
-	 * because an instance with other data could take it over.
-	 */
-	async forgetRoute({ Address, Service, Project }: StatusRoute): Promise<void> {
-		const place = placeName({ ...parseRouteAddress(Address), ...(Project && { scope: Project }) });
-		const record = (await readOwners(this.#client)).find(({ key }) => key === ownerKey(place));
-		if (record?.owner.Service === Service && record.owner.Primary === undefined)
-			await this.#client.kv.delete(record.key, { cas: record.cas });
+	forgetRoute(route: StatusRoute): Promise<void> {
+		return removeUnpinnedRoute(this.#client, route);
 	}
 
 	/** Returns who holds the project's lock (`self` is this command), the progress in it, and the last result. */
