@@ -14,7 +14,6 @@ import {
 	replacementReason,
 } from "../../../../lib/catalog/deployments.ts";
 import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
-import { removeUnpinnedRoute } from "../../routes/owners.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
 import { type RouteStatus, type StatusRoute, toRouteStatus } from "../plan/route-status.ts";
@@ -147,7 +146,9 @@ export class DirectAgent {
 		return toRouteStatus(await this.#client.status.verdict({ routes: true, timeoutMs: statusTimeoutMs }));
 	}
 
-	forgetRoute(route: StatusRoute): Promise<void> {
+	async forgetRoute(route: StatusRoute): Promise<void> {
+		// That file loads the balancer, which most deployments do not need.
+		const { removeUnpinnedRoute } = await import("../../routes/owners.ts");
 		return removeUnpinnedRoute(this.#client, route);
 	}
 
