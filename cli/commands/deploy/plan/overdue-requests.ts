@@ -33,6 +33,7 @@ export class OverdueRequests {
 	readonly limitMs: number;
 	/** Whether requests are waiting that may yet become overdue. */
 	isUndecided = false;
+	isOverdue = false;
 	readonly #usual: UsualTraffic;
 	/** The samples since too many requests have been unanswered, as far back as the limit. */
 	#backlog: Sample[] = [];
@@ -61,10 +62,17 @@ export class OverdueRequests {
 
 		const isAboveUsual = unanswered - Math.max(longPolls, 2 * inProgress) >= needed;
 		this.isUndecided = isAboveUsual || (waiting > 0 && finishedRequests(counts) === 0);
-		if (!this.#hasLasted({ watchedMs, excess, cancelledMs })) return undefined;
+		this.isOverdue = this.#hasLasted({ watchedMs, excess, cancelledMs });
+		if (!this.isOverdue) return undefined;
 
 		const limit = `${Math.round(this.limitMs / 1_000)} s`;
 		return `left ${unanswered} of ${counts.Requests} requests unanswered, some for over ${limit}`;
+	}
+
+	/** Lets the wait of the unanswered requests begin again. */
+	restart(): void {
+		this.#backlog = [];
+		this.isOverdue = false;
 	}
 
 	/** Returns how many requests a good version would have left unanswered by now. */

@@ -53,7 +53,7 @@ export class TrafficWindow {
 	readonly usual: TrafficCounts;
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
-	readonly #overdue: OverdueRequests;
+	readonly overdue: OverdueRequests;
 	/** How many successes are missing, if that is most of the expected ones. */
 	#missingSuccesses = 0;
 	/** Describes 4xx responses that have taken the place of the successes. */
@@ -67,7 +67,7 @@ export class TrafficWindow {
 	 */
 	constructor(usual: UsualTraffic, toleratesBurst: boolean, startMs: number) {
 		this.usual = usual;
-		this.#overdue = new OverdueRequests(usual);
+		this.overdue = new OverdueRequests(usual);
 		this.#toleratesBurst = toleratesBurst;
 		this.#startMs = startMs;
 	}
@@ -89,7 +89,7 @@ export class TrafficWindow {
 		this.#refusals = errors === undefined ? confirmed : undefined;
 
 		const isCertain = errors !== undefined || this.#missingSuccesses >= missingSuccessesMin;
-		return (isCertain ? confirmed : undefined) ?? this.#overdue.update(counts, departures, nowMs - this.#startMs);
+		return (isCertain ? confirmed : undefined) ?? this.overdue.update(counts, departures, nowMs - this.#startMs);
 	}
 
 	/** Returns whether the watch should continue beyond its `monitor` time. */
@@ -97,7 +97,7 @@ export class TrafficWindow {
 		const watchedMs = nowMs - this.#startMs;
 
 		// If requests are piling up, wait long enough for them to become overdue.
-		if (this.#overdue.isUndecided && watchedMs < 2 * this.#overdue.limitMs + monitorMs) return true;
+		if (this.overdue.isUndecided && watchedMs < 2 * this.overdue.limitMs + monitorMs) return true;
 
 		return (this.hasMoreFailures || this.#unconfirmed !== undefined) && watchedMs < extensionFactorMax * monitorMs;
 	}

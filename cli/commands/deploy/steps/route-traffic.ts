@@ -8,10 +8,13 @@ import {
 	meanResponseMs,
 	noCounts,
 } from "../../../../lib/traffic/index.ts";
+import type { DeployAgent } from "../adapters/agent.ts";
+import type { Context } from "../context.ts";
 import { countsBetween, departuresBetween, instanceCounters, type Reading, routeCounters } from "../plan/readings.ts";
 import { TrafficWindow } from "../plan/traffic-window.ts";
 import { type BalancerView, balancerMsMax, type CompleteView } from "./balancers.ts";
 import type { Baseline } from "./baseline.ts";
+import { isUploading } from "./uploads.ts";
 
 /** Selects the instances whose requests count. */
 interface Selection {
@@ -106,6 +109,17 @@ export class RouteTraffic {
 	conclude(): string | undefined {
 		if (!this.#isComplete) return "cannot evaluate the traffic, because a balancer is not reporting it";
 		return this.#findFailure(({ window }) => window.conclude());
+	}
+
+	/** Returns whether the overdue requests of a route are still being uploaded. Their wait then begins again. */
+	async excuseUploads(agent: DeployAgent, context: Context): Promise<boolean> {
+		const watched = this.#watched.find(({ window }) => window.overdue.isOverdue);
+		if (watched === undefined) return false;
+
+		const isSelected = (reading: Reading) => reading.route === watched.route && this.#isJudged(reading);
+		const isExcused = await isUploading(agent, this.services, isSelected, context);
+		if (isExcused) watched.window.overdue.restart();
+		return isExcused;
 	}
 
 	/** Returns a route's requests since the start of the watch. */

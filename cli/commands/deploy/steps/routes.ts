@@ -111,12 +111,16 @@ export class ProjectRoutes {
 	}
 
 	/** Reads the latest counts. Returns a description of the first route that is doing worse than before, if any. */
-	async checkTraffic({ clock }: Context): Promise<string | undefined> {
+	async checkTraffic(context: Context): Promise<string | undefined> {
 		const { traffic } = this;
 		if (traffic === undefined) return undefined;
 
 		const view = await readBalancers(this.#hosts[0].agent, traffic.services);
-		return traffic.update(view, clock.monotonicMs());
+		const failure = traffic.update(view, context.clock.monotonicMs());
+		if (failure === undefined || !(await traffic.excuseUploads(this.#hosts[0].agent, context))) return failure;
+
+		// Another route may have failed too.
+		return this.checkTraffic(context);
 	}
 
 	/**

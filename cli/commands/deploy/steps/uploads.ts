@@ -1,9 +1,40 @@
+import { pause } from "../../../../lib/env/index.ts";
+import { countRequestsWithoutResponse } from "../../../../lib/traffic/index.ts";
+import type { DeployAgent } from "../adapters/agent.ts";
 import type { Context } from "../context.ts";
 import type { Instance } from "../plan/container.ts";
-import { listReadings, readingKey, selectReadings } from "../plan/readings.ts";
+import { listReadings, type Reading, readingKey, selectReadings } from "../plan/readings.ts";
 import type { NamedHost } from "./target.ts";
 
 const readingMs = 1_000;
+/** Ordinary requests that happen to be in progress can add this many bytes. */
+const requestBytesMax = 4_096;
+
+/** Returns whether the unanswered requests of these instances gain bytes, although their number does not grow. */
+export async function isUploading(
+	agent: DeployAgent,
+	services: readonly string[],
+	isSelected: (reading: Reading) => boolean,
+	{ clock, signal }: Pick<Context, "clock" | "signal">,
+): Promise<boolean> {
+	const read = async () => {
+		const readings = listReadings(await agent.traffic(services, undefined, true)).filter(isSelected);
+		return {
+			bytes: readings.reduce((sum, { UploadedBytes = Number.NaN }) => sum + UploadedBytes, 0),
+			requests: readings.reduce((sum, { Counts }) => sum + countRequestsWithoutResponse(Counts), 0),
+		};
+	};
+
+	// One comparison can be spoilt by an upload that ends, or by a request that begins.
+	let previous = await read();
+	for (let left = 3; left > 0 && previous.bytes > requestBytesMax; left--) {
+		await pause(readingMs, clock, signal);
+		const current = await read();
+		if (current.requests <= previous.requests && current.bytes > previous.bytes + requestBytesMax) return true;
+		previous = current;
+	}
+	return false;
+}
 
 /** Observes whether requests to held instances are still sending their bodies, which long polls and streams are not. */
 export class UploadWatch {
