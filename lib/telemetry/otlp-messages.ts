@@ -1,67 +1,59 @@
-import type { Message } from "./protobuf.ts";
+import { defineMessages, type MessageDefinitions } from "../formats/protobuf.ts";
 
-// The OTLP 1.x messages that we send, with the field numbers from OTLP's .proto files. Each field is `[number, type]`,
-// followed by "repeated" for a list.
+const times = { startTimeUnixNano: "fixed64 2", timeUnixNano: "fixed64 3" };
+const totals = { ...times, count: "fixed64 4", sum: "double 5" };
 
-const keyValue = { key: [1, "string"], value: [2, { stringValue: [1, "string"] }] } satisfies Message;
-const resource = { attributes: [1, keyValue, "repeated"] } satisfies Message;
-const scope = { name: [1, "string"], version: [2, "string"] } satisfies Message;
-const times = { startTimeUnixNano: [2, "fixed64"], timeUnixNano: [3, "fixed64"] } satisfies Message;
-const numberPoint = { ...times, asDouble: [4, "double"], attributes: [7, keyValue, "repeated"] } satisfies Message;
-const quantile = { quantile: [1, "double"], value: [2, "double"] } satisfies Message;
+/** The OTLP 1.x messages that we use, with the numbers from OTLP's .proto files and the names of the JSON form. */
+const definitions: MessageDefinitions = {
+	AnyValue: { stringValue: "string 1" },
+	KeyValue: { key: "string 1", value: "AnyValue 2" },
+	Resource: { attributes: "repeated KeyValue 1" },
+	Scope: { name: "string 1", version: "string 2" },
 
-const summaryPoint = {
-	...times,
-	count: [4, "fixed64"],
-	sum: [5, "double"],
-	quantileValues: [6, quantile, "repeated"],
-	attributes: [7, keyValue, "repeated"],
-} satisfies Message;
+	MetricsRequest: { resourceMetrics: "repeated ResourceMetrics 1" },
+	ResourceMetrics: { resource: "Resource 1", scopeMetrics: "repeated ScopeMetrics 2" },
+	ScopeMetrics: { scope: "Scope 1", metrics: "repeated Metric 2" },
+	Metric: { name: "string 1", description: "string 2", unit: "string 3", gauge: "Gauge 5", sum: "Sum 7", histogram: "Histogram 9", summary: "Summary 11" },
+	Gauge: { dataPoints: "repeated NumberPoint 1" },
+	Sum: { dataPoints: "repeated NumberPoint 1", aggregationTemporality: "uint32 2", isMonotonic: "bool 3" },
+	Histogram: { dataPoints: "repeated HistogramPoint 1", aggregationTemporality: "uint32 2" },
+	Summary: { dataPoints: "repeated SummaryPoint 1" },
+	NumberPoint: { ...times, asDouble: "double 4", attributes: "repeated KeyValue 7" },
+	HistogramPoint: { ...totals, bucketCounts: "repeated fixed64 6", explicitBounds: "repeated double 7", attributes: "repeated KeyValue 9" },
+	SummaryPoint: { ...totals, quantileValues: "repeated Quantile 6", attributes: "repeated KeyValue 7" },
+	Quantile: { quantile: "double 1", value: "double 2" },
 
-const histogramPoint = {
-	...times,
-	count: [4, "fixed64"],
-	sum: [5, "double"],
-	bucketCounts: [6, "fixed64", "repeated"],
-	explicitBounds: [7, "double", "repeated"],
-	attributes: [9, keyValue, "repeated"],
-} satisfies Message;
+	TracesRequest: { resourceSpans: "repeated ResourceSpans 1" },
+	ResourceSpans: { resource: "Resource 1", scopeSpans: "repeated ScopeSpans 2" },
+	ScopeSpans: { scope: "Scope 1", spans: "repeated Span 2" },
+	Span: { traceId: "bytes 1", spanId: "bytes 2", parentSpanId: "bytes 4", name: "string 5", kind: "uint32 6", startTimeUnixNano: "fixed64 7", endTimeUnixNano: "fixed64 8", attributes: "repeated KeyValue 9" },
 
-const metric = {
-	name: [1, "string"],
-	description: [2, "string"],
-	unit: [3, "string"],
-	gauge: [5, { dataPoints: [1, numberPoint, "repeated"] }],
-	sum: [7, { dataPoints: [1, numberPoint, "repeated"], aggregationTemporality: [2, "enum"], isMonotonic: [3, "bool"] }],
-	histogram: [9, { dataPoints: [1, histogramPoint, "repeated"], aggregationTemporality: [2, "enum"] }],
-	summary: [11, { dataPoints: [1, summaryPoint, "repeated"] }],
-} satisfies Message;
+	// The response to traces has the same numbers. Texts are read as bytes, so that invalid UTF-8 does not hide them.
+	Response: { partialSuccess: "PartialSuccess 1" },
+	PartialSuccess: { rejectedDataPoints: "int64 1", errorMessage: "bytes 2" },
+	Status: { message: "bytes 2" },
+};
 
-const span = {
-	traceId: [1, "hex"],
-	spanId: [2, "hex"],
-	parentSpanId: [4, "hex"],
-	name: [5, "string"],
-	kind: [6, "enum"],
-	startTimeUnixNano: [7, "fixed64"],
-	endTimeUnixNano: [8, "fixed64"],
-	attributes: [9, keyValue, "repeated"],
-} satisfies Message;
+// Zeros must be sent, because receivers drop a point without `asDouble`.
+const root = defineMessages(definitions, "2023");
 
-/** Body of `POST /v1/metrics`. */
-export const metricsRequest = {
-	resourceMetrics: [
-		1,
-		{ resource: [1, resource], scopeMetrics: [2, { scope: [1, scope], metrics: [2, metric, "repeated"] }, "repeated"] },
-		"repeated",
-	],
-} satisfies Message;
+const idFields: ReadonlySet<string> = new Set(["traceId", "spanId", "parentSpanId"]);
 
-/** Body of `POST /v1/traces`. */
-export const tracesRequest = {
-	resourceSpans: [
-		1,
-		{ resource: [1, resource], scopeSpans: [2, { scope: [1, scope], spans: [2, span, "repeated"] }, "repeated"] },
-		"repeated",
-	],
-} satisfies Message;
+/** Encodes the JSON form of a request as protobuf. */
+export function encodeRequest(kind: "metrics" | "traces", body: object): Buffer {
+	if (kind === "metrics") return root.lookupType("MetricsRequest").encode(body).finish() as Buffer;
+
+	// The JSON form has hexadecimal IDs, which protobufjs would read as base64.
+	const withBinaryIds: object = JSON.parse(JSON.stringify(body), (name, value) =>
+		idFields.has(name) ? Buffer.from(value, "hex") : value,
+	);
+	return root.lookupType("TracesRequest").encode(withBinaryIds).finish() as Buffer;
+}
+
+export type ResponseType = "Response" | "Status";
+
+/** Decodes a receiver's response. Throws if it is malformed. */
+export function decodeResponse(name: ResponseType, bytes: Buffer): object {
+	const type = root.lookupType(name);
+	return type.toObject(type.decode(bytes), { longs: Number });
+}

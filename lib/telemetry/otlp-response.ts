@@ -1,5 +1,5 @@
 import { quoteShort } from "../text/index.ts";
-import { decodeFields } from "./protobuf.ts";
+import { decodeResponse, type ResponseType } from "./otlp-messages.ts";
 
 /** The body of a receiver's response. */
 export interface OtlpResponse {
@@ -12,9 +12,10 @@ export interface OtlpResponse {
  * everything.
  */
 export function describePartialSuccess(response: OtlpResponse): string | undefined {
-	const { rejected, message } = isProtobuf(response)
-		? parseProtobufPartialSuccess(response.body)
-		: parseJsonPartialSuccess(response.body);
+	const partial = Object(parseFields(response, "Response")["partialSuccess"]) as Fields;
+	const rejected = Number(partial["rejectedDataPoints"] ?? partial["rejectedSpans"] ?? 0);
+	const message = asText(partial["errorMessage"]);
+
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }
@@ -24,9 +25,7 @@ export function describePartialSuccess(response: OtlpResponse): string | undefin
  * be empty.
  */
 export function describeRejection(response: OtlpResponse): string {
-	const { body } = response;
-	// Field 2 of `google.rpc.Status` is its message.
-	const message = isProtobuf(response) ? decodeFields(body).get(2) : (parseJsonFields(body)["message"] ?? body);
+	const message = parseFields(response, "Status")["message"] ?? (isProtobuf(response) ? "" : response.body);
 	const text = asText(message).trim();
 	return text === "" ? "" : quoteShort(text);
 }
@@ -42,26 +41,12 @@ function isProtobuf({ contentType }: OtlpResponse): boolean {
 	return contentType.includes("protobuf");
 }
 
-/**
- * Field 1 of the response is `partial_success`. Within that, field 1 is the number of rejected items, and field 2 the
- * message.
- */
-function parseProtobufPartialSuccess(body: Buffer) {
-	const partial = decodeFields(body).get(1);
-	const fields = decodeFields(Buffer.isBuffer(partial) ? partial : Buffer.alloc(0));
-	return { rejected: Number(fields.get(1) ?? 0), message: asText(fields.get(2)) };
-}
-
-function parseJsonPartialSuccess(body: Buffer) {
-	const { rejectedDataPoints, rejectedSpans, errorMessage } = Object(parseJsonFields(body)["partialSuccess"]) as Fields;
-	return { rejected: Number(rejectedDataPoints ?? rejectedSpans ?? 0), message: asText(errorMessage) };
-}
-
 type Fields = Readonly<Record<string, unknown>>;
 
-function parseJsonFields(body: Buffer): Fields {
+function parseFields(response: OtlpResponse, type: ResponseType): Fields {
+	const { body } = response;
 	try {
-		return Object(JSON.parse(body.toString())) as Fields;
+		return Object(isProtobuf(response) ? decodeResponse(type, body) : JSON.parse(body.toString())) as Fields;
 	} catch {
 		// Empty bodies and proxy error pages have no fields.
 		return {};

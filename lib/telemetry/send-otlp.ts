@@ -3,9 +3,8 @@ import { DiscoError } from "../errors.ts";
 import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "./destinations.ts";
-import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
+import { encodeRequest } from "./otlp-messages.ts";
 import { describePartialSuccess, describeRejection, retryAfterMs } from "./otlp-response.ts";
-import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;
 /** Responses are truncated at this size. */
@@ -14,7 +13,6 @@ const responseBytesMax = 64 * 1024;
 const waitMsMax = 3_600_000;
 /** The statuses after which OTLP allows a retry. */
 const retryableStatuses: ReadonlySet<number> = new Set([429, 502, 503, 504]);
-const messages = { metrics: metricsRequest, traces: tracesRequest } as const;
 
 /** Sends one kind of data to one receiver. */
 export interface OtlpSender {
@@ -36,7 +34,7 @@ interface OtlpDependencies {
 
 export function createOtlpSender(
 	destination: OtlpDestination,
-	kind: keyof typeof messages,
+	kind: "metrics" | "traces",
 	{ clock, logger, variables = process.env }: OtlpDependencies,
 ): OtlpSender {
 	const url = new URL(`${destination.url}/v1/${kind}`);
@@ -53,7 +51,7 @@ export function createOtlpSender(
 	return {
 		waitMs: () => Math.max(0, waitUntilMs - clock.monotonicMs()),
 		async send(body, signal) {
-			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeMessage(messages[kind], body);
+			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeRequest(kind, body);
 			const incoming = await exchange(url, { ...request, body: bytes, signal });
 			const response = { contentType: incoming.headers["content-type"] ?? "", body: incoming.body };
 

@@ -9,8 +9,7 @@ import { createLogger, silentLogger } from "../log/index.ts";
 import { createMetrics, type MetricTable, reportToFamilies } from "../metrics/index.ts";
 import { destinationsFromEnvironment, parseDestinations } from "./destinations.ts";
 import { pushMetrics } from "./index.ts";
-import { metricsRequest } from "./otlp-messages.ts";
-import { encodeMessage } from "./protobuf.ts";
+import { encodeRequest } from "./otlp-messages.ts";
 import { createStatsdEncoder } from "./statsd.ts";
 
 const table = {
@@ -109,9 +108,21 @@ describe("otlp", () => {
 		const metric = { name: "a", sum: { dataPoints: [point], aggregationTemporality: 2, isMonotonic: true } };
 		const body = { resourceMetrics: [{ scopeMetrics: [{ metrics: [metric] }] }] };
 		const pointHex = "190100000000000000" + "210000000000000040";
-		expect(encodeMessage(metricsRequest, body).toString("hex")).toBe(
+		expect(encodeRequest("metrics", body).toString("hex")).toBe(
 			`0a21121f121d0a01613a18${`0a12${pointHex}`}10021801`,
 		);
+	});
+
+	it("sends a value of zero", () => {
+		const metrics = [{ gauge: { dataPoints: [{ asDouble: 0 }] } }];
+		const bytes = encodeRequest("metrics", { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
+		expect(bytes.toString("hex")).toBe("0a11120f120d2a0b0a09210000000000000000");
+	});
+
+	it("sends IDs as bytes, and times without rounding", () => {
+		const spans = [{ traceId: "abcd", startTimeUnixNano: String(0x1801020304050607n) }];
+		const bytes = encodeRequest("traces", { resourceSpans: [{ scopeSpans: [{ spans }] }] });
+		expect(bytes.toString("hex")).toBe("0a11120f120d0a02abcd390706050403020118");
 	});
 
 	it("reaches a receiver and StatsD, and continues after failures", async () => {

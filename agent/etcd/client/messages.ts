@@ -1,17 +1,11 @@
-import protobuf from "protobufjs/light.js";
-
-/**
- * The fields of a protobuf message. Each is written as its type and its field number, such as `key: "string 1"`. A list
- * has `repeated` before the type.
- */
-type Fields = Readonly<Record<string, string>>;
+import { defineMessages, type MessageDefinitions } from "../../../lib/formats/protobuf.ts";
 
 /**
  * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; etcd 3.4 to 3.6). Fields that we neither send
  * nor read are left out. The members of a `oneof` are declared as ordinary fields. A zero is therefore not sent,
  * and etcd reads the missing member as zero.
  */
-const definitions: Readonly<Record<string, Fields>> = {
+const definitions: MessageDefinitions = {
 	Header: { revision: "int64 3" },
 	KeyValue: {
 		key: "string 1",
@@ -62,20 +56,7 @@ const definitions: Readonly<Record<string, Fields>> = {
 	StatusResponse: { version: "string 2", dbSize: "int64 3", errors: "repeated string 8" },
 };
 
-const root = protobuf.Root.fromJSON({
-	nested: Object.fromEntries(
-		Object.entries(definitions).map(([name, fields]) => [
-			name,
-			{ fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, parseField(text)])) },
-		]),
-	),
-});
-
-/** Converts a field such as `"repeated KeyValue 2"` to the form that protobufjs expects. */
-function parseField(text: string) {
-	const [id = "", type = "", rule] = text.split(" ").reverse();
-	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };
-}
+const root = defineMessages(definitions);
 
 /** A 64-bit integer as protobufjs decodes it. It is an object if the `long` package is loaded. */
 export type Long = number | { toNumber(): number };

@@ -1,4 +1,4 @@
-import protobuf from "protobufjs/light.js";
+import { defineMessages, type MessageDefinitions } from "../../../lib/formats/protobuf.ts";
 import {
 	addressProtobuf,
 	checkProtobuf,
@@ -9,16 +9,10 @@ import {
 } from "../../structs/index.ts";
 
 /**
- * The fields of a protobuf message. Each is described by its type and field number, as in `Key: "string 1"`. The type
- * can be preceded by `repeated` for a list, or by `map` for a map with string keys.
- */
-type Fields = Readonly<Record<string, string>>;
-
-/**
  * The messages of Consul's subscription service (1.14). Names, types and numbers match Consul's descriptors. Fields for
  * the service mesh, partitions and other topics are omitted.
  */
-const definitions: Readonly<Record<string, Fields>> = {
+const definitions: MessageDefinitions = {
 	NamedSubject: { Key: "string 1", Namespace: "string 2", Partition: "string 3", PeerName: "string 4" },
 	SubscribeRequest: {
 		Topic: "uint32 1",
@@ -63,23 +57,7 @@ const definitions: Readonly<Record<string, Fields>> = {
 	Duration: { seconds: "int64 1", nanos: "int32 2" },
 };
 
-const root = protobuf.Root.fromJSON({
-	nested: Object.fromEntries(
-		Object.entries(definitions).map(([name, fields]) => [
-			name,
-			{
-				fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, parseField(text)])),
-			},
-		]),
-	),
-});
-
-/** Converts a field description such as `repeated Event 1` to the form that protobufjs expects. */
-function parseField(text: string) {
-	const [id = "", type = "", rule] = text.split(" ").reverse();
-	if (rule === "map") return { keyType: "string", type, id: Number(id) };
-	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };
-}
+const root = defineMessages(definitions);
 
 const requestType = root.lookupType("SubscribeRequest");
 const eventType = root.lookupType("Event");
