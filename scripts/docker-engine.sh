@@ -11,6 +11,7 @@
 # INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd,
 # iproute2.
 # DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default) or old.
+# If DISCO_ENGINE_OWNER is a process ID, the engine is stopped when that process ends, even if it is killed.
 set -euo pipefail
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
@@ -24,6 +25,10 @@ start() {
 	local folder=$1 index=${2:-0}
 	mkdir -p "$folder"
 	folder=$(cd "$folder" && pwd)
+	# The watcher has its own session and network, so that it outlives the owner's process group and an outer engine.
+	if [ -n "${DISCO_ENGINE_OWNER:-}" ]; then
+		setsid --fork unshare --net bash "$0" stop_after "$folder" "$DISCO_ENGINE_OWNER" </dev/null >"$folder/watcher.log" 2>&1
+	fi
 	# Docker waits for the disk several times for each container and layer, and nothing here has to survive a crash.
 	mkdir -p "$folder/data"
 	mount -t tmpfs -o size=4g,mode=0710 disco-engine "$folder/data"
@@ -144,10 +149,27 @@ restart() {
 	set_live_restore "$folder" false
 }
 
+# Kills what a killed daemon leaves in its namespace: the shims, and their children, which are the containers.
+remove_namespace() {
+	local namespace=$1 pid
+	for pid in $(ip netns pids "$namespace"); do
+		# shellcheck disable=SC2046
+		kill -9 $(ps -o pid= --ppid "$pid") "$pid" || true
+	done
+	ip netns delete "$namespace"
+}
+
+# stop_after FOLDER PID
+stop_after() {
+	local folder=$1 owner=$2
+	while [ -d "$folder" ] && kill -0 "$owner"; do sleep 1; done
+	[ ! -d "$folder" ] || stop "$folder"
+}
+
 stop() {
 	local folder=$1
 	stop_daemon "$folder"
-	if [ -f "$folder/netns" ]; then ip netns delete "$(cat "$folder/netns")" 2>/dev/null || true; fi
+	if [ -f "$folder/netns" ]; then remove_namespace "$(cat "$folder/netns")" 2>/dev/null || true; fi
 	# Unmount the layers of containers that are still mounted; otherwise the directory cannot be removed.
 	awk -v prefix="$folder/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts | sort -r | xargs -r -n 1 umount -l 2>/dev/null || true
 	rm -rf "$folder"
@@ -157,6 +179,6 @@ stop() {
 action=$1
 shift
 case $action in
-start | run | restart | stop) "$action" "$@" ;;
+start | run | restart | stop | stop_after) "$action" "$@" ;;
 *) usage ;;
 esac

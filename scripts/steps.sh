@@ -12,7 +12,7 @@ run_steps() {
 	done
 
 	node scripts/build.mjs || exit 1
-	export DISCO_BUILT=1
+	export DISCO_BUILT=1 DISCO_ENGINE_OWNER=$$
 	trap 'exit 130' INT
 
 	for step in "$@"; do

@@ -28,7 +28,7 @@ if (certificates !== undefined) process.env["DISCO_TEST_CA_CERTS"] = certificate
 delete process.env["NODE_EXTRA_CA_CERTS"];
 
 let isInterrupted = false;
-for (const signal of ["SIGINT", "SIGTERM"]) {
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
 	process.on(signal, () => {
 		isInterrupted = true;
 		endAll();

@@ -14,10 +14,10 @@ export interface DockerEngine {
 
 const script = "scripts/docker-engine.sh";
 
-/** Starts an engine without images. */
+/** Starts an engine without images. It stops with this process at the latest. */
 export async function startEngine(version = dockerVersion): Promise<DockerEngine> {
 	const dir = mkdtempSync(join(tmpdir(), "disco-engine-"));
-	await succeed("env", [`DISCO_DOCKER=${version}`, "bash", script, "start", dir]);
+	await succeed("env", [`DISCO_DOCKER=${version}`, `DISCO_ENGINE_OWNER=${process.pid}`, "bash", script, "start", dir]);
 	return {
 		inside: ["bash", script, "run", dir],
 		dir,
