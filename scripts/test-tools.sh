@@ -17,7 +17,8 @@
 # dnsperf, h2load and Caddy.
 #
 # The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is
-# still missing at the end.
+# still missing at the end. If Debian's next release no longer has HAProxy 3.2, it comes from DISCO_DEBIAN_SNAPSHOT,
+# the URL of an earlier state of Debian's archive.
 set -euo pipefail
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
@@ -178,19 +179,21 @@ build_discovery() {
 	fi
 }
 
-# open_newer_debian FOLDER: sets `apt` to a command that downloads packages of Debian's newer releases, with its lists
-# in FOLDER.
+# open_newer_debian FOLDER [SNAPSHOT]: sets `apt` to a command that downloads packages of Debian's newer releases, with
+# its lists in FOLDER.
 open_newer_debian() {
-	local folder=$1 uri release
+	local folder=$1 snapshot=${2:-} uri release
 	mkdir -p "$folder"/{lists/partial,cache/archives/partial}
 	# Use the mirror from which this machine installs its packages.
 	uri=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | head -n 1)
 	for release in trixie forky; do
-		printf 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] %s %s main\n' "$uri" $release
+		printf 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] %s %s main\n' "${snapshot:-$uri}" $release
 	done >"$folder/sources.list"
 	apt=(apt-get -q -o "Dir::Etc::sourcelist=$folder/sources.list" -o Dir::Etc::sourceparts=- -o "Dir::State::lists=$folder/lists"
 		-o "Dir::Cache=$folder/cache" -o Acquire::Languages=none -o Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false
 		-o APT::Sandbox::User=root)
+	# The lists of a snapshot have expired. Their signatures are still checked.
+	[ -z "$snapshot" ] || apt+=(-o Acquire::Check-Valid-Until=false)
 	"${apt[@]}" update
 }
 
@@ -230,7 +233,7 @@ build_docker() {
 }
 
 # Installs other versions of HAProxy as haproxy-VERSION: 2.8 from a Python package, 3.0 and 3.2 from newer releases of
-# Debian. The latter use their own C library, so that this machine's does not change.
+# Debian. The latter use their own C library, so that this machine's does not change. The argument is a snapshot's URL.
 install_haproxies() {
 	local folder=$tools/src/haproxy patchelf apt libraries release version
 	[ -x "$bin/haproxy-2.8" ] && [ -x "$bin/haproxy-3.0" ] && [ -x "$bin/haproxy-3.2" ] && return 0
@@ -245,7 +248,7 @@ install_haproxies() {
 
 	command -v apt-get >/dev/null || return 1
 	patchelf=$(echo "$folder"/wheels/patchelf-*.data/scripts/patchelf)
-	open_newer_debian "$folder" || return 1
+	open_newer_debian "$folder" "${1:-}" || return 1
 
 	for release in trixie:3.0 forky:3.2; do
 		version=${release#*:}
@@ -359,7 +362,9 @@ from_conda() {
 install_packages
 build_released_package || say "the released package could not be built; it needs npm ci and the git history"
 create_debian || say "the clean Debian could not be created"
-install_haproxies >>"$tools/haproxy.log" 2>&1 || {
+{
+	install_haproxies || { [ -n "${DISCO_DEBIAN_SNAPSHOT:-}" ] && install_haproxies "$DISCO_DEBIAN_SNAPSHOT"; }
+} >>"$tools/haproxy.log" 2>&1 || {
 	tail -n 5 "$tools/haproxy.log" >&2
 	say "not every version of HAProxy could be fetched"
 }

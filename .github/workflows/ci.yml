@@ -31,6 +31,11 @@ jobs:
     container:
       image: node:20-bookworm
       options: --privileged --cgroupns=host --init
+    env:
+      NEEDS_TOOLS: ${{ matrix.suite != 'quick' && matrix.suite != 'check' }}
+      EXTRA_TOOLS: ${{ matrix.suite == 'release' && 'release' || '' }}
+      # The tools use this state of Debian's archive once its testing release no longer has HAProxy 3.2.
+      DISCO_DEBIAN_SNAPSHOT: https://snapshot.debian.org/archive/debian/20270101T000000Z
     steps:
       - uses: actions/checkout@v5
         with:
@@ -49,7 +54,7 @@ jobs:
         run: |
           git config --system --add safe.directory '*'
           apt-get update
-          apt-get install -y --no-install-recommends python3-pip
+          apt-get install -y --no-install-recommends python3-pip zstd
           npm install -g npm@11
       - name: Install Maven and a JDK
         if: matrix.suite == 'release'
@@ -58,7 +63,48 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - id: tools
+        if: env.NEEDS_TOOLS == 'true'
+        uses: actions/cache/restore@v5
+        with:
+          path: ~/.cache/disco-tools
+          key: tools-${{ hashFiles('scripts/test-tools.sh', 'scripts/docker-roots.sh', 'scripts/package/shipped-node.mjs', 'test/examples/prometheus-discovery/main.go') }}
+      - name: Install the tools, and delete Go's caches, which would fill the disk
+        if: env.NEEDS_TOOLS == 'true'
+        run: |
+          npm ci
+          npm run tools -- "$EXTRA_TOOLS"
+          rm -rf ~/.cache/disco-tools/{go,gopath} ~/.cache/go-build ~/go
+      # The tools are saved before the tests, so that a failed test does not cause another build.
+      - if: matrix.suite == 'programs' && steps.tools.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ~/.cache/disco-tools
+          key: ${{ steps.tools.outputs.cache-primary-key }}
       - run: .ci/run ${{ matrix.suite }}
+
+  # Runs the README's two commands. No job waits for this one, so it does not block a release.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 20
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm ci
+      - name: npm start serves the web UI
+        run: |
+          set -m
+          npm start </dev/null &
+          trap 'kill %1' EXIT
+          curl --fail --silent --show-error --retry 120 --retry-delay 1 --retry-all-errors --output /dev/null http://127.0.0.1:8500/ui/
+      # With CI set, the tests that need Linux would count as failures instead of being skipped.
+      - run: env -u CI npm test
 
   # This job runs the code of dependencies, so it has no permission to publish.
   packages:
@@ -74,6 +120,8 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
+      - name: Compare the Node that we ship with Node's own archives
+        run: node scripts/package/compare-node.mjs https://nodejs.org/dist
       - name: Build the packages and their checksums
         run: |
           npm ci

@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** A long-term-support version. The Dockerfile names the same major version. */
-const version = "24.24.0";
+export const version = "24.24.0";
 
 /**
  * SHA-256 of `bin/node`. The npm package `node-linux-ARCH` is not from Node's makers, so its content is checked
- * (CONTRIBUTING.md).
+ * (compare-node.mjs).
  */
-const checksums = {
+export const checksums = {
 	x64: "33a44002e9325102d5c6b62ded489d780fa5de598991538bc3c83187718ce48f",
 	arm64: "b8f5804352b9aa4f85b08680b5f0f9d98b3fa1f8962ba6666b81bc9d4e1bc04d",
 };

@@ -1,5 +1,5 @@
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
-import { hostname, tmpdir } from "node:os";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
@@ -58,7 +58,8 @@ describe("disco-registrator with two Docker hosts", () => {
 
 	beforeAll(async () => {
 		await removeContainers();
-		dir = await mkdtemp(join(tmpdir(), "disco-second-"));
+		// This is on the first engine's tmpfs, because overlay2 fails if the temporary directory is on an overlay.
+		dir = await mkdtemp(join(process.env["DISCO_ENGINE"] ?? "", "data/second-"));
 		await mkdir(join(dir, "exec"));
 		await makeTlsFiles(dir, address);
 		await succeed("ip", ["link", "add", bridge, "type", "bridge"]);
