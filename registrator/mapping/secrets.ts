@@ -1,3 +1,4 @@
+import { certainSecretWords } from "../../lib/text/secret-words.ts";
 import { isSetting } from "./metadata.ts";
 
 type Pair = readonly [key: string, value: string];
@@ -6,7 +7,7 @@ type Pair = readonly [key: string, value: string];
 const searchedLengthMax = 512;
 
 /** Words that indicate a secret, even as part of a longer word such as `dbpassword`. */
-const secretWordPattern = /password|passwd|passphrase|secret(?!ar)|credential/;
+const secretWordPattern = new RegExp(`(?!secretar)(?:${certainSecretWords})`);
 /**
  * Words that usually indicate a secret. They must be followed by a word boundary, so that `keycloak`, `tokenizer` and
  * `passive` do not match.

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { parseEnv } from "node:util";
+import { readAssignments } from "../../../registrator/sources/compose/env-file.ts";
 import type { CommandIo } from "../../command.ts";
 import { isSecretName } from "./redactor.ts";
 
@@ -39,11 +39,15 @@ export function withParents(directory: string): readonly string[] {
 	return parent === directory ? [directory] : [directory, ...withParents(parent)];
 }
 
+/** Returns the variables of an env file, without expanding them. Like Compose, it stops at the first invalid line. */
 export function readVariables(path: string): Environment {
+	const variables = new Map<string, string>();
 	try {
-		return statSync(path).isFile() ? parseEnv(readFileSync(path, "utf8")) : {};
+		const content = statSync(path).isFile() ? readFileSync(path, "utf8").replace(/^\uFEFF/, "") : "";
+		for (const { name, text, isLiteral } of readAssignments(content))
+			if (text !== undefined) variables.set(name, isLiteral ? text : text.replaceAll("$$", "$"));
 	} catch {
 		// Compose reports this if it needs the file.
-		return {};
 	}
+	return Object.fromEntries(variables);
 }

@@ -1,5 +1,6 @@
 import { unescape as percentDecode } from "node:querystring";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
+import { certainSecretWords } from "../../../lib/text/secret-words.ts";
 import type { Project, Variables } from "./plan/project.ts";
 import { SafeValues } from "./safe-values.ts";
 
@@ -8,13 +9,13 @@ const lengthMin = 8;
 /** The lower limit that applies if the variable's name suggests a secret. */
 const secretLengthMin = 3;
 
+const secretNamePattern = new RegExp(`${certainSecretWords}|pass|_pwd?$|token|key|salt|auth(?:_config)?$|pin$`, "i");
 /** Words that contain `key` or `pass`, but do not indicate a secret when they occur in a variable's name. */
 const harmlessWordsPattern = /keycloak|keyboard|passenger|bypass/gi;
 const booleanValuePattern = /^(?:true|false|yes|off)$/i;
 
 /** Returns whether a variable's name suggests that its value is a secret. */
-export const isSecretName = (name: string) =>
-	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name.replace(harmlessWordsPattern, ""));
+export const isSecretName = (name: string) => secretNamePattern.test(name.replace(harmlessWordsPattern, ""));
 
 interface VariableValue {
 	readonly name: string;
