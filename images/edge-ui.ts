@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { createClient } from "../client/index.ts";
+import { type Client, createClient } from "../client/index.ts";
 import { pause } from "../lib/env/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { agentAddress } from "./child.ts";
@@ -10,6 +10,8 @@ import { waitFor } from "./supervisor.ts";
 
 const serviceName = "disco-ui";
 const refreshMs = 30_000;
+
+const connect = () => createClient({ address: agentAddress, tokenFile: clusterFile("registrator.token") });
 
 type Meta = Readonly<Record<string, string>>;
 
@@ -23,7 +25,7 @@ export async function maintainUiRoute(meta: Meta | undefined, markerFile: string
 
 	// The agent reports its address once it is ready.
 	while (await waitFor(fetchAgentAddress, nodeClock, stop)) {
-		await syncRegistration(meta, stop);
+		await syncRegistration(connect, meta, stop);
 		if (meta === undefined) {
 			rmSync(markerFile, { force: true });
 			break;
@@ -40,8 +42,12 @@ export async function maintainUiRoute(meta: Meta | undefined, markerFile: string
  * Registers, updates or deregisters the service so that it matches `Meta`. The service has a loopback address, so each
  * balancer in the cluster sends the requests to the agent on its own machine.
  */
-async function syncRegistration(Meta: Meta | undefined, signal: AbortSignal): Promise<void> {
-	const client = createClient({ address: agentAddress, tokenFile: clusterFile("registrator.token") });
+export async function syncRegistration(
+	openClient: () => Client,
+	Meta: Meta | undefined,
+	signal: AbortSignal,
+): Promise<void> {
+	const client = openClient();
 	const [Address = "", port] = agentAddress.split(":");
 
 	try {

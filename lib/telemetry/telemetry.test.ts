@@ -108,9 +108,7 @@ describe("otlp", () => {
 		const metric = { name: "a", sum: { dataPoints: [point], aggregationTemporality: 2, isMonotonic: true } };
 		const body = { resourceMetrics: [{ scopeMetrics: [{ metrics: [metric] }] }] };
 		const pointHex = "190100000000000000" + "210000000000000040";
-		expect(encodeRequest("metrics", body).toString("hex")).toBe(
-			`0a21121f121d0a01613a18${`0a12${pointHex}`}10021801`,
-		);
+		expect(encodeRequest("metrics", body).toString("hex")).toBe(`0a21121f121d0a01613a18${`0a12${pointHex}`}10021801`);
 	});
 
 	it("sends a value of zero", () => {

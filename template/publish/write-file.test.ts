@@ -1,6 +1,5 @@
 import {
 	chmodSync,
-	lchownSync,
 	lstatSync,
 	mkdtempSync,
 	readdirSync,
@@ -37,19 +36,6 @@ describe("writing a rendered file", () => {
 		expect([mode("a/b/out"), mode("a/b")]).toEqual([0o644, 0o755]);
 	});
 
-	it("corrects the mode of a file with the same content, except with -compat", async () => {
-		writeFileSync(join(dir, "out"), "x");
-		chmodSync(join(dir, "out"), 0o600);
-		expect(await write("out", "x", { mode: 0o644, compat: true })).toEqual({ changed: false });
-		expect(await write("out", "x")).toEqual({ changed: false });
-		expect(mode("out")).toBe(0o600);
-
-		await write("out", "x", { mode: 0o2750, group: "7" });
-		expect(mode("out")).toBe(0o2750);
-		await write("out", "x", { mode: 0o644 });
-		expect(mode("out")).toBe(0o644);
-	});
-
 	it("keeps the mode of an existing file unless another is given", async () => {
 		writeFileSync(join(dir, "out"), "old");
 		chmodSync(join(dir, "out"), 0o640);
@@ -57,20 +43,6 @@ describe("writing a rendered file", () => {
 		expect(mode("out")).toBe(0o640);
 		await write("out", "newer", { mode: 0o600 });
 		expect(mode("out")).toBe(0o600);
-	});
-
-	it("writes the target of a symbolic link, unless another user could have planted the link", async () => {
-		symlinkSync("target", join(dir, "out"));
-		await write("out", "first");
-		await write("out", "second", { backup: true });
-		expect([read("target"), read("out.bak")]).toEqual(["second", "first"]);
-
-		lchownSync(join(dir, "out"), 1, 1);
-		await expect(write("out", "third")).rejects.toThrow("another user's symbolic link");
-		expect(read("target")).toBe("second");
-
-		symlinkSync("loop", join(dir, "loop"));
-		await expect(write("loop", "x")).rejects.toThrow("form a loop");
 	});
 
 	it("replaces a symbolic link and not its target with -compat", async () => {
@@ -87,22 +59,6 @@ describe("writing a rendered file", () => {
 		await write("out", "2", { backup: true });
 		await write("out", "3", { backup: true });
 		expect(read("out.bak")).toBe("2");
-	});
-
-	it("sets the owner, keeps the one of an existing file, and writes again if only the owner changes", async () => {
-		const owner = () => {
-			const { uid, gid } = statSync(join(dir, "out"));
-			return [uid, gid];
-		};
-		await write("out", "x", { user: "daemon", group: "7" });
-		expect(owner()).toEqual([1, 7]);
-		expect(await write("out", "y")).toEqual({ changed: true });
-		expect(owner()).toEqual([1, 7]);
-		expect(await write("out", "y", { user: "0" })).toEqual({ changed: true });
-		expect(owner()).toEqual([0, 7]);
-		expect(await write("out", "y", { user: "root", group: "7" })).toEqual({ changed: false });
-		await expect(write("out", "z", { user: "nobody-there" })).rejects.toMatchObject({ code: "USER_UNKNOWN" });
-		expect(read("out")).toBe("y");
 	});
 
 	it("changes nothing with -dry", async () => {

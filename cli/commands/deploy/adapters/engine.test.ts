@@ -19,3 +19,16 @@ it("rejects a response that never ends, and names the limit", async ({ onTestFin
 
 	await expect(new Engine(connections, "shop").download("id", "/file")).rejects.toThrow(/^shop: .* than 64 MiB$/);
 });
+
+it("fails if the connection closes in the middle of a response", async ({ onTestFinished }) => {
+	const server = createServer((request, response) => {
+		response.writeHead(200, { "Content-Length": 99 }).write("{", () => request.socket.end());
+	}).listen(0, "127.0.0.1");
+	await once(server, "listening");
+	onTestFinished(() => void server.close());
+
+	const connections = new Agent();
+	connections.createConnection = () => connect((server.address() as AddressInfo).port, "127.0.0.1");
+
+	await expect(new Engine(connections, "shop").image("web")).rejects.toThrow("cannot reach shop");
+});

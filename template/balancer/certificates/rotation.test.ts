@@ -1,0 +1,64 @@
+import { expect, it } from "vitest";
+import { nodeClock as clock, nodeRandom as random } from "../../../lib/node/index.ts";
+import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
+import { scratchDir } from "../../../test/support/scratch.ts";
+import { commandStore } from "./renewal-requests.ts";
+import { rotateRouteKeys } from "./rotation.ts";
+import { loadSharedSecret } from "./secret.ts";
+import { storeKeys } from "./store-keys.ts";
+
+const entry = storeKeys.imported("a");
+
+/** Stores a private key, which is encrypted with the file `key`. */
+async function prepare() {
+	const dir = scratchDir({ other: Buffer.alloc(32).toString("base64") });
+	const agent = await startEmbeddedAgent();
+	const dependencies = { client: agent.client, clock, random };
+	const store = commandStore(dependencies);
+
+	const load = (name: string) => loadSharedSecret(dir.path(name), commandStore(dependencies), random);
+	const secret = await load("key");
+	await agent.direct.kv.put(entry, secret.seal("private", entry));
+
+	const distribute = async (key: string) => dir.write("key", key);
+	const rotate = (name: string) =>
+		rotateRouteKeys({ ...dependencies, keyFile: dir.path(name), force: false, distribute });
+	return { ...agent, dir, store, secret, load, rotate };
+}
+
+it("the secret is private, and binds each value to its key and a new nonce", async () => {
+	const { dir, secret } = await prepare();
+
+	expect(dir.isPrivate("key")).toBe(true);
+	expect(secret.open(secret.seal("x", "a"), "b")).toBeUndefined();
+	expect(secret.seal("x", "a")).not.toBe(secret.seal("x", "a"));
+});
+
+it.each(["load", "rotate"] as const)("refuses to %s another secret", async (action) => {
+	const world = await prepare();
+
+	await expect(world[action]("other")).rejects.toMatchObject({ code: "ROUTES_SECRET" });
+	expect((await world.load("key")).open(await world.store.fetchText(entry), entry)).toBe("private");
+});
+
+it("an interrupted rotation loses no key, and the second one retires the old secret", async () => {
+	const { dir, replies, store, secret, load, rotate } = await prepare();
+	replies[`GET /v1/kv/${entry}`] = 500;
+	await expect(rotate("key")).rejects.toThrow("500");
+	expect(dir.isPrivate("key.previous")).toBe(true);
+
+	replies[`GET /v1/kv/${entry}`] = undefined;
+	await rotate("key");
+	const sealed = await store.fetchText(entry);
+	expect([secret.open(sealed, entry), (await load("key")).open(sealed, entry)]).toEqual([undefined, "private"]);
+	expect(dir.list()).toEqual(["key", "other"]);
+});
+
+it("the store keeps a record that another balancer creates meanwhile", async () => {
+	const { replies, direct, store } = await prepare();
+	const { account } = storeKeys;
+	replies["PUT /v1/txn"] = async () => void (await direct.kv.put(account, '{"by":"them"}'));
+
+	await store.update([account], () => (store.get(account) ? undefined : { [account]: { by: "us" } }));
+	expect(await store.fetchText(account)).toBe('{"by":"them"}');
+});

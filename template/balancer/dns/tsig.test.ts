@@ -1,0 +1,12 @@
+import { expect, it } from "vitest";
+import { signMessage, verifyReply } from "./tsig.ts";
+
+const key = { name: "disco", algorithm: "hmac-sha256", secret: Buffer.from("hush") };
+const unsigned = Buffer.alloc(12);
+
+it("accepts neither an unsigned reply nor one whose signature is for another message", () => {
+	const { message, mac } = signMessage(unsigned, key, 0);
+
+	expect(verifyReply(unsigned, key, mac, 0)).toBe(false);
+	expect(() => verifyReply(message, key, mac, 0)).toThrow("invalid signature");
+});

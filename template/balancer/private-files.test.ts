@@ -1,0 +1,28 @@
+import { expect, it } from "vitest";
+import { silentLogger } from "../../lib/log/index.ts";
+import { scratchDir } from "../../test/support/scratch.ts";
+import { LocalCopies } from "./certificates/copies.ts";
+import { LinkFiles } from "./link/files.ts";
+import { RouteFiles } from "./proxy/files.ts";
+import { saveRoutes } from "./sources/saved.ts";
+
+it("only the owner can read files with private keys or password hashes", async () => {
+	const dir = scratchDir({ "run/older": "" });
+
+	const files = new RouteFiles({ dataDir: dir.path(), user: undefined, file: dir.path("cfg") });
+	files.prepare();
+	await files.writeCertificates(new Map([["a.example.com", { source: "file", pem: "key", notAfterMs: 0 }]]));
+
+	const link = new LinkFiles(dir.path(), dir.path("run"));
+	await link.write(await link.read(silentLogger));
+
+	const copies = new LocalCopies(dir.path("copies"), silentLogger);
+	await copies.load();
+	await copies.set("account", {});
+
+	const records = { users: new Map(), sets: new Map(), reserved: new Map(), owners: new Map() };
+	await saveRoutes(files.paths.saved, { instances: [], records, numbers: new Map(), backendCount: 0 });
+
+	const names = [...dir.list(), "run/link.pem", "run/certificates/a.example.com.pem", "copies/account.json"];
+	expect(names.filter((name) => !dir.isPrivate(name))).toEqual([]);
+});
