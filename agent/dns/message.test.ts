@@ -64,6 +64,12 @@ describe("decodeQuery", () => {
 		});
 	});
 
+	it("keeps a dot inside a label", () => {
+		const packet = question("a-b.consul");
+		packet.write(".", 14);
+		expect(decoded(packet).question.labels).toEqual(["a.b", "consul"]);
+	});
+
 	it("reads the root", () => {
 		expect(decoded(question(".")).question).toMatchObject({ name: "", labels: [] });
 	});
@@ -91,6 +97,7 @@ describe("decodeQuery", () => {
 		["opcode UPDATE", with16(2, 5 << 11), { code: responseCode.NOTIMP }],
 		["a cut question", question("a.consul").subarray(0, 20), { code: responseCode.FORMERR }],
 		["a label of 64 bytes", with16(12, 0x4000), { code: responseCode.FORMERR }],
+		["a pointer into the header", with16(12, 0xc006), { code: responseCode.FORMERR }],
 		["a pointer as name", with16(12, 0xc00c), { code: responseCode.FORMERR }],
 	])("%s", (_, packet, expected) => {
 		const result = decodeQuery(packet);
