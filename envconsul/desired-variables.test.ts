@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { createLogger } from "../lib/log/index.ts";
+import { createLogger, silentLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { scratchDir } from "../test/support/scratch.ts";
 import { parseCommandLine } from "./command-line.ts";
 import { buildConfig } from "./config.ts";
 import { VariableResolver } from "./desired-variables.ts";
@@ -37,4 +38,21 @@ test("a key with an equals sign does not become another variable, and is logged 
 	}
 	expect(lines).toEqual([expect.stringContaining('ignored the key "a=b"')]);
 	expect(resolver.resolve(sessionWith(["a=b"], true), configWith(true))?.child.has("a=b")).toBe(true);
+});
+
+test("defaults replace unavailable keys, but not unavailable secrets", () => {
+	const config = { ...configWith(false), defaults: new Map([["A", "1"]]) };
+	const degraded = { ...sessionWith([], false), responses: () => undefined, isDegraded: () => true };
+	const resolver = new VariableResolver(new Map(), silentLogger);
+
+	expect(resolver.resolve(degraded, config)?.child).toEqual(config.defaults);
+	expect(resolver.resolve({ ...degraded, secretResponses: () => undefined }, config)).toBeUndefined();
+});
+
+test("an empty source at the start does not replace a file's values", () => {
+	const file = { path: scratchDir({ env: "A=1\n" }).path("env"), format: "dotenv" } as const;
+	const resolver = new VariableResolver(new Map(), silentLogger);
+
+	expect(resolver.resolve(sessionWith([], false), { ...configWith(false), file })).toBeUndefined();
+	expect(resolver.refusal).toContain(file.path);
 });

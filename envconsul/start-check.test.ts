@@ -9,7 +9,8 @@ function variablesOf(count: number, bytes: number): Map<string, string> {
 
 const fitting = Math.floor(totalBytesMax() / 100_100) - 1;
 
-test.each([
+// Other systems have no limit for a single variable.
+test.runIf(process.platform === "linux").each([
 	["the largest variable", variablesOf(1, 128 * 1024 - 4)],
 	["a variable that is one byte larger", variablesOf(1, 128 * 1024 - 3)],
 	["many variables", variablesOf(fitting, 100_000)],

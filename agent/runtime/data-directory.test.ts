@@ -28,7 +28,7 @@ const open = (dir: string) => openDataDir(dir, "", async () => undefined, silent
 /** Returns the PID of a child that has exited, so that no running process has it. */
 const exitedPid = () => spawnSync("true").pid;
 
-describe("the lock on a data directory", () => {
+describe.runIf(process.platform === "linux")("the lock on a data directory", () => {
 	it.each([
 		["on this machine", { host: hostname() }, false, true],
 		["in another container", { host: "other" }, false, false],

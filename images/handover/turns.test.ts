@@ -52,7 +52,10 @@ function volume() {
 	return { dir, events, start, reached };
 }
 
-test("only a container that passes its checks takes over, and the old listeners close last", async () => {
+// The turns need `flock`.
+const testOnLinux = test.runIf(process.platform === "linux");
+
+testOnLinux("only a container that passes its checks takes over, and the old listeners close last", async () => {
 	const { events, start, reached } = volume();
 	void start("old");
 	await reached("old listens");

@@ -20,7 +20,7 @@ describe.each([
 		}
 	});
 
-	it("reads files that have no size", async () => {
+	it.runIf(process.platform === "linux")("reads files that have no size", async () => {
 		expect(await read("/proc/self/status")).toContain("Pid:");
 		expect(await read("/dev/null")).toBe("");
 	});

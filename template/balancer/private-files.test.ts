@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
+import { routesConfig } from "../config/index.ts";
 import { LocalCopies } from "./certificates/copies.ts";
 import { LinkFiles } from "./link/files.ts";
+import { createConfigChecker } from "./proxy/file-check.ts";
 import { RouteFiles } from "./proxy/files.ts";
 import { saveRoutes } from "./sources/saved.ts";
 
@@ -25,4 +27,14 @@ it("only the owner can read files with private keys or password hashes", async (
 
 	const names = [...dir.list(), "run/link.pem", "run/certificates/a.example.com.pem", "copies/account.json"];
 	expect(names.filter((name) => !dir.isPrivate(name))).toEqual([]);
+});
+
+it("only the owner can read a configuration that is being checked", async () => {
+	const dir = scratchDir();
+	const config = { ...routesConfig({ "data-dir": dir.path(), config: dir.path("cfg") }), program: "false" };
+	const environment = { PATH: process.env["PATH"] ?? "" };
+	const check = createConfigChecker({ config, path: dir.path("check"), environment, log: silentLogger });
+
+	expect(await check("text")).toContain("rejects it");
+	expect(dir.isPrivate("check")).toBe(true);
 });

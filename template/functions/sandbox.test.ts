@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -10,7 +10,7 @@ import { createFunctions, type FunctionContext } from "./index.ts";
 
 let dir = "";
 beforeAll(() => {
-	dir = mkdtempSync(join(tmpdir(), "template-sandbox-"));
+	dir = realpathSync(mkdtempSync(join(tmpdir(), "template-sandbox-")));
 	mkdirSync(join(dir, "box/inner"), { recursive: true });
 	mkdirSync(join(dir, "boxed"));
 	writeFileSync(join(dir, "secret"), "secret");

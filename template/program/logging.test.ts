@@ -39,7 +39,7 @@ describe("the log file", () => {
 		expect(lines().map((line) => line.split(" ").at(-1))).toEqual(["mine", "two", "three", "four"]);
 	});
 
-	it("reports once that it cannot be written, and does not stop the program", () => {
+	it.runIf(process.platform === "linux")("reports once that it cannot be written, and does not stop the program", () => {
 		const log = createProgramLog(loadConfigText('log_level = "info" log_file { path = "/proc/none/t.log" }', "c.hcl"));
 		for (const word of ["one", "two"]) log.info(word);
 		expect(vi.mocked(process.stderr.write).mock.calls.map(([line]) => line)).toEqual([

@@ -62,5 +62,14 @@ export async function startEmbeddedAgent(replies: Replies = {}) {
 		front.close().closeAllConnections();
 		await agent.close();
 	});
-	return { address, client, direct, replies, writes };
+
+	/** Runs an action once, just before the agent gets this request. */
+	function before(name: string, action: () => Promise<unknown>): void {
+		replies[name] = async () => {
+			replies[name] = undefined;
+			await action();
+		};
+	}
+
+	return { address, client, direct, replies, writes, before };
 }

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { expect, it } from "vitest";
 import { loginTokenDescription, readIdentity } from "../../../agent/security/identity/index.ts";
 import { profilePath, readProfile } from "../../../client/profile.ts";
@@ -12,7 +13,7 @@ it("init saves the management token privately, keeps it out of logs, and never r
 
 	const { output } = await disco(init);
 	const identity = readIdentity(home.path("data"));
-	expect(home.isPrivate(profilePath(env))).toBe(true);
+	expect([profilePath(env), dirname(profilePath(env))].map(home.isPrivate)).toEqual([true, true]);
 	expect(output).not.toContain(identity?.founding?.managementToken ?? "");
 
 	await disco("snapshot save ~/backup");

@@ -5,7 +5,10 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { hasListener } from "./listeners.ts";
 import { findPortConflict } from "./port-conflict.ts";
 
-it.each(["tcp", "udp"] as const)("finds a %s port only at the address that has it", async (protocol) => {
+// Without /proc, UDP ports are not found, and TCP ports are tried by connecting to them.
+const itOnLinux = it.runIf(process.platform === "linux");
+
+itOnLinux.each(["tcp", "udp"] as const)("finds a %s port only at the address that has it", async (protocol) => {
 	const host = "127.0.0.1";
 	const socket = protocol === "tcp" ? createServer().listen(0, host) : createSocket("udp4").bind(0, host);
 	onTestFinished(() => void socket.close());
@@ -17,7 +20,7 @@ it.each(["tcp", "udp"] as const)("finds a %s port only at the address that has i
 		.toEqual([true, true, false]);
 });
 
-it("binds no port, so that an agent can start at the same time", async () => {
+itOnLinux("binds no port, so that an agent can start at the same time", async () => {
 	const spies = [vi.spyOn(Server.prototype, "listen"), vi.spyOn(Socket.prototype, "bind")];
 	onTestFinished(() => void vi.restoreAllMocks());
 	await findPortConflict("http://127.0.0.1:8500");

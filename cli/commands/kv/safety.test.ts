@@ -8,7 +8,7 @@ async function withKeys() {
 	await kv.put("a/1", "second");
 
 	const readAll = async () => (await kv.list("")).value;
-	return { ...terminal, kv, readAll, before: await readAll() };
+	return { ...terminal, kv, readAll, initial: await readAll() };
 }
 
 it.each([
@@ -26,11 +26,11 @@ it.each([
 	["undo -dry-run INDEX", success],
 	["import -format=env -prefix=a -", refusal("nothing was written")],
 ])("kv %s changes nothing", async (line, result) => {
-	const { disco, readAll, before } = await withKeys();
+	const { disco, readAll, initial } = await withKeys();
 	const tooLarge = `A=1\nB='${"x".repeat(600_000)}'`;
 
-	expect(await disco(`kv ${line.replace("INDEX", String(before[0]?.ModifyIndex))}`, tooLarge)).toEqual(result);
-	expect(await readAll()).toEqual(before);
+	expect(await disco(`kv ${line.replace("INDEX", String(initial[0]?.ModifyIndex))}`, tooLarge)).toEqual(result);
+	expect(await readAll()).toEqual(initial);
 });
 
 it.each([
@@ -55,4 +55,12 @@ it("kv edit writes nothing if the editor fails, and keeps the text in a private 
 	expect(await disco("kv edit a/1")).toEqual(refusal("nothing was written"));
 	const file = `${home.list()[0]}/1`;
 	expect([writes, home.read(file), home.isPrivate(file)]).toEqual([[], "mine\n", true]);
+});
+
+it("kv import writes nothing while it tries its risky keys", async () => {
+	const { disco, readAll, initial } = await withKeys();
+	const entries = [{ key: "largest", value: btoa("long") }, { key: "a\u0001", value: "" }];
+
+	expect(await disco("kv import -", JSON.stringify(entries))).toEqual(refusal("nothing was written"));
+	expect(await readAll()).toEqual(initial);
 });
