@@ -34,12 +34,14 @@ it.each([
 });
 
 it("an empty source endangers the cache, unless it was empty when this content was written", async () => {
-	const path = scratchDir().path("cache");
+	const dir = scratchDir();
+	const path = dir.path("cache");
 	await writeCache(path, ["app"], new Map([["A", "1"]]));
 	expect(isEndangered("-cache", path)).toBe(true);
 
 	await writeEmptyRecord(path, ["app"]);
 	expect(isEndangered("-cache", path)).toBe(false);
+	expect(dir.isPrivate(".cache.empty")).toBe(true);
 
 	await writeCache(path, ["app"], new Map([["A", "2"]]));
 	expect(isEndangered("-cache", path)).toBe(true);

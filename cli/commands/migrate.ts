@@ -156,7 +156,7 @@ export function withFromToken<Values extends Tokens>(values: Values): Omit<Value
  * stopped, so that a full disk or a missing permission is detected in time. It is removed if nothing was written. An
  * existing file is never overwritten, because it may be the only copy of an earlier state.
  */
-async function withNewFile(
+export async function withNewFile(
 	path: string,
 	io: CommandIo,
 	use: (keep: (content: Uint8Array) => Promise<void>) => Promise<void>,

@@ -55,18 +55,22 @@ function volume() {
 // The turns need `flock`.
 const testOnLinux = test.runIf(process.platform === "linux");
 
-testOnLinux("only a container that passes its checks takes over, and the old listeners close last", async () => {
-	const { events, start, reached } = volume();
-	void start("old");
-	await reached("old listens");
-	expect(await start("wrong", { check: () => Promise.reject(new Error("no such option")) })).toContain(
-		"no such option",
-	);
-	expect(await start("bridged", { network: "own" })).toContain("both containers need --network host");
-	void start("new");
-	await reached("old closes");
-	expect(events).toEqual(["old listens", "new checks", "old stops for handover", "new listens", "old closes"]);
-}, 60_000);
+testOnLinux(
+	"only a container that passes its checks takes over, and the old listeners close last",
+	async () => {
+		const { events, start, reached } = volume();
+		void start("old");
+		await reached("old listens");
+		expect(await start("wrong", { check: () => Promise.reject(new Error("no such option")) })).toContain(
+			"no such option",
+		);
+		expect(await start("bridged", { network: "own" })).toContain("both containers need --network host");
+		void start("new");
+		await reached("old closes");
+		expect(events).toEqual(["old listens", "new checks", "old stops for handover", "new listens", "old closes"]);
+	},
+	60_000,
+);
 
 test("a container stays the older one after it has served again", async () => {
 	const { dir } = volume();

@@ -1,11 +1,14 @@
 import { expect, it } from "vitest";
+import { Activity } from "../../lib/env/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import { scratchDir } from "../../test/support/scratch.ts";
 import { routesConfig } from "../config/index.ts";
 import { LocalCopies } from "./certificates/copies.ts";
 import { LinkFiles } from "./link/files.ts";
 import { createConfigChecker } from "./proxy/file-check.ts";
 import { RouteFiles } from "./proxy/files.ts";
+import { maintainLocalRoutesFile } from "./report/local-view.ts";
 import { saveRoutes } from "./sources/saved.ts";
 
 it("only the owner can read files with private keys or password hashes", async () => {
@@ -37,4 +40,20 @@ it("only the owner can read a configuration that is being checked", async () => 
 
 	expect(await check("text")).toContain("rejects it");
 	expect(dir.isPrivate("check")).toBe(true);
+});
+
+it("only the owner can read the local routes, which bypass access control", async () => {
+	const dir = scratchDir();
+	const stop = new AbortController();
+	const readOnce = () => {
+		stop.abort();
+		return {} as never;
+	};
+
+	await maintainLocalRoutesFile(dir.path(), readOnce, {
+		activity: new Activity(nodeClock),
+		log: silentLogger,
+		signal: stop.signal,
+	});
+	expect(dir.list().map(dir.isPrivate)).toEqual([true]);
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { routeMapKey } from "../../template/balancer/routes/table.ts";
 import { parseUsers } from "./options/auth-users.ts";
 import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
@@ -324,3 +325,26 @@ describe("backends", () => {
 		});
 	});
 });
+
+test.each([
+	[{ route: "http://a.test/admin" }, "https://a.test/admin/"],
+	[{ route: "a.test/admin" }, "https://a.test/admin/"],
+])("until HAProxy has the rules of the protected route %j, it rejects %s", (meta, key) => {
+	const table = buildTestTable([instance("admin", { ...meta, route_auth: "staff" })]);
+	expect(entriesBeforeReload(table).get(key)).toBe("unavailable");
+});
+
+test("the protection of an exact path also covers its trailing slash", () => {
+	const table = buildTestTable([instance("admin", { route: "a.test/admin", route_auth: "staff" })]);
+	const address = { ...only(table).address, wholePath: "/admin" };
+	const key = routeMapKey(address);
+
+	const entries = entriesBeforeReload({ ...table, routes: new Map([[key, { ...only(table), address, key }]]) });
+	expect(entries.get(routeMapKey({ ...address, wholePath: "/admin/" }))).toBe("unavailable");
+});
+
+function entriesBeforeReload(table: RouteTable) {
+	const certificates = { certificates: new Map(), problems: new Map(), thumbprint: undefined };
+	const snapshot = buildSnapshot({ table, users, instancesOf: () => [], certificates }, undefined);
+	return mapEntries(snapshot, { backends: new Map(), entries: new Map() }, { httpPort: 80, httpsPort: 443 });
+}

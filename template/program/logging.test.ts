@@ -39,13 +39,18 @@ describe("the log file", () => {
 		expect(lines().map((line) => line.split(" ").at(-1))).toEqual(["mine", "two", "three", "four"]);
 	});
 
-	it.runIf(process.platform === "linux")("reports once that it cannot be written, and does not stop the program", () => {
-		const log = createProgramLog(loadConfigText('log_level = "info" log_file { path = "/proc/none/t.log" }', "c.hcl"));
-		for (const word of ["one", "two"]) log.info(word);
-		expect(vi.mocked(process.stderr.write).mock.calls.map(([line]) => line)).toEqual([
-			expect.stringContaining("one"),
-			expect.stringContaining("failed to write the log file /proc/none/t.log: ENOENT"),
-			expect.stringContaining("two"),
-		]);
-	});
+	it.runIf(process.platform === "linux")(
+		"reports once that it cannot be written, and does not stop the program",
+		() => {
+			const log = createProgramLog(
+				loadConfigText('log_level = "info" log_file { path = "/proc/none/t.log" }', "c.hcl"),
+			);
+			for (const word of ["one", "two"]) log.info(word);
+			expect(vi.mocked(process.stderr.write).mock.calls.map(([line]) => line)).toEqual([
+				expect.stringContaining("one"),
+				expect.stringContaining("failed to write the log file /proc/none/t.log: ENOENT"),
+				expect.stringContaining("two"),
+			]);
+		},
+	);
 });

@@ -6,7 +6,9 @@ import { createSecrets } from "./process-secrets.ts";
 import { record } from "./record-command.ts";
 
 it("records neither a secret nor a key's name that contains it", async () => {
-	const { address } = await startEmbeddedAgent({ "GET /v1/agent/connect/ca/leaf/web": { PrivateKeyPEM: "hush-hush-1" } });
+	const { address } = await startEmbeddedAgent({
+		"GET /v1/agent/connect/ca/leaf/web": { PrivateKeyPEM: "hush-hush-1" },
+	});
 	const contents = "{{ with caLeaf `web` }}{{ keyExists .PrivateKeyPEM }}{{ end }}";
 	const text = `consul { address = "${address}" } template { contents = "${contents}" destination = "unused" }`;
 	const config = { ...loadConfigText(text, "test"), once: true, dry: true };

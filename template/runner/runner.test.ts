@@ -662,6 +662,20 @@ describe("retries of commands", () => {
 		expect(end()).toMatchObject({ kind: "failed" });
 	});
 
+	it("does not write a rolled-back text again when unrelated data changes", async () => {
+		const { clock, files, template, start } = world();
+		const rollBack = async () => void files.set("t", "old");
+		const actions = { commandKey: "c", runCommand: () => Promise.reject(failure), rollBack };
+		const { runner, give } = start([template("t", (key) => key("a") && "new", actions)]);
+		await settle();
+		await give(["a", 1]);
+		await clock.advanceAsync(600_000);
+
+		await give(["a", 2]);
+		await clock.advanceAsync(600_000);
+		expect([files.get("t"), runner.report()[0]?.counts.rolledBack]).toEqual(["old", 3]);
+	});
+
 	it("tries a file three times if the command works only with the previous one", async () => {
 		const { clock, files, template, start } = world();
 		const rollBack = async () => void files.set("t", "old");

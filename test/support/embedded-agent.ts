@@ -35,7 +35,7 @@ export async function startEmbeddedAgent(replies: Replies = {}) {
 	const writes: string[] = [];
 	async function respond(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
 		const { method, url: path = "", headers } = incoming;
-		const name = `${method} ${path.split("?")[0]}`;
+		const name = `${method} ${decodeURIComponent(path.replace(/\?.*/, ""))}`;
 		if (method !== "GET") writes.push(name);
 
 		const planned = replies[name];

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -40,3 +40,8 @@ it.each(["x".repeat(100), "a,b c"])(
 		expect(dirname(data)).toBe("/tmp");
 	},
 );
+
+it("refuses the directory of another running process", () => {
+	writeFileSync(join(root, "pid"), String(process.ppid));
+	expect(() => claimDirectory(root)).toThrow("is in use");
+});

@@ -59,8 +59,21 @@ it("kv edit writes nothing if the editor fails, and keeps the text in a private 
 
 it("kv import writes nothing while it tries its risky keys", async () => {
 	const { disco, readAll, initial } = await withKeys();
-	const entries = [{ key: "largest", value: btoa("long") }, { key: "a\u0001", value: "" }];
+	const entries = [
+		{ key: "largest", value: btoa("long") },
+		{ key: "a\u0001", value: "" },
+	];
 
 	expect(await disco("kv import -", JSON.stringify(entries))).toEqual(refusal("nothing was written"));
 	expect(await readAll()).toEqual(initial);
+});
+
+it("kv rollback to a deletion keeps a value that another client writes meanwhile", async () => {
+	const { disco, kv, before } = await withKeys();
+	await kv.delete("a/1");
+	const { index } = await kv.list("");
+	await kv.put("a/1", "third");
+	before("DELETE /v1/kv/a/1", () => kv.put("a/1", "theirs"));
+
+	expect(await disco(`kv rollback -index=${index} a/1`)).toEqual(refusal("another client"));
 });

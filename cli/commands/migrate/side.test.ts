@@ -3,7 +3,10 @@ import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
 import { readSide } from "./side.ts";
 
 it("counts only voters as servers", async () => {
-	const Servers = [{ Node: "a", Voter: true }, { Node: "b", Voter: false }];
+	const Servers = [
+		{ Node: "a", Voter: true },
+		{ Node: "b", Voter: false },
+	];
 	const { client, address } = await startEmbeddedAgent({ "GET /v1/operator/raft/configuration": { Servers } });
 
 	expect(await readSide(client, address)).toMatchObject({ servers: [{ Node: "a" }], hasData: false });

@@ -1,10 +1,14 @@
 import { expect, it } from "vitest";
+import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock as clock, nodeRandom as random } from "../../../lib/node/index.ts";
 import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
 import { scratchDir } from "../../../test/support/scratch.ts";
+import { LocalCopies, type SharedKey } from "./copies.ts";
 import { commandStore } from "./renewal-requests.ts";
 import { rotateRouteKeys } from "./rotation.ts";
 import { loadSharedSecret } from "./secret.ts";
+import { ensureSharedKey } from "./shared-key.ts";
+import { storeImport } from "./store-import.ts";
 import { storeKeys } from "./store-keys.ts";
 
 const entry = storeKeys.imported("a");
@@ -61,4 +65,25 @@ it("the store keeps a record that another balancer creates meanwhile", async () 
 
 	await store.update([account], () => (store.get(account) ? undefined : { [account]: { by: "us" } }));
 	expect(await store.fetchText(account)).toBe('{"by":"them"}');
+});
+
+it("a damaged shared key does not replace the local copy", async () => {
+	const { dir, direct, store, secret } = await prepare();
+	const copies = new LocalCopies<SharedKey>(dir.path(), silentLogger);
+	const kind = { key: storeKeys.account, create: () => ({ publicPart: "new", privateKey: "new" }) };
+	await direct.kv.put(kind.key, JSON.stringify({ publicPart: "stored", sealed: "damaged" }));
+
+	await expect(ensureSharedKey(kind, { records: store, secret, copies })).rejects.toThrow("is damaged");
+	expect([...copies.entries()]).toEqual([]);
+});
+
+it("a dry import checks the key file, and stores nothing", async () => {
+	const { dir, client, store } = await prepare();
+	const certificates = [{ source: "file", pem: "key", notAfterMs: 0 }] as const;
+	const importWith = (name: string) =>
+		storeImport(certificates, { client, clock, random, keyFiles: [dir.path(name)], dry: true });
+
+	await expect(importWith("other")).rejects.toThrow("a different secret");
+	await importWith("key");
+	expect(await store.list(storeKeys.imported(""))).toEqual([entry]);
 });

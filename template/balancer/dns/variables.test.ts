@@ -12,3 +12,8 @@ test("the quotes of an --env-file hide neither a value nor its file", () => {
 	for (const all of [{ A: "'token'\r" }, { A_FILE: `"${path}"\r` }, { A: '""', A_FILE: path }])
 		expect(new ProviderVariables(all).get("A")).toBe("token");
 });
+
+test("a provider's error does not show a secret that it quotes", () => {
+	const variables = new ProviderVariables({ TOKEN: "hush-hush-1" });
+	expect(variables.redact(`invalid ${variables.secret("TOKEN")}`)).toBe("invalid <hidden>");
+});

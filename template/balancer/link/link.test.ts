@@ -2,7 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
+import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
+import { routeKeys } from "../../../lib/routes/keys.ts";
+import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
+import { scratchDir } from "../../../test/support/scratch.ts";
 import { routesConfig } from "../../config/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { LinkFiles } from "./files.ts";
@@ -44,4 +49,19 @@ test("a machine that was linked across the internet gets no clear text after the
 		return link.linkTo(instance as RouteInstance)?.way;
 	};
 	expect(Object.keys(addresses).map(wayTo)).toEqual(["down", "published", "published"]);
+});
+
+test("such a machine gets no clear text while the agent does not say that it was removed", async () => {
+	const dir = scratchDir({ "link-tls-only.json": '["far"]', "routes.key": Buffer.alloc(32).toString("base64") });
+	const { client } = await startEmbeddedAgent({ [`GET /v1/kv/${routeKeys.links}`]: 500 });
+	const stop = new AbortController();
+	// The link asks for the node's name at the end of each pass.
+	const node = () => stop.abort();
+	const system = { client, clock: nodeClock, random: nodeRandom, activity: new Activity(nodeClock), log: silentLogger };
+	const world = { ...system, runDir: dir.path(), signal: stop.signal, node, onChange() {} };
+
+	const link = new Link(routesConfig({ config: "file", "data-dir": dir.path() }), world as never);
+	await link.start();
+	await link.run();
+	expect(dir.read("link-tls-only.json")).toBe('["far"]');
 });

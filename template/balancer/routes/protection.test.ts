@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import type { Claim } from "./labels.ts";
 import { isProtectedBy } from "./protection.ts";
-import type { Claim } from "./types.ts";
 
 it.each<[string, Claim["options"], Claim["options"], boolean]>([
 	["a.example.com", { auth: "staff" }, { auth: "staff" }, true],
