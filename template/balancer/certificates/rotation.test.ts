@@ -3,6 +3,7 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock as clock, nodeRandom as random } from "../../../lib/node/index.ts";
 import { startEmbeddedAgent } from "../../../test/support/embedded-agent.ts";
 import { scratchDir } from "../../../test/support/scratch.ts";
+import { createCertificates } from "./certificates.ts";
 import { LocalCopies, type SharedKey } from "./copies.ts";
 import { commandStore } from "./renewal-requests.ts";
 import { rotateRouteKeys } from "./rotation.ts";
@@ -86,4 +87,21 @@ it("a dry import checks the key file, and stores nothing", async () => {
 	await expect(importWith("other")).rejects.toThrow("a different secret");
 	await importWith("key");
 	expect(await store.list(storeKeys.imported(""))).toEqual([entry]);
+});
+
+it("a running balancer follows a rotation with a certificate from the new CA", async ({ signal, onTestFinished }) => {
+	const { dir, client, rotate } = await prepare();
+	const settings = { dataDir: dir.path(), keyFile: dir.path("key"), dir: undefined, acme: undefined };
+	const certificates = createCertificates(settings, { client, clock, random, log: silentLogger, onChange() {} });
+	const pem = () => certificates.state().certificates.get("a.localhost")?.pem;
+
+	await certificates.start();
+	const running = certificates.run(signal);
+	onTestFinished(() => certificates.close().then(() => running));
+	certificates.setHosts(new Set(["a.localhost"]));
+	await expect.poll(pem).toBeDefined();
+
+	const first = pem();
+	await rotate("key");
+	await expect.poll(() => pem() ?? first).not.toBe(first);
 });
