@@ -1,6 +1,7 @@
 // Copies the packages of package-lock.json from this machine's npm cache into another cache:
 // `docker-npm-cache.mjs NPM_FOLDER CACHE`. docker-images.sh puts it into the base image, so that `npm ci` in the
 // Dockerfile needs no registry. It includes the packages of earlier releases, whose images the tests also build.
+// Without CACHE, it only downloads the packages that this machine's cache lacks.
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -43,6 +44,7 @@ for (const read of checkouts) {
 	download(read);
 	entries = await cacache.ls(source);
 }
+if (target === undefined) process.exit(0);
 
 // Native binaries of linters and test tools make up most of the cache, and the build needs only esbuild's.
 const needed = locked.filter(({ name, cpu }) => cpu === undefined || name.startsWith("@esbuild/"));

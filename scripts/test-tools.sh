@@ -337,6 +337,11 @@ build_released_package() {
 	[ -e "$package" ]
 }
 
+# Downloads the packages of earlier releases now, because the engines that build their images have no network.
+fill_npm_cache() (
+	cd "$(dirname "$0")/.." && node scripts/docker-npm-cache.mjs "$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")"
+)
+
 # from_conda NAME=VERSION [LINK]: installs a conda-forge package into its own directory, and links its program. LINK
 # ends with the program's name.
 from_conda() {
@@ -361,6 +366,7 @@ from_conda() {
 
 install_packages
 build_released_package || say "the released package could not be built; it needs npm ci and the git history"
+fill_npm_cache || say "the packages of earlier releases could not be downloaded"
 create_debian || say "the clean Debian could not be created"
 {
 	install_haproxies || { [ -n "${DISCO_DEBIAN_SNAPSHOT:-}" ] && install_haproxies "$DISCO_DEBIAN_SNAPSHOT"; }
