@@ -165,13 +165,16 @@ export class ContainerTable {
 		// A drain continues only if the container has not been restarted since its stop signal.
 		const { drainingSinceMs } = record;
 		const isSameRun = drainingSinceMs !== undefined && response.startedAtMs <= drainingSinceMs;
+		const isStarting = record.nextEpoch > record.epoch;
+		const epoch = !isStarting && hasHiddenAddressChanged(record, response) ? ++this.#epoch : record.nextEpoch;
 		this.#put(containerId, {
 			...rest,
 			name: response.name,
 			generation: this.#options.generations.next(),
 			phase: "up",
 			startedAtMs: response.startedAtMs || record.startedAtMs,
-			epoch: record.nextEpoch,
+			epoch,
+			nextEpoch: epoch,
 			stopSignal: response.stopSignal,
 			drainingSinceMs: isSameRun ? drainingSinceMs : undefined,
 			claims: response.services.map((service) => ({
@@ -332,4 +335,11 @@ export class ContainerTable {
  */
 function drainingUntilMs({ drainingSinceMs }: ContainerRecord, { drainMs }: WantedService): number | undefined {
 	return drainingSinceMs === undefined || drainMs === 0 ? undefined : drainingSinceMs + drainMs;
+}
+
+/** A service's entry does not show its hidden address, but its checks use it, so they must be registered again. */
+function hasHiddenAddressChanged({ claims }: ContainerRecord, { services }: InspectionResponse): boolean {
+	return services.some(({ id, local }) =>
+		claims.some(({ service }) => service.id === id && service.local?.address !== local?.address),
+	);
 }

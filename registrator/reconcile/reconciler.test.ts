@@ -306,3 +306,19 @@ describe("a renamed container", () => {
 		expect(reconciler.plan(100)).toMatchObject([{ kind: "register", predecessor: undefined }, { kind: "deregister" }]);
 	});
 });
+
+test("a service is registered again when its hidden address changes, because its checks use that address", () => {
+	const reconciler = createHostReconciler(true);
+	const listAt = (address: string, digest: string) => {
+		const services = [{ ...registration("a", 0), local: { address, port: 80 } }];
+		for (const inspection of reconciler.dockerListed(reconciler.beginListing(), [running("a", digest)], {
+			missedEvents: false,
+		}))
+			reconciler.recordInspection(inspection, { name: "a", startedAtMs: 1, services });
+		return settle(reconciler);
+	};
+
+	expect(listAt("172.17.0.2", "first")).toEqual(["+host:a:80@0"]);
+	expect(listAt("172.18.0.2", "second")).toEqual(["+host:a:80@0"]);
+	expect(listAt("172.18.0.2", "third")).toEqual([]);
+});
