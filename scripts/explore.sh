@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 source scripts/steps.sh
 
-steps=(properties fuzz programs invariants simulations gossip soak)
+steps=(properties fuzz programs invariants simulations gossip soak year)
 export DISCO_EXPLORE=1
 
 # Compares random input with the real programs, repeats kills and replacements, and checks every view of the web UI.
@@ -14,7 +14,7 @@ step_programs() {
 	local name files status=0
 	local -x PROPERTY_SEED=${PROPERTY_SEED:-$(date +%s)}
 	echo "PROPERTY_SEED=$PROPERTY_SEED"
-	mapfile -t files < <(tests_with 'DISCO_EXPLORE|isExploring|/browser\.ts')
+	mapfile -t files < <(tests_with 'DISCO_EXPLORE|isExploring|/browser\.ts' | grep -v edge-soak)
 	for name in programs release; do suite "$name" "${files[@]}" || status=1; done
 	return $status
 }
@@ -31,6 +31,9 @@ step_simulations() { suite quick agent/sim/ && suite check agent/sim/; }
 
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 30m --docker; }
+
+# Runs the events of a year against disco-edge and the three lines.
+step_year() { suite release edge-soak; }
 
 # Runs the unit tests with other random cases. The simulations in agent/sim have seeds of their own, which would be the
 # same again.

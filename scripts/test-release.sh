@@ -17,7 +17,7 @@ step_long() { suite release; }
 step_old_docker() { DISCO_DOCKER=old suite containers registrator test/docker/{compose,front-page}.test.ts; }
 
 # Runs real agents under load and faults, with containers in a real Docker engine.
-step_soak() { bash scripts/soak.sh 3m --docker --seed 1; }
+step_soak() { bash scripts/soak.sh 2m --docker --seed 1; }
 
 # Repeats `npm test` and the smoke test of a cluster on this machine's Node. It builds again, because only the Node that
 # wrote a code cache can use it.

@@ -5,7 +5,7 @@ import { between } from "../../lib/env/testing/index.ts";
  * Agents that may be killed or restarted. The others run from the upgrade to the end, so that slow memory leaks show
  * up, but they can still be frozen and cut off.
  */
-const killableAgents = ["s1", "s2", "d1"] as const;
+export const killableAgents = ["s1", "s2", "d1"] as const;
 const all = ["s1", "s2", "s3", "c1", "d1"] as const;
 /** `leader` is whichever server leads when the fault begins. */
 export type Target = (typeof all)[number] | "leader";

@@ -1,12 +1,23 @@
-// Loaded into every program of the soak (NODE_OPTIONS=--require). It collects garbage and reports the program's memory
-// and open resources to each connection on the socket SOAK_PROBE, or writes a heap snapshot into the file that the
-// connection names.
+// Loaded into every program of a soak (NODE_OPTIONS=--require). It collects garbage and reports the program's memory
+// and open resources to each connection on its socket. A connection can ask for a heap snapshot in a file, or for a
+// leak that the soak must then find.
+//
+// The socket is SOAK_PROBE. With SOAK_PROBE_DIR, the program's children get a probe too, each named after its script.
 const { isMainThread } = require("node:worker_threads");
-const path = process.env.SOAK_PROBE;
+const { SOAK_PROBE: ownPath, SOAK_PROBE_DIR: dir } = process.env;
+const path = dir === undefined ? ownPath : `${dir}/${require("node:path").basename(process.argv[1] ?? "", ".js")}.sock`;
+
+const leaked = [];
+/** Keeps some memory, a file, its descriptor, and a process that ends with this one. */
+function leak(bytes) {
+	leaked.push(new Array(bytes / 8).fill(0.5));
+	require("node:fs").openSync(`/tmp/leak-${process.pid}-${leaked.length}`, "w");
+	require("node:child_process").spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
+}
+
 if (isMainThread && path !== undefined) {
-	// Programs that this one starts do not get the probe.
 	delete process.env.SOAK_PROBE;
-	delete process.env.NODE_OPTIONS;
+	if (dir === undefined) delete process.env.NODE_OPTIONS;
 	const v8 = require("node:v8");
 	v8.setFlagsFromString("--expose-gc");
 	const collect = require("node:vm").runInNewContext("gc");
@@ -14,9 +25,12 @@ if (isMainThread && path !== undefined) {
 	const server = require("node:net").createServer((socket) => {
 		socket.on("error", () => undefined);
 		socket.once("data", (bytes) => {
-			const file = bytes.toString().trim();
+			const { snapshot, leakBytes } = JSON.parse(bytes.toString());
+			if (leakBytes !== undefined) leak(leakBytes);
+			// The buffers that one collection frees are still counted until the next one.
 			collect();
-			if (file !== "") v8.writeHeapSnapshot(file);
+			collect();
+			if (snapshot) v8.writeHeapSnapshot(snapshot);
 			const { heapUsed, external } = process.memoryUsage();
 			// Compiled code grows for a long time, and then shrinks again.
 			const { code_and_metadata_size: code, bytecode_and_metadata_size: bytecode } = v8.getHeapCodeStatistics();

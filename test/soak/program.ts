@@ -125,7 +125,7 @@ export class SoakProgram {
 		const socket = connect(this.#probeSocket);
 		if (snapshot === "") socket.setTimeout(probeTimeoutMs, () => socket.destroy());
 		socket.on("error", () => undefined);
-		socket.write(`${snapshot}\n`);
+		socket.write(JSON.stringify({ snapshot }));
 		try {
 			return JSON.parse(await text(socket)) as Heap;
 		} catch {

@@ -41,13 +41,13 @@ export class Samples {
 
 	/**
 	 * Prints a table with each program's last value, its change per hour, and the limit for that change. Returns the
-	 * values that grow too fast, and the number of programs that ran long enough to tell. Ignores the first `settlingMs`
+	 * values that grow too fast, and the programs that ran long enough to tell. Ignores the first `settlingMs`
 	 * of each process.
 	 */
 	async end(
 		settlingMs: number,
 		say: (text: string) => void,
-	): Promise<{ readonly tooFast: readonly string[]; readonly measuredCount: number }> {
+	): Promise<{ readonly tooFast: readonly string[]; readonly measured: readonly string[] }> {
 		this.stop();
 		await this.#take();
 		const names = Object.keys(measures) as Measure[];
@@ -56,7 +56,7 @@ export class Samples {
 		line("growth an hour", names);
 
 		const tooFast: string[] = [];
-		let measuredCount = 0;
+		const measured: string[] = [];
 
 		for (const [program, series] of this.#series) {
 			const cells = names.map((measure) => {
@@ -68,10 +68,10 @@ export class Samples {
 				return text;
 			});
 			line(program, cells);
-			if (cells.some((cell) => cell !== "-")) measuredCount++;
+			if (cells.some((cell) => cell !== "-")) measured.push(program);
 		}
 
-		return { tooFast, measuredCount };
+		return { tooFast, measured };
 	}
 
 	stop(): void {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
+import { judgeGrowth, type Reading } from "./event-growth.ts";
 import { estimateGrowth, limitPerHour, type Sample } from "./growth.ts";
 import { Expectation } from "./load/expectation.ts";
 import { faults } from "./plan.ts";
@@ -46,4 +47,26 @@ it("causes the same faults for the same seed", () => {
 	expect(first(7)).toEqual(first(7));
 	expect(first(7)).not.toEqual(first(8));
 	expect(new Set(first(7).map(({ kind }) => kind)).size).toBe(8);
+});
+
+/** Returns the noisy readings of the second half of 3,000 events. */
+function heapReadings(leakBytes: number): Reading[] {
+	const random = fakeRandom(1);
+	return [1_500, 1_800, 2_100, 2_400, 2_700, 3_000].map((events) => ({
+		events,
+		values: { "agent: heap bytes": 2e7 + leakBytes * events + 300_000 * random.next() },
+	}));
+}
+
+it.each([
+	[0, "level"],
+	[1_000, "grows"],
+])("a heap that keeps %i bytes for each event is judged as: %s", (leakBytes, result) => {
+	expect(judgeGrowth("agent: heap bytes", heapReadings(leakBytes)).result).toBe(result);
+});
+
+it("a program with missing readings does not pass", () => {
+	const complete = heapReadings(0);
+	for (const readings of [[], complete.slice(0, 2), [...complete, { events: 3_300, values: {} }]])
+		expect(judgeGrowth("agent: heap bytes", readings).result).toBe("not measured");
 });

@@ -8,7 +8,7 @@ import { injectFault } from "./faults.ts";
 import { type Engine, realEngine, simulatedEngine } from "./load/containers.ts";
 import type { Load } from "./load/load.ts";
 import { type Loads, startGuarded, startLoads } from "./loads.ts";
-import { describeFault, faults } from "./plan.ts";
+import { describeFault, faults, killableAgents } from "./plan.ts";
 import { Samples } from "./samples.ts";
 import { World } from "./world.ts";
 
@@ -36,7 +36,7 @@ export interface SoakResult {
 	readonly violations: readonly string[];
 	/** Number of programs whose results or growth were checked. */
 	readonly checkCount: number;
-	/** Number of programs whose growth was not checked, because no process ran for long enough. */
+	/** Number of agents whose growth was not checked, because the faults restarted them too often. */
 	readonly skippedCount: number;
 }
 
@@ -65,8 +65,8 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		note("the load has stopped");
 		for (const load of loads.all) violations.push(...(await remainingProblems(load, say)));
 		const growth = await samples.end(Math.max(settlingMsMin, options.forMs * settlingShare), say);
-		violations.push(...growth.tooFast);
-		measuredCount = growth.measuredCount;
+		violations.push(...growth.tooFast, ...findUnmeasured([...world.agents, ...loads.programs], growth.measured));
+		measuredCount = growth.measured.length;
 		for (const program of [...world.agents.map((agent) => agent.program), ...loads.programs])
 			say(`${program.name}: ${Math.round((program.previousCpuMs + program.cpuMs()) / 1000)} s of CPU time`);
 	} catch (error) {
@@ -85,6 +85,15 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 
 	const programCount = world.agents.length + loads.programs.length;
 	return { violations, checkCount: loads.all.length + measuredCount, skippedCount: programCount - measuredCount };
+}
+
+/** Reports the programs without a measurement. Only an agent that the faults restart may have none. */
+function findUnmeasured(
+	programs: readonly { readonly name: string }[],
+	measured: readonly string[],
+): readonly string[] {
+	const accepted = new Set([...measured, ...killableAgents]);
+	return programs.filter(({ name }) => !accepted.has(name)).map(({ name }) => `the growth of ${name} was not measured`);
 }
 
 /** Starts all agents, with the released version. */

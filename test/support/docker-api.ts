@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { createServer, type ServerResponse } from "node:http";
-import { inspectResponse } from "../../registrator/testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../../registrator/testing/containers.ts";
 
 /**
  * A simulated Docker engine that serves the four calls that the registrator uses, over HTTP on a socket. The containers
@@ -9,9 +9,11 @@ import { inspectResponse } from "../../registrator/testing/containers.ts";
 export interface DockerApi {
 	/** The value for `DOCKER_HOST`. */
 	readonly address: string;
-	/** Starts a container that publishes port 80 as `hostPort`. */
-	start(name: string, hostPort: number): void;
+	/** Starts a container that publishes port 80 as `hostPort`, unless `draft` overrides that. */
+	start(name: string, hostPort: number, draft?: ContainerDraft): void;
 	die(name: string): void;
+	/** Like `die`, but also reports that the container was removed. */
+	remove(name: string): void;
 	/** Drops every connection, like an engine that restarts, and keeps serving. */
 	restart(): void;
 	close(): Promise<void>;
@@ -62,8 +64,8 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 
 	return {
 		address: `unix://${socket}`,
-		start(name, hostPort) {
-			const container = simulated(name, hostPort);
+		start(name, hostPort, draft) {
+			const container = simulated(name, hostPort, draft);
 			running.set(name, container);
 			tell("start", name, container.id);
 		},
@@ -71,6 +73,11 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 			const container = running.get(name);
 			running.delete(name);
 			if (container !== undefined) tell("die", name, container.id);
+		},
+		remove(name) {
+			const container = running.get(name);
+			running.delete(name);
+			if (container !== undefined) for (const action of ["die", "destroy"]) tell(action, name, container.id);
 		},
 		restart: () => server.closeAllConnections(),
 		close: () =>
@@ -88,12 +95,15 @@ const restOfInspection = { HostConfig: { Padding: "x".repeat(4_000) } };
 
 let started = 0;
 
-function simulated(name: string, hostPort: number): Simulated {
+function simulated(name: string, hostPort: number, overrides: ContainerDraft = {}): Simulated {
 	started++;
 	const id = createHash("sha256").update(`${name} ${started}`).digest("hex");
-	const address = "172.17.0.2";
+	const address = overrides.addresses?.["bridge"] ?? "172.17.0.2";
 	const draft = { name, published: { "80/tcp": [`0.0.0.0:${hostPort}`] }, environment: { SERVICE_NAME: "api" } };
-	const response = inspectResponse(draft) as { readonly HostConfig: object; readonly State: object };
+	const response = inspectResponse({ ...draft, ...overrides }) as {
+		readonly HostConfig: object;
+		readonly State: object;
+	};
 
 	return {
 		id,

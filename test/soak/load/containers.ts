@@ -39,7 +39,7 @@ export async function realEngine(dir: string): Promise<Engine> {
 	const address = `unix://${home}/docker.sock`;
 	const env = { DOCKER_HOST: address };
 	const docker = (...words: readonly string[]) => succeed("docker", words, { env });
-	await succeed("bash", ["scripts/docker-images.sh"], { env, timeoutMs: 300_000 });
+	await succeed("bash", ["scripts/docker-images.sh", "--run-only"], { env, timeoutMs: 300_000 });
 
 	const options = ["-d", "--init", "--env=SERVICE_NAME=api"];
 	return {
