@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
 import type { Report } from "../../cli/commands/deploy/output.ts";
 import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
+import { type Excuse, ExcuseCounts } from "../support/excuses.ts";
 import { isExploring } from "../support/long.ts";
 import { pick, randomShape, type Shape, type Version } from "./shapes.ts";
 import { type Interruption, World } from "./world.ts";
@@ -60,10 +61,34 @@ async function play(world: World, scenario: Scenario): Promise<void> {
 const isGood = ({ behaviour, database }: Version) => ["good", "slow"].includes(behaviour) && database !== "crashes";
 const failedVisits = ({ cluster }: World) => cluster.visits.filter(({ isFailed }) => isFailed).length;
 
+const excused = new ExcuseCounts();
+afterAll(() => console.info(String(excused)));
+
+/** Returns the known issue that explains a failed visit. `servedBy` is the version of the container that got it. */
+function findExcuse({ shape, version }: Scenario, servedBy: number | undefined, isKilled: boolean): Excuse | undefined {
+	// The project's nginx hides which version has responded.
+	const mayBeNew = shape.hasNginx ? servedBy !== undefined : servedBy === version.number;
+	if (mayBeNew && version.behaviour === "page") return "broken page";
+
+	// The probes find the other bad versions before any visitor does, unless the command is killed.
+	const stopsFirst = !shape.startsFirst && (shape.hasNginx || (shape.hasUploads && shape.replicas === 1));
+	return isKilled && stopsFirst && (mayBeNew || servedBy === undefined) ? "killed stop-first" : undefined;
+}
+
+function checkVisits(world: World, scenario: Scenario, { isKilled = false } = {}): void {
+	for (const { version } of world.cluster.visits.filter(({ isFailed }) => isFailed)) {
+		const excuse = findExcuse(scenario, version, isKilled);
+		if (excuse === undefined) expect.fail(`a visit has failed at version ${version}`);
+		excused.add(excuse);
+	}
+}
+
 /** Checks that a report of "Deployed" is true. */
-async function checkSuccess(world: World, { shape, version, perSecond }: Scenario): Promise<void> {
+async function checkSuccess(world: World, scenario: Scenario): Promise<void> {
+	const { shape, version, perSecond } = scenario;
 	// Neither a probe nor a visitor sees the page on a site without traffic.
 	expect(isGood(version) || (version.behaviour === "page" && perSecond < 1)).toBe(true);
+	if (!isGood(version)) excused.add("broken page");
 	expect(world.versions()).toEqual([2]);
 	expect(world.cluster.progress).toEqual(expect.not.objectContaining({ Gates: expect.anything() }));
 
@@ -71,7 +96,7 @@ async function checkSuccess(world: World, { shape, version, perSecond }: Scenari
 		expect(world.works()).toBe(true);
 		await world.wait(5_000);
 	}
-	if (isGood(version)) expect(failedVisits(world)).toBe(0);
+	checkVisits(world, scenario);
 	if (!isGood(version) || (version.directory && !shape.hasUploads)) return;
 
 	expect((await world.deploy(version, { isRollback: true }))?.Outcome).toBe("deployed");
@@ -80,7 +105,8 @@ async function checkSuccess(world: World, { shape, version, perSecond }: Scenari
 }
 
 /** Checks that a failure leaves the previous version serving, or names the command that restores it. */
-async function checkFailure(world: World, { shape, version, interruption }: Scenario, report: Report): Promise<void> {
+async function checkFailure(world: World, scenario: Scenario, report: Report): Promise<void> {
+	const { shape, version, interruption } = scenario;
 	const movesData = version.directory !== undefined && (shape.hasUploads || shape.hasDatabase);
 	if (movesData) expect(report.Outcome).toBe("refused");
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
@@ -95,22 +121,18 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
 	await world.wait(35_000);
 	expect(world.works()).toBe(true);
-
-	// The probes find these versions before any visitor does. Only a proxy passes requests on to a standby container.
-	const isExposed = shape.hasNginx && shape.startsFirst;
-	if (version.behaviour !== "page" && !isExposed) expect(failedVisits(world)).toBe(0);
+	checkVisits(world, scenario);
 }
 
 /**
  * Checks that a container that was never probed gets no traffic, and that the next run or plain Compose restores the
  * site.
  */
-async function checkKilled(world: World, { shape, version, interruption }: Scenario): Promise<void> {
+async function checkKilled(world: World, scenario: Scenario): Promise<void> {
+	const { shape, version, interruption } = scenario;
 	expect(interruption?.kind).toBe("kill");
 	await world.wait(version.database === "converts" ? 110_000 : 35_000);
-
-	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
-	if (startsFirst && version.behaviour !== "page") expect(failedVisits(world)).toBe(0);
+	checkVisits(world, scenario, { isKilled: true });
 
 	const fixed: Version = { ...version, number: 3, behaviour: "good", ...(version.database && { database: "good" }) };
 	if (version.directory !== undefined) return;
@@ -155,6 +177,9 @@ test("few visitors meet a page that fails, at 100 requests a second", async () =
 
 	expect((await world.deploy({ number: 2, behaviour: "page" }))?.Outcome).toBe("rolled-back");
 	expect(failedVisits(world)).toBeLessThanOrEqual(30);
+	expect(world.cluster.visits).not.toContainEqual({ isFailed: true, version: 1 });
+	expect(world.cluster.visits).not.toContainEqual({ isFailed: true });
+	excused.add("broken page", failedVisits(world));
 });
 
 test("visitors get one version after the other, and never both", async () => {

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { recentCounts } from "../../cli/commands/deploy/plan/readings.ts";
 import { createClient } from "../../client/index.ts";
 import { applicationMount } from "../support/application.mjs";
+import { printExcused } from "../support/excuses.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { checkContract, startReal, startSimulated } from "./deploy-contract.ts";
 import { type DeployProject, openStream, relayDocker } from "./deploy-project.ts";
@@ -74,7 +75,9 @@ it(
 			const output = await shop.failToDeploy("-timeout=8s");
 			expect(output).toMatch(cause);
 			expect(await shop.containers()).toEqual(first);
-			expect((await visitors.stop()).failed, output).toBeLessThanOrEqual(failuresMax);
+			const { failed } = await visitors.stop();
+			expect(failed, output).toBeLessThanOrEqual(failuresMax);
+			printExcused("broken page", failed);
 		}
 	},
 	timeoutMs,

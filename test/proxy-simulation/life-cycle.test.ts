@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { ExcuseCounts } from "../support/excuses.ts";
 import { isExploring } from "../support/long.ts";
 import { runSeed } from "./run.ts";
 
@@ -18,6 +19,9 @@ afterAll(() => {
 	Error.stackTraceLimit = stackTraceLimit;
 });
 
+const excused = new ExcuseCounts();
+afterAll(() => console.info(String(excused)));
+
 const batches = onlySeed
 	? [[Number(onlySeed), 1]]
 	: Array.from({ length: seedCount / batchSize }, (_, at) => [firstSeed + at * batchSize, batchSize]);
@@ -28,7 +32,8 @@ test.each(batches)("the four invariants hold from seed %i", async (first = 0, le
 
 	const violations: string[] = [];
 	for (const seed of seeds) {
-		const { violation } = await runSeed(seed, trace);
+		const { violation, excuses } = await runSeed(seed, trace);
+		for (const excuse of excuses) excused.add(excuse);
 		if (violation !== undefined) violations.push(`SIM_SEED=${seed}: ${violation}`);
 	}
 	expect(violations).toEqual([]);

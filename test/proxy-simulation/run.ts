@@ -1,3 +1,4 @@
+import type { Excuse } from "../support/excuses.ts";
 import { sites } from "./containers.ts";
 import { difference } from "./convergence.ts";
 import type { EdgeRun } from "./edge-run.ts";
@@ -12,6 +13,7 @@ const convergenceMs = 60_000;
 export interface Outcome {
 	/** The first broken invariant. */
 	readonly violation: string | undefined;
+	readonly excuses: readonly Excuse[];
 	readonly steps: number;
 	readonly simulatedMs: number;
 }
@@ -20,7 +22,7 @@ export interface Outcome {
 export async function runSeed(seed: number, trace?: Trace): Promise<Outcome> {
 	const scene = createScene(seed, trace);
 	const steps = await runSteps(scene, play(scene));
-	return { violation: scene.world.violation, steps, simulatedMs: scene.world.nowMs };
+	return { violation: scene.world.violation, excuses: scene.world.excuses, steps, simulatedMs: scene.world.nowMs };
 }
 
 async function play(scene: Scene): Promise<void> {
@@ -33,7 +35,7 @@ async function play(scene: Scene): Promise<void> {
 	const run = edge.start("edge");
 	await world.sleep(world.pick([0, 8_000, 8_000]));
 
-	// A third of the seeds have no failures, because failures waive the requirement to hold requests.
+	// A third of the seeds have no failures, because failures can excuse a held request.
 	const hasFailures = world.chance(2 / 3);
 	const faultRate = hasFailures ? world.pick([0, 0.03, 0.15]) : 0;
 	const visitors = new Visitors(scene);

@@ -1,4 +1,5 @@
 import type { ModelServer } from "../../template/haproxy/testing/runtime-model.ts";
+import type { Excuse } from "../support/excuses.ts";
 import type { Container, Site } from "./containers.ts";
 import type { Scene } from "./events.ts";
 import type { Worker } from "./model/worker.ts";
@@ -10,6 +11,15 @@ const retries = 15;
 const settleMs = 5_000;
 /** A reload may overtake a request that arrives after the balancer has read the counters. */
 const overtakeMs = 600;
+
+interface HeldRequest {
+	readonly startedMs: number;
+	readonly worker: Worker;
+	readonly backend: string;
+	/** The containers that have stopped just before the request, or while it was waiting. */
+	readonly stopped: readonly Container[];
+	readonly successor: Container;
+}
 
 /** Sends requests the way HAProxy does, and checks invariant 3 for each. */
 export class Visitors {
@@ -41,11 +51,19 @@ export class Visitors {
 		const running = available.find(({ stoppedMs }) => stoppedMs === Infinity);
 		if (running !== undefined) world.fail(`available: ${request} has failed although ${running.name} runs`);
 
-		const successor = worker && this.#awaitedContainer(site, startedMs, worker);
-		// The backend with the previous rules must not serve a container that asks for more protection.
-		const lacksProtection = successor?.isProtected && !worker?.protectedBackends.has(backend);
-		if (successor !== undefined && !lacksProtection)
-			world.fail(`available: ${request} was not held for ${successor.name}`);
+		// A request must be held if its site had a container a moment ago, and soon has one again.
+		const stopped = containers.history.filter(
+			(each) => each.site === site && each.stoppedMs > startedMs - 3_000 && each.stoppedMs !== Infinity,
+		);
+		const successor = containers.of(site).find(({ listensFromMs }) => listensFromMs < startedMs + 8_000);
+		if (worker === undefined) return world.excuse("entrance down", request);
+		if (successor === undefined || !stopped.some((each) => this.#established.has(each)))
+			return world.excuse("no instance", request);
+
+		const violation = `available: ${request} was not held for ${successor.name}`;
+		const excuse = this.#findExcuse({ startedMs, worker, backend, stopped, successor });
+		if (excuse === undefined) world.fail(violation);
+		else world.excuse(excuse, violation);
 	}
 
 	#noteEstablished(): void {
@@ -56,21 +74,22 @@ export class Visitors {
 		}
 	}
 
-	/**
-	 * Returns a container for which HAProxy should have held the request. This guarantee does not apply after a failure.
-	 */
-	#awaitedContainer(site: Site, startedMs: number, worker: Worker): Container | undefined {
-		const { world, containers } = this.#scene;
-		const isOvertaken = (worker.replacedSinceMs ?? Infinity) < startedMs + overtakeMs;
-		if (isOvertaken || world.disturbedUntilMs + settleMs > startedMs) return undefined;
+	#findExcuse({ startedMs, worker, backend, stopped, successor }: HeldRequest): Excuse | undefined {
+		const { world } = this.#scene;
+		// The backend with the previous rules must not serve a container that asks for more protection.
+		if (successor.isProtected && !worker.protectedBackends.has(backend)) return "held under other rules";
+
+		// A worker gets no new servers once it has been replaced.
+		const replacedMs = worker.replacedSinceMs ?? Infinity;
+		if (replacedMs < startedMs + overtakeMs) return "held during a reload";
 
 		// A reload does not wait for a container that is starting. If that one stops, too, the request has no server.
-		const stopped = containers.history.filter(
-			(each) => each.site === site && each.stoppedMs > startedMs - 3_000 && each.stoppedMs !== Infinity,
-		);
-		if (stopped.length === 0 || !stopped.every((each) => this.#established.has(each))) return undefined;
+		const wasStarting = (each: Container) => each.startedMs < replacedMs && !this.#established.has(each);
+		if (replacedMs < world.nowMs && stopped.some(wasStarting)) return "held through two updates";
 
-		return containers.of(site).find(({ listensFromMs }) => listensFromMs < startedMs + 8_000);
+		// After a crash, a new master retires the worker without a reload.
+		const lastChanceMs = worker.isListening ? world.nowMs : (worker.replacedSinceMs ?? startedMs);
+		return world.disturbedUntilMs + settleMs > lastChanceMs ? "held during a crash" : undefined;
 	}
 
 	/**

@@ -2,6 +2,7 @@ import type { Random } from "../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
+import type { Excuse } from "../support/excuses.ts";
 import type { Disk } from "./model/disk.ts";
 import { Host } from "./model/host.ts";
 
@@ -24,6 +25,7 @@ export class World {
 	disturbedUntilMs = 0;
 	/** The first broken invariant. */
 	violation: string | undefined;
+	readonly excuses: Excuse[] = [];
 	readonly trace: ((line: string) => void) | undefined;
 
 	constructor(seed: number, trace?: (line: string) => void) {
@@ -94,6 +96,11 @@ export class World {
 	/** The time until which faulty replies have kept PID 1 from changing HAProxy. */
 	get silentUntilMs(): number {
 		return this.#silences.open > 0 ? this.nowMs : this.#silences.endedMs;
+	}
+
+	excuse(excuse: Excuse, violation: string): void {
+		this.trace?.(`EXCUSED (${excuse}) ${violation}`);
+		this.excuses.push(excuse);
 	}
 
 	fail(violation: string): void {

@@ -89,6 +89,7 @@ test.each([
 	{ name: "starting", first: m2, refusals: 3 },
 	{ name: "moving", first: m1, refusals: 3 },
 ])("a POST that is held for the $name instance needs at most one handshake", async ({ name, first, refusals }) => {
+	// Four times as many would meet the known issue "many held requests".
 	const [held, orders] = [250, [] as string[]];
 	const labels = { route: `http://${name}.test` };
 	const [previous, next] = [await createApplication("previous", orders), await createApplication("next", orders)];
@@ -207,6 +208,7 @@ test("no request is lost or doubled while both ends reload", async () => {
 	await m2.run("steady", application, { route });
 	await m1.balancer.until(route, 200);
 
+	// These kinds avoid the known issue "HTTP/2 during a reload".
 	const crowd = await visit(route, orders, { kinds: ["fresh", "kept", "freshPost", "post"], perSecond: 200 });
 	for (const seconds of [11, 12, 13]) {
 		// A route with new options reloads both balancers.

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { replacementReason } from "../../lib/catalog/deployments.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { printExcused } from "../support/excuses.ts";
 import { whileRunning } from "../support/programs.ts";
 import { faults, respondsAfter, startReplica } from "./faulty-replica.ts";
 import { useSite } from "./site.ts";
@@ -107,7 +108,9 @@ describe.each(routeHaproxies())("HAProxy %s", (program) => {
 
 		// HAProxy can count a reset twice. The correction is only an estimate if the counters are read in the middle of a
 		// request.
-		expect(Math.abs((bad?.Counts.Broken ?? 0) - resets)).toBeLessThanOrEqual(3);
+		const miscounted = Math.abs((bad?.Counts.Broken ?? 0) - resets);
+		expect(miscounted).toBeLessThanOrEqual(3);
+		printExcused("miscounted resets", miscounted);
 	});
 
 	test("a sticky visitor ejects nothing with a broken page, and leaves an ejected instance", async () => {

@@ -30,7 +30,7 @@ export async function startApplication(settings = {}) {
 	await convertData({ ...settings, version });
 	await sleep(startMs);
 
-	// Closing an idle connection can fail a proxy's POST at any time, so there is no timeout by default.
+	// There is no timeout by default, because of the known issue "short keep-alive" (excuses.ts).
 	const server = createServer({ keepAliveTimeout: settings.keepAliveMs ?? 0 });
 	await once(server.listen(version === "deaf" && port !== 0 ? port + 1 : port, host), "listening");
 

@@ -5,8 +5,7 @@ import type { SimulatedServer } from "./server.ts";
 /**
  * Returns whether the server must not be removed now, which is true for the leader of a growing cluster. If one of two
  * servers removed itself and lost its disk before the other learned of the removal, neither could become the leader
- * again (see the known limits in docs/internals/raft.md). Such a leader must first transfer its leadership, as a
- * leaving server does.
+ * again (the known issue "leader of two"). Such a leader must first transfer its leadership, as a leaving server does.
  */
 export function mustNotBeRemoved(world: Cluster, id: string): boolean {
 	const { initialServerCount, serverCount } = world.options;

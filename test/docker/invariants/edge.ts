@@ -61,15 +61,17 @@ export class Edge {
 		await waitForLog(this.machine, "disco", "serving HTTP", count);
 	}
 
-	/** Returns whether HAProxy was being reloaded at this time. */
-	async wasReloading(atMs: number): Promise<boolean> {
+	/** Returns the periods of the reloads that ended after a time. */
+	async reloadsSince(sinceMs: number): Promise<readonly Record<"fromMs" | "untilMs", number>[]> {
 		const { stdout, stderr } = await outcome(...this.machine.command("docker", "logs", "-t", "disco"));
 		const lines = `${stdout}\n${stderr}`.split("\n");
 		const times = (text: string) =>
 			lines.filter((line) => line.includes(text)).map((line) => Date.parse(line.split(" ")[0] ?? ""));
 
-		const beganMs = times("Reloading HAProxy").findLast((ms) => ms - reloadLeadMs <= atMs) ?? Infinity;
-		return atMs <= (times(logEvents.haproxyReloaded).find((ms) => ms >= beganMs) ?? -Infinity);
+		const beginnings = times("Reloading HAProxy");
+		return times(logEvents.haproxyReloaded)
+			.filter((untilMs) => untilMs >= sinceMs)
+			.map((untilMs) => ({ fromMs: (beginnings.findLast((ms) => ms <= untilMs) ?? untilMs) - reloadLeadMs, untilMs }));
 	}
 
 	/** Restarts Docker's daemon with live-restore, which leaves this container with a dead socket. */

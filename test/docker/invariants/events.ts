@@ -27,13 +27,14 @@ const interruption =
 async function withStranger(system: System, { site, machine }: Replica, work: () => Promise<void>): Promise<void> {
 	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
 	const { docker, command } = system.edgeOf(stranger).machine;
-	await system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
-	system.model.strangerStartedMs = Date.now();
+	const start = () => system.runContainer(stranger, `--env=INSTANCE=${JSON.stringify(stranger)}`);
+	// Only in a cluster does a connection attempt last long enough to reach the next owner of an address.
+	await (system.edges.length > 1 ? system.hit("new owner", { site, machine }, start) : start());
 
 	const address = await docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", stranger.name);
 	const curl = command("curl", "-sf", "-m", "2", `http://${address.trim()}:5000/`);
 	await eventually("the stranger listens", async () => (await outcome(...curl)).exitCode === 0);
-	const visit = () => system.oracle.visit({ site, entrance: machine, client: "insider" });
+	const visit = () => system.oracle.glance({ site, entrance: machine, client: "insider" });
 	await Promise.all(Array.from({ length: 2 * replicasMax }, visit));
 
 	await work();
@@ -48,8 +49,7 @@ async function loseAddress(system: System, replica: Replica): Promise<void> {
 /** Adds a site whose rules need an HAProxy reload. */
 function addProtectedSite(system: System, machine: number): Promise<Replica> {
 	const site = `new${Number.parseInt(system.event, 10)}`;
-	system.model.disrupted.add(site);
-	return system.run({ site, machine, isProtected: true });
+	return system.addSite({ site, machine, isProtected: true });
 }
 
 export const containerEvents: Readonly<Record<string, Event>> = {
@@ -86,9 +86,8 @@ export const containerEvents: Readonly<Record<string, Event>> = {
 		const networks = await docker("inspect", "-f", "{{json .NetworkSettings.Networks}}", replica.name);
 		const [from, to] = "second" in JSON.parse(networks) ? ["second", "bridge"] : ["bridge", "second"];
 
-		system.model.disrupted.add(replica.site);
 		await docker("network", "connect", to, replica.name);
-		await docker("network", "disconnect", from, replica.name);
+		await system.hit("disconnect", replica, () => docker("network", "disconnect", from, replica.name));
 		await withStranger(system, replica, () => system.settled());
 	},
 
@@ -98,9 +97,8 @@ export const containerEvents: Readonly<Record<string, Event>> = {
 		const tenant = await system.run({ ...replica, name: undefined }, "--network=container:vpn");
 		await system.settled();
 
-		system.model.disrupted.add(tenant.site);
 		system.forget(tenant);
-		await docker("kill", "vpn");
+		await system.hit("disconnect", tenant, () => docker("kill", "vpn"));
 		await withStranger(system, tenant, async () => void (await docker("rm", "-f", "vpn", tenant.name)));
 	},
 };
@@ -117,10 +115,10 @@ export const edgeEvents = {
 		await system.converges("the agent is back", async () => Boolean(await edge.machine.disco("catalog", "services")));
 	},
 
-	async "killed HAProxy"(system, replica) {
-		const edge = system.edgeOf(replica);
-		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
-		await edge.restarting(() => edge.signal("HAProxy", "SIGKILL"));
+	async "killed HAProxy"(system, { machine }) {
+		const edge = system.edgeOf({ machine });
+		const kill = () => system.hit("kill", { machine }, () => edge.signal("HAProxy", "SIGKILL"));
+		await system.hit("outage", { machine }, () => edge.restarting(kill));
 	},
 
 	async "lost address while the balancer hangs"(system, replica) {
@@ -178,19 +176,19 @@ export const edgeEvents = {
 			/docker restart disco/.test(`${await edge.problems()}`),
 		);
 
-		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
-		await edge.restarting(() => edge.machine.docker("restart", "disco"));
+		const restart = () => edge.restarting(() => edge.machine.docker("restart", "disco"));
+		await system.hit("Docker restart", { machine: replica.machine }, restart);
 	},
 
 	async "Docker restarts with a restart policy"(system, replica) {
 		const edge = system.edgeOf(replica);
-		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
-
-		await edge.machine.docker("update", "--restart=unless-stopped", "disco");
-		await edge.restarting(async () => {
+		const restart = async () => {
 			await edge.restartDocker();
 			await loseAddress(system, replica);
-		});
+		};
+
+		await edge.machine.docker("update", "--restart=unless-stopped", "disco");
+		await system.hit("Docker restart", { machine: replica.machine }, () => edge.restarting(restart));
 		await edge.machine.docker("update", "--restart=no", "disco");
 	},
 
@@ -202,9 +200,9 @@ export function powerCut(cluster: ThreeMachines): Event {
 	return async (system, _replica, machine) => {
 		const edge = system.edgeOf({ machine });
 		const lost = system.model.replicas.filter((replica) => replica.machine === machine);
-		for (const each of [machine, ...lost.map(({ site }) => site)]) system.model.disrupted.add(each);
 
-		await cluster.setCable(machine, "down");
+		system.model.lostMachine = machine;
+		await system.hit("power cut", { machine }, () => cluster.setCable(machine, "down"));
 		await edge.machine.docker("kill", "disco");
 		await Promise.all(lost.map((replica) => system.down(replica, "kill")));
 		await system.settled();
@@ -212,9 +210,6 @@ export function powerCut(cluster: ThreeMachines): Event {
 		await cluster.setCable(machine, "up");
 		for (const replica of lost.toReversed()) await system.up(replica);
 		await edge.restarting(() => edge.machine.docker("start", "disco"));
-		for (const site of new Set(system.model.replicas.map((replica) => replica.site))) {
-			const visit = { site, entrance: machine, client: "insider" } as const;
-			await system.converges(`${site} is back`, async () => (await system.oracle.visit(visit)).status === 200);
-		}
+		system.model.lostMachine = undefined;
 	};
 }

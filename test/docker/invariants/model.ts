@@ -22,29 +22,54 @@ export interface Outcome {
 	readonly replica?: Replica;
 }
 
+/** A request that has ended. Its times are `Date.now` values. */
+export interface Request extends Visit, Outcome {
+	readonly startedMs: number;
+	readonly endedMs: number;
+	readonly isOnKeptConnection: boolean;
+	/** The site's replicas that were running for all of that time. */
+	readonly survivors: readonly Replica[];
+}
+
+/** A step of an event that can affect requests. It takes effect at an unknown moment of its period. */
+export interface Hit {
+	readonly kind:
+		| "new site"
+		| "stop"
+		| "kill"
+		| "pause"
+		| "disconnect"
+		| "new owner"
+		| "outage"
+		| "power cut"
+		| "Docker restart"
+		| "reload";
+	readonly machine: number;
+	/** The replica, unless it hits the whole machine. */
+	readonly name?: string | undefined;
+	/** The sites of the replicas that it affects. */
+	readonly sites: readonly string[];
+	readonly fromMs: number;
+	readonly untilMs: number;
+}
+
 export class Model {
 	/** The replicas that are running and healthy. */
 	replicas: readonly Replica[] = [];
-	/** Sites and entrances where requests may fail, because the current event kills something that is handling them. */
-	readonly disrupted = new Set<string | number>();
-	/** Sites with a replica that is closing its port, which can reset a connection that it had not yet accepted. */
-	readonly closing = new Set<string>();
-	/** When the last container without a route was started, to take over a released address. */
-	strangerStartedMs = 0;
+	/** The machine that has no power, and that visitors therefore avoid. */
+	lostMachine: number | undefined;
 
 	of(site: string): readonly Replica[] {
 		return this.replicas.filter((replica) => replica.site === site);
 	}
 
-	/** Returns the invariant that an outcome breaks. */
-	violation({ site, entrance, client }: Visit, { status, replica }: Outcome): string | undefined {
+	/** Returns the invariant that a request breaks. */
+	violation({ site, client, status, replica }: Request): string | undefined {
 		if (replica !== undefined && replica.site !== site) return "right container";
 		if (replica?.isProtected && client === "outsider") return "own protection";
 
 		const isServed = status === 200 || (status === 403 && client === "outsider");
-		const isExcused =
-			this.disrupted.has(site) || this.disrupted.has(entrance) || (this.closing.has(site) && status === 502);
-		return isServed || isExcused ? undefined : "available";
+		return isServed ? undefined : "available";
 	}
 
 	/** Returns whether a series of requests got the results that the running replicas' labels call for. */

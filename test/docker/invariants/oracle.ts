@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Browser } from "../../support/crowd/browser.ts";
-import type { Model, Outcome, Visit } from "./model.ts";
+import type { Model, Outcome, Request, Visit } from "./model.ts";
 
 export interface Addresses {
 	readonly entrances: readonly string[];
@@ -9,34 +9,29 @@ export interface Addresses {
 }
 
 const paceMs = 100;
+const patienceMs = 30_000;
+/** The time after which a visitor sends its next request, even if the last one is still open. */
+const glanceMs = 1_000;
 /** A browser leaves its connection idle for this many events. */
 const browsers = 3;
 
-/** Sends the crowd's browsers to each site, and lets the model judge the responses, because some must be denials. */
+/** Sends the crowd's browsers to each site, and records the responses for the model, because some must be denials. */
 export class Oracle {
 	count = 0;
 	readonly #model: Model;
 	readonly #addresses: Addresses;
-	readonly #report: (violation: string) => void;
-	readonly #wasReloading: (atMs: number) => Promise<boolean>;
 	readonly #kept = new Map<string, Browser>();
+	readonly #requests: Promise<Request>[] = [];
 
-	constructor(
-		model: Model,
-		addresses: Addresses,
-		report: (violation: string) => void,
-		wasReloading: (atMs: number) => Promise<boolean>,
-	) {
-		this.#wasReloading = wasReloading;
+	constructor(model: Model, addresses: Addresses) {
 		this.#model = model;
 		this.#addresses = addresses;
-		this.#report = report;
 	}
 
 	/** Returns all combinations of a site, a working entrance and a client. */
 	visits(): readonly Visit[] {
 		const sites = new Set(this.#model.replicas.map(({ site }) => site));
-		const entrances = [...this.#addresses.entrances.keys()].filter((at) => !this.#model.disrupted.has(at));
+		const entrances = [...this.#addresses.entrances.keys()].filter((at) => at !== this.#model.lostMachine);
 		return [...sites].flatMap((site) =>
 			entrances.flatMap((entrance) => (["insider", "outsider"] as const).map((client) => ({ site, entrance, client }))),
 		);
@@ -48,9 +43,24 @@ export class Oracle {
 		return new Browser({ url: `http://${site}.example.com/`, address, localAddress: this.#addresses[client] }, habit);
 	}
 
-	async visit(visit: Visit, kept?: Browser): Promise<Outcome> {
-		const patienceMs = this.#model.disrupted.has(visit.site) ? 2_000 : 30_000;
-		const [startedMs, isHeld] = [Date.now(), this.#model.of(visit.site).length === 0];
+	visit(visit: Visit, kept?: Browser): Promise<Request> {
+		const request = this.#send(visit, kept);
+		this.#requests.push(request);
+		return request;
+	}
+
+	/** Like `visit`, but does not wait for a slow response. The request stays open, and is judged like any other. */
+	glance(visit: Visit): Promise<Outcome> {
+		return Promise.race([this.visit(visit), sleep(glanceMs, { status: "still open" })]);
+	}
+
+	/** Waits for the requests that were sent since the last call, and returns them. */
+	takeRequests(): Promise<readonly Request[]> {
+		return Promise.all(this.#requests.splice(0));
+	}
+
+	async #send(visit: Visit, kept: Browser | undefined): Promise<Request> {
+		const [startedMs, running] = [Date.now(), this.#model.of(visit.site)];
 		const { status, failure, responder } = await (kept ?? this.browser(visit, "fresh")).visit(patienceMs);
 
 		// An instance's name is its record.
@@ -60,29 +70,16 @@ export class Oracle {
 				: { status: failure === `status ${status}` ? Number(status) : failure };
 		this.count++;
 
-		const broken = this.#model.violation(visit, outcome);
-		// A request that begins to wait during a reload stays with the old process (docs/reference/balancer.md#reloads).
-		const mayBeOvertaken = broken !== undefined && isHeld && outcome.status === 503;
-		if (mayBeOvertaken && (await this.#wasReloading(startedMs))) return outcome;
-
-		// In a cluster, a connection attempt lasts long enough to reach the next owner of an address
-		// (docs/reference/registrator.md#when-a-request-can-reach-the-wrong-container).
-		const wasConnecting = this.#addresses.entrances.length > 1 && startedMs < this.#model.strangerStartedMs;
-		if (wasConnecting && outcome.replica?.name === "stranger") return outcome;
-
-		if (broken !== undefined) {
-			const who = `the ${visit.client}${kept ? " on a kept connection" : ""} at machine ${visit.entrance}`;
-			this.#report(`${broken}: ${who} asked for ${visit.site} and got ${outcome.replica?.name ?? outcome.status}`);
-		}
-		return outcome;
+		const survivors = running.filter((replica) => this.#model.replicas.includes(replica));
+		return { ...visit, ...outcome, startedMs, endedMs: Date.now(), isOnKeptConnection: kept !== undefined, survivors };
 	}
 
-	/** Keeps visiting all sites during `work`. Resolves when the last request has ended. */
+	/** Keeps visiting all sites during `work`. */
 	async during(work: () => Promise<void>): Promise<void> {
 		const done = new AbortController();
 		const loops = this.visits().map(async (visit) => {
 			for (; !done.signal.aborted; await sleep(paceMs * this.#addresses.entrances.length)) {
-				if (!this.#model.disrupted.has(visit.entrance)) await this.visit(visit);
+				if (visit.entrance !== this.#model.lostMachine) await this.glance(visit);
 			}
 		});
 		await Promise.all([work().finally(() => done.abort()), ...loops]);

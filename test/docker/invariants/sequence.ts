@@ -9,11 +9,10 @@ import { image, type System } from "./system.ts";
  */
 export async function startSites(system: System): Promise<void> {
 	for (const [at, site] of ["shop", "shop", "admin", "admin", "blog"].entries()) {
-		system.model.disrupted.add(site);
-		await system.run({ site, machine: at % system.edges.length, isProtected: site === "admin" });
+		await system.addSite({ site, machine: at % system.edges.length, isProtected: site === "admin" });
 	}
 	await system.settled();
-	system.model.disrupted.clear();
+	await system.judge();
 }
 
 /** Runs an event while visitors check the first three invariants, and waits for the fourth. */
@@ -24,9 +23,7 @@ export async function observe(system: System, title: string, event: () => Promis
 		await event();
 		await system.settled();
 	});
-
-	system.model.disrupted.clear();
-	system.model.closing.clear();
+	await system.judge();
 }
 
 /** Kills the balancer and the agent on each machine, which a short random sequence may miss. */
@@ -65,14 +62,15 @@ export async function runSequence(
 				const replica = sorted[choice % sorted.length] as Replica;
 				await observe(system, `${at + 1} ${name} (${replica.name})`, () => event(system, replica, machine));
 				await system.oracle.returnToKeptConnections(at);
+				await system.judge();
 				// Later events would only repeat the failure. An earlier release is expected to have several.
-				if (image === "disco-edge") expect([...system.violations]).toEqual([]);
+				if (image === "disco-edge" && !process.env["DISCO_KEEP_GOING"]) expect([...system.violations]).toEqual([]);
 			},
 		}),
 	);
 	await fc.asyncModelRun(() => ({ model: system.model, real: system }), commands);
 
-	console.info(`${length} events, ${system.oracle.count} requests`);
+	console.info(`${length} events, ${system.oracle.count} requests\n${system.excuses}`);
 	expect([...system.violations]).toEqual([]);
 }
 

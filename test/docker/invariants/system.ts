@@ -1,7 +1,9 @@
 import { applicationMount } from "../../support/application.mjs";
+import { ExcuseCounts } from "../../support/excuses.ts";
 import { eventually } from "../../support/programs.ts";
 import type { Edge } from "./edge.ts";
-import { Model, type Outcome, type Replica, type Visit } from "./model.ts";
+import { findExcuse } from "./excuses.ts";
+import { type Hit, Model, type Outcome, type Replica, type Request, type Visit } from "./model.ts";
 import { type Addresses, Oracle } from "./oracle.ts";
 
 /** The image under test. Running against an earlier release's image shows which bugs the test can find. */
@@ -13,32 +15,81 @@ const applicationOptions = [
 	"--env=FINISHES_REQUESTS=true",
 ];
 
+type Target = Pick<Replica, "machine"> & Partial<Pick<Replica, "name" | "site">>;
+
+const describePeriod = (fromMs: number, untilMs: number) =>
+	`${new Date(fromMs).toISOString()} + ${untilMs - fromMs} ms:`;
+
+function describe({ client, isOnKeptConnection, entrance, site, replica, status }: Request): string {
+	const who = `the ${client}${isOnKeptConnection ? " on a kept connection" : ""} at machine ${entrance}`;
+	return `${who} asked for ${site} and got ${replica?.name ?? status}`;
+}
+
 /** The real machines. Each operation on a container also updates the model. */
 export class System {
 	readonly model = new Model();
 	readonly oracle: Oracle;
 	readonly edges: readonly Edge[];
 	readonly violations = new Set<string>();
+	readonly excuses = new ExcuseCounts();
 	/** Describes the current event. */
 	event = "start";
 	readonly #insider: string;
+	readonly #hits: Hit[] = [];
 	#created = 0;
 
 	constructor(edges: readonly Edge[], addresses: Addresses) {
 		this.edges = edges;
 		this.#insider = addresses.insider;
-		this.oracle = new Oracle(
-			this.model,
-			addresses,
-			(violation) => this.report(violation),
-			async (atMs) => (await Promise.all(edges.map((edge) => edge.wasReloading(atMs)))).includes(true),
-		);
+		this.oracle = new Oracle(this.model, addresses);
 	}
 
 	report(violation: string): void {
 		const line = `${this.event}: ${violation}`;
 		if (!this.violations.has(line)) console.error(new Date().toISOString(), line);
 		this.violations.add(line);
+	}
+
+	/** Runs a step that hits a replica, or without `site` a whole machine, and records its period. */
+	async hit(kind: Hit["kind"], { machine, name, site }: Target, step: () => Promise<unknown>): Promise<void> {
+		const local = this.model.replicas.filter((replica) => replica.machine === machine);
+		const sites = site === undefined ? local.map((replica) => replica.site) : [site];
+
+		const fromMs = Date.now();
+		await step();
+		this.#hits.push({ kind, machine, name, sites, fromMs, untilMs: Date.now() });
+	}
+
+	/** Judges the requests since the last call, and logs those that broke an invariant. */
+	async judge(): Promise<void> {
+		const requests = await this.oracle.takeRequests();
+		const hits = this.#hits.splice(0);
+		const failed = requests.filter((request) => this.model.violation(request) !== undefined);
+		if (failed.length === 0) return;
+
+		for (const [machine, edge] of this.edges.entries()) {
+			const reloads = await edge.reloadsSince(failed[0]?.startedMs ?? 0);
+			hits.push(...reloads.map((period) => ({ kind: "reload" as const, machine, sites: [], ...period })));
+		}
+		const lines = hits.map((hit) => `${describePeriod(hit.fromMs, hit.untilMs)} ${hit.kind} at machine ${hit.machine}`);
+
+		const groups = new Map<string, Request[]>();
+		for (const request of failed) {
+			const excuse = findExcuse(request, { hits, requests });
+			if (excuse === undefined) this.report(`${this.model.violation(request)}: ${describe(request)}`);
+			else this.excuses.add(excuse);
+
+			const running = request.survivors.map(({ name, machine }) => `${name} at ${machine}`).join(", ") || "none";
+			const text = `${describe(request)}; running: ${running}; excuse: ${excuse ?? "none"}`;
+			groups.set(text, [...(groups.get(text) ?? []), request]);
+		}
+
+		// The first and the last request of each kind show when it began and ended.
+		for (const [text, group] of groups) {
+			for (const { startedMs, endedMs } of new Set([...group.slice(0, 1), ...group.slice(-1)]))
+				lines.push(`${describePeriod(startedMs, endedMs)} ${text} (one of ${group.length})`);
+		}
+		console.info(lines.sort().join("\n"));
 	}
 
 	edgeOf({ machine }: Pick<Replica, "machine">): Edge {
@@ -61,6 +112,13 @@ export class System {
 		return replica;
 	}
 
+	/** Starts a replica of a site that no machine serves yet. */
+	addSite(wanted: Omit<Replica, "name">): Promise<Replica> {
+		const { machine, site } = wanted;
+		this.#hits.push({ kind: "new site", machine, sites: [site], fromMs: Date.now(), untilMs: Infinity });
+		return this.run(wanted);
+	}
+
 	async runContainer(container: Pick<Replica, "name" | "machine">, ...options: string[]): Promise<void> {
 		const words = [
 			`--name=${container.name}`,
@@ -73,14 +131,14 @@ export class System {
 	}
 
 	async down(replica: Replica, how: "stop" | "kill" | "pause"): Promise<void> {
-		this.model[how === "stop" ? "closing" : "disrupted"].add(replica.site);
 		this.forget(replica);
-		await this.edgeOf(replica).machine.docker(how, replica.name);
+		await this.hit(how, replica, () => this.edgeOf(replica).machine.docker(how, replica.name));
 	}
 
 	async up(replica: Replica, how: "start" | "unpause" = "start"): Promise<void> {
 		await this.edgeOf(replica).machine.docker(how, replica.name);
-		this.model.replicas = [...this.model.replicas, replica];
+		// The copy shows open requests that the replica has not been running all the time.
+		this.model.replicas = [...this.model.replicas, { ...replica }];
 	}
 
 	async remove(replica: Replica): Promise<void> {
@@ -89,7 +147,7 @@ export class System {
 	}
 
 	forget(replica: Replica): void {
-		this.model.replicas = this.model.replicas.filter((each) => each !== replica);
+		this.model.replicas = this.model.replicas.filter((each) => each.name !== replica.name);
 	}
 
 	/** Waits for something that must happen soon after an event. */
@@ -104,7 +162,7 @@ export class System {
 		const isConverged = async (visit: Visit) => {
 			const outcomes: Outcome[] = [];
 			while (outcomes.length < 3 * this.model.of(visit.site).length) {
-				const outcome = await this.oracle.visit(visit);
+				const outcome = await this.oracle.glance(visit);
 				outcomes.push(outcome);
 				if (outcome.status !== 200 && outcome.status !== 403) break;
 			}
