@@ -4,7 +4,8 @@
 const allowances = {
 	"heap bytes": { once: 600_000, perEvent: 200 },
 	"resident bytes": { once: 30_000_000, perEvent: 2_000 },
-	descriptors: { once: 8, perEvent: 0 },
+	// Pools keep a changing number of idle connections.
+	descriptors: { once: 16, perEvent: 0 },
 	processes: { once: 3, perEvent: 0 },
 	files: { once: 4, perEvent: 0 },
 } as const;

@@ -8,10 +8,11 @@ const { SOAK_PROBE: ownPath, SOAK_PROBE_DIR: dir } = process.env;
 const path = dir === undefined ? ownPath : `${dir}/${require("node:path").basename(process.argv[1] ?? "", ".js")}.sock`;
 
 const leaked = [];
-/** Keeps some memory, a file, its descriptor, and a process that ends with this one. */
+/** Keeps some memory, a file, ten descriptors, and a process that ends with this one. */
 function leak(bytes) {
 	leaked.push(new Array(bytes / 8).fill(0.5));
-	require("node:fs").openSync(`/tmp/leak-${process.pid}-${leaked.length}`, "w");
+	for (let count = 0; count < 10; count++)
+		require("node:fs").openSync(`/tmp/leak-${process.pid}-${leaked.length}`, "w");
 	require("node:child_process").spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
 }
 

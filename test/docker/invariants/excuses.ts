@@ -22,10 +22,10 @@ const overlaps = ({ startedMs, endedMs }: Request, { fromMs, untilMs }: Hit) =>
 
 /** The request was open at a replica of the hit. A 503 would mean that no replica has received it. */
 const wasInFlight: Rule = (request, hit) => {
-	// A balancer resets the requests that it has sent to a machine that is gone.
-	const isAborted = hit.name === undefined && request.status === "ECONNRESET" && request.entrance !== hit.machine;
+	// HAProxy passes on the end of a reused connection as a reset.
+	const isBroken = request.status === 502 || request.status === "ECONNRESET";
 	const hangs = hit.kind === "disconnect" && request.status === "gave up";
-	return overlaps(request, hit) && hit.sites.includes(request.site) && (request.status === 502 || isAborted || hangs);
+	return overlaps(request, hit) && hit.sites.includes(request.site) && (isBroken || hangs);
 };
 
 const wasSentBeforeDetection: Rule = (request, hit, history) =>
@@ -79,8 +79,8 @@ const reachedNextOwner: Rule = (request, hit) =>
 /** The excuses of each kind of hit. A pause has none, because a paused replica responds when it continues. */
 const rules: readonly (readonly [Hit["kind"], Rule, Excuse])[] = [
 	["new site", cameBeforeItsRoute, "no instance"],
-	["stop", wasInFlight, "stop signal"],
 	["stop", crossedToLastReplica, "handed back"],
+	["stop", wasInFlight, "stop signal"],
 	["kill", wasInFlight, "in flight"],
 	["kill", crossedToLastReplica, "handed back"],
 	["kill", wasSentBeforeDetection, "lost machine"],
