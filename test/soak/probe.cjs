@@ -3,6 +3,7 @@
 // leak that the soak must then find.
 //
 // The socket is SOAK_PROBE. With SOAK_PROBE_DIR, the program's children get a probe too, each named after its script.
+// Do not run `disco` in such a container, because it would take the socket of the agent.
 const { isMainThread } = require("node:worker_threads");
 const { SOAK_PROBE: ownPath, SOAK_PROBE_DIR: dir } = process.env;
 const path = dir === undefined ? ownPath : `${dir}/${require("node:path").basename(process.argv[1] ?? "", ".js")}.sock`;
