@@ -3,19 +3,16 @@ import { meanResponseMs } from "./counts.ts";
 
 /** Cold starts are slow, and many clients are impatient, so a shorter wait never counts against an application. */
 export const waitLimitMsMin = 5_000;
-/** The slowest response may be an outlier, so it raises the limit only this far. */
 export const waitLimitMsMax = 30_000;
 /** The last position of `InstanceTraffic.Departures`. */
 export const departureSecondsMax = 60;
 
 /**
- * Returns how long a request may wait before it counts as failed, in the status and in a deployment: twice as long as
- * the slowest of these responses.
+ * Returns how long a client must have waited for its departure to count as a failure, in the status and in a
+ * deployment. The limit follows the mean, because one slow export would otherwise excuse every later hang.
  */
 export function waitLimitMs(usual: TrafficCounts): number {
-	const meanMs = meanResponseMs(usual);
-	const capMs = Math.max(waitLimitMsMax, 4 * meanMs);
-	return Math.max(waitLimitMsMin, Math.min(2 * Math.max(usual.SlowestMs, meanMs), capMs));
+	return Math.max(waitLimitMsMin, Math.min(2 * meanResponseMs(usual), waitLimitMsMax));
 }
 
 /** Rounds a wait to seconds, because a client with a timeout of 5 s reaches the balancer with slightly less. */

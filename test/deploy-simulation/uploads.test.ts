@@ -17,7 +17,7 @@ test.each([
 	{ name: "a long poll", shape: patient, sendSeconds: 0, limit: "5" },
 	{ name: "an upload without stop_grace_period", shape: { hasUploads: true }, sendSeconds: 200, limit: "5" },
 	{ name: "an upload to a dependent", shape: { ...patient, hasNginx: true }, sendSeconds: 200, limit: "5" },
-	{ name: "an upload in disco rollback", shape: patient, sendSeconds: 200, limit: "5", isRollback: true },
+	{ name: "an upload in disco rollback", shape: patient, sendSeconds: 200, limit: "60", isRollback: true },
 ])("$name holds the site for $limit seconds", async ({ shape, sendSeconds, limit, isRollback = false }) => {
 	const world = await runningWorld(shape);
 	if (isRollback) await world.deploy(good(2));

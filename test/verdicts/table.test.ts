@@ -38,6 +38,7 @@ const visitors: Readonly<Record<string, Visitor | undefined>> = {
 		reply: hang,
 		needsBaseline: true,
 	},
+	"one slow export": { clients: 1, everyMs: 1_000, requests: 1, reply: { status: 200, ms: 16_000 } },
 	streams: { clients: 10, everyMs: 1_000, reply: { status: 200, isStream: true } },
 };
 
@@ -80,7 +81,7 @@ describe.each([
 		function startSite() {
 			const site = new SimulatedSite(application(), 1);
 			const stopUsers = site.every(pageEveryMs, (round) => {
-				for (const path of page) site.visit(`user ${round % 5}`, path, 35_000);
+				for (const path of page) site.visit(`user ${round % 5}`, path, round % 4 === 0 ? 35_000 : 8_000);
 			});
 			return { site, stopUsers, leave: arrive(site) };
 		}
@@ -121,10 +122,6 @@ describe.each([
 				expect(site.verdict).toBe("all right");
 			});
 
-			// A known issue: 4xx responses decide nothing on a route that already had many.
-			const isRefused = visitor !== undefined && Math.floor(visitor.reply.status / 100) === 4;
-			if (isRefused && fault === faults["every user is refused"]) return;
-
 			it("the version is rolled back", async () => {
 				const { site } = startSite();
 				await site.run(70);
@@ -133,4 +130,18 @@ describe.each([
 			});
 		});
 	});
+});
+
+it("one slow response does not excuse a later hang whose clients give up sooner", async () => {
+	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/export" ? 7_000 : 10 }), 1);
+	site.visit("ada", "/export");
+	site.every(1_000, (round) => {
+		for (const path of ["/", "/api"]) site.visit(`user ${round % 5}`, path, 8_000);
+	});
+	await site.run(70);
+
+	const application: Application = (path) => (path === "/api" ? hang : { status: 200 });
+	expect(await deploy(site, () => Object.assign(site, { application }))).toMatch(/unanswered/);
+	await site.run(30);
+	expect(site.verdict).toBe("warning");
 });

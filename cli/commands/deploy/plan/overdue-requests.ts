@@ -30,7 +30,10 @@ const sum = (counts: readonly number[]) => counts.reduce((total, count) => total
  * responses nor cancellations explain that.
  */
 export class OverdueRequests {
+	/** How long a backlog must last. Its requests may be as slow as any before the deployment. */
 	readonly limitMs: number;
+	/** Clients that leave sooner have cancelled. */
+	readonly #patienceSeconds: number;
 	/** Whether requests are waiting that may yet become overdue. */
 	isUndecided = false;
 	isOverdue = false;
@@ -41,12 +44,17 @@ export class OverdueRequests {
 
 	constructor(usual: UsualTraffic) {
 		this.#usual = usual;
-		this.limitMs = usual.Responses === 0 ? waitLimitMsMax : waitLimitMs(usual);
+		const patienceMs = usual.Responses === 0 ? waitLimitMsMax : waitLimitMs(usual);
+		this.#patienceSeconds = departureSeconds(patienceMs);
+
+		// The slowest response may be an outlier, so it has a cap.
+		const capMs = Math.max(waitLimitMsMax, 4 * meanResponseMs(usual));
+		this.limitMs = Math.max(patienceMs, Math.min(2 * usual.SlowestMs, capMs));
 	}
 
 	/** Takes the totals since the switch, and returns a description if too many requests are overdue. */
 	update(counts: TrafficCounts, departures: readonly number[], watchedMs: number): string | undefined {
-		const limitSeconds = departureSeconds(this.limitMs);
+		const limitSeconds = this.#patienceSeconds;
 		const cancelled = departures.slice(0, limitSeconds);
 		const cancelledMs = sum(cancelled.map((count, seconds) => count * 1_000 * (seconds + 0.5)));
 
@@ -65,8 +73,7 @@ export class OverdueRequests {
 		this.isOverdue = this.#hasLasted({ watchedMs, excess, cancelledMs });
 		if (!this.isOverdue) return undefined;
 
-		const limit = `${Math.round(this.limitMs / 1_000)} s`;
-		return `left ${unanswered} of ${counts.Requests} requests unanswered, some for over ${limit}`;
+		return `left ${unanswered} of ${counts.Requests} requests unanswered, some for over ${limitSeconds} s`;
 	}
 
 	/** Lets the wait of the unanswered requests begin again. */
@@ -78,7 +85,7 @@ export class OverdueRequests {
 	/** Returns how many requests a good version would have left unanswered by now. */
 	#expected(counts: TrafficCounts, watchedMs: number) {
 		const { Waiting, departureShares = [] } = this.#usual;
-		const endedLongPolls = counts.Requests * sum(departureShares.slice(departureSeconds(this.limitMs)));
+		const endedLongPolls = counts.Requests * sum(departureShares.slice(this.#patienceSeconds));
 
 		// Requests are in progress for as long as this version takes to respond, which is long while it works off the
 		// held ones. The cap keeps a few answered long polls from excusing all other requests.

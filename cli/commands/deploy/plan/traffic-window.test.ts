@@ -21,10 +21,14 @@ function watch(before: TrafficCounts, countsAt: (second: number) => Counts, tole
 
 	for (let second = 1; second <= 10 || window.isUndecided(10_000, 1_000 * second); second++) {
 		const { left = 0, patience = 6, expectedSuccesses = 20 * second, ...counts } = countsAt(second);
+		const expectedClientErrors = (20 * second * before.ClientErrors) / before.Requests;
 		const Open = counts.Requests - counts.Responses - left;
 		const departures = [...Array(patience).fill(0), left];
 
-		const failure = window.update({ counts: { ...counts, Open }, departures, expectedSuccesses }, 1_000 * second);
+		const failure = window.update(
+			{ counts: { ...counts, Open }, departures, expectedSuccesses, expectedClientErrors },
+			1_000 * second,
+		);
 		if (failure !== undefined) return failure;
 	}
 	return window.conclude() ?? "passes";

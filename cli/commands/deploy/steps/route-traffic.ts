@@ -27,8 +27,7 @@ interface Selection {
 interface WatchedRoute {
 	readonly route: string;
 	readonly window: TrafficWindow;
-	/** The rate of successful requests just before the switch. */
-	readonly successesPerMs: number;
+	readonly rates: ReturnType<typeof ratesBeforeSwitch>;
 	/**
 	 * The view since which the balancers' own errors count; undefined if they do not count, because the route was broken
 	 * before the deployment.
@@ -62,8 +61,8 @@ export class RouteTraffic {
 			const before = baseline.routes.get(route);
 			const wasWorking = before !== undefined && (before.probe?.State !== "fails" || before.usual.Responses > 0);
 			const window = new TrafficWindow(before?.usual ?? noCounts, !readings.some(isNew), nowMs);
-			const successesPerMs = successesBeforeSwitch(route, baseline, start, nowMs);
-			this.#watched.push({ route, window, successesPerMs, ownErrorsSince: wasWorking ? start : undefined });
+			const rates = ratesBeforeSwitch(route, baseline, start, nowMs);
+			this.#watched.push({ route, window, rates, ownErrorsSince: wasWorking ? start : undefined });
 		}
 	}
 
@@ -88,7 +87,8 @@ export class RouteTraffic {
 			const totals = {
 				counts: addCounts(counts, countOwnErrors(watched, view)),
 				departures: departuresBetween(this.#start.readings, judged),
-				expectedSuccesses: share * watched.successesPerMs * (nowMs - this.#startMs),
+				expectedSuccesses: share * watched.rates.successes * (nowMs - this.#startMs),
+				expectedClientErrors: share * watched.rates.clientErrors * (nowMs - this.#startMs),
 			};
 			return watched.window.update(totals, nowMs);
 		});
@@ -157,13 +157,22 @@ export class RouteTraffic {
 }
 
 /**
- * Returns the successes per millisecond that a route had both before the deployment and up to the switch. Visitors who
- * have left by then are not missed afterwards. Held requests count as successes.
+ * Returns a route's successes and 4xx responses per millisecond, up to the switch. Visitors who have left by then are
+ * not missed afterwards. Held requests count as successes, but never as more than the route had before the deployment.
  */
-function successesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number): number {
+function ratesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number) {
 	const since = countsBetween(routeCounters(baseline.report, route), routeCounters(start.report, route));
-	const latest = (since.Requests - since.ClientErrors) / Math.max(1, nowMs - baseline.readAtMs);
-	return Math.min(latest, baseline.routes.get(route)?.usual.successesPerMs ?? 0);
+	const elapsedMs = Math.max(1, nowMs - baseline.readAtMs);
+
+	const successes = (since.Requests - since.ClientErrors) / elapsedMs;
+	const usual = baseline.routes.get(route)?.usual.successesPerMs ?? 0;
+
+	// The route's counter includes cancelled requests, unlike that of the usual traffic.
+	const { ClientErrors = 0 } = baseline.routes.get(route)?.usual ?? {};
+	return {
+		successes: Math.min(successes, usual),
+		clientErrors: Math.min(since.ClientErrors, ClientErrors) / elapsedMs,
+	};
 }
 
 /** Counts the errors of a route that no instance has caused, such as those of a missing forward auth service. */

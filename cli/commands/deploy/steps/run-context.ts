@@ -5,7 +5,6 @@ import type { ProjectRoutes } from "./routes.ts";
 
 /** The state that the steps of one deployment share. */
 export interface Run extends Context {
-	readonly command: "deploy" | "rollback";
 	readonly project: string;
 	readonly journal: Journal;
 	readonly routes: ProjectRoutes;

@@ -69,7 +69,7 @@ export class StopFirst extends Rollout {
 		const mayStartReplaced = target.containers.some(isRunning);
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
-		const awaitsUploads = run.command === "deploy" && target.service.definition.stop_grace_period !== undefined;
+		const awaitsUploads = target.service.definition.stop_grace_period !== undefined;
 		await this.#drain(target.containers, run, awaitsUploads ? target.service.graceMs : 0);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.onHost}`);
 

@@ -224,6 +224,8 @@ function abandon(rows: readonly Row[], waitedMs: number): Symptom {
 	for (const row of rows) {
 		row.open--;
 		row.clientAborts++;
+		// The backend counts it as a response with the status 400.
+		if (row.server === undefined) row.clientErrors++;
 	}
 	return waitedMs < 1_000 ? "cancelled" : "abandoned";
 }
