@@ -100,8 +100,10 @@ describe.each([
 				const { site, stopUsers, leave } = startSite();
 				await site.run(6);
 				leave();
-				await site.run(170);
+				await site.run(50);
+				// A scanner that arrives just as the last user leaves looks like a version that refuses its users.
 				if (users === "have left") stopUsers();
+				await site.run(120);
 
 				expect(await deploy(site, () => site.clock.after(4_500, () => arrive(site)))).toBeUndefined();
 				await site.run(60);
@@ -144,4 +146,28 @@ it("one slow response does not excuse a later hang whose clients give up sooner"
 	expect(await deploy(site, () => Object.assign(site, { application }))).toMatch(/unanswered/);
 	await site.run(30);
 	expect(site.verdict).toBe("warning");
+});
+
+it.each([
+	[25_000, undefined],
+	[Infinity, expect.stringContaining("unanswered")],
+])("five requests of %d ms arrive at a route that has never had a slow one", async (ms, failure) => {
+	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/poll" ? ms : 10 }), 1);
+	site.every(2_000, () => site.visit("ada", "/"));
+	await site.run(70);
+
+	const openTabs = () => {
+		for (let tab = 0; tab < 5; tab++) site.visit("ada", "/poll");
+	};
+	expect(await deploy(site, openTabs)).toEqual(failure);
+});
+
+it("a version that refuses its users fails, even if no page was loaded while it started", async () => {
+	const site = new SimulatedSite(() => ({ status: 200 }), 1);
+	site.every(7_000, () => {
+		for (const path of [...page, ...page]) site.visit("ada", path);
+	});
+	await site.run(141);
+
+	expect(await deploy(site, () => Object.assign(site, { application: () => ({ status: 403 }) }))).toMatch(/4xx/);
 });

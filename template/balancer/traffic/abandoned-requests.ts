@@ -16,6 +16,10 @@ export interface AbandonedRequest {
 	readonly slowestMs: number;
 }
 
+export function mayBeLongPoll({ isFrontPage, durationMs, slowestMs }: AbandonedRequest): boolean {
+	return !isFrontPage && (durationMs >= longPollMsMin || durationMs <= slowestMs);
+}
+
 /**
  * Distinguishes a visitor who gave up on a route from one who ended a long poll. HAProxy logs both alike. But an
  * application has only a path or two for long polls, and its front page is not among them.
@@ -25,13 +29,13 @@ export class AbandonedRequests {
 	readonly #paths = new BoundedMap<string, number>({ entriesMax: pathsMin });
 
 	/** Records a request whose client left before the response, and returns whether the visitor gave up. */
-	add({ path, isFrontPage, durationMs, slowestMs }: AbandonedRequest, nowMs: number): boolean {
+	add(request: AbandonedRequest, nowMs: number): boolean {
+		const { path, durationMs } = request;
 		if (durationMs < waitMsMin) return false;
 
 		this.#paths.set(path, nowMs);
 
-		const mayBeLongPoll = durationMs >= longPollMsMin || durationMs <= slowestMs;
-		return !mayBeLongPoll || isFrontPage || this.hasSeveralPaths(nowMs - pathMemoryMs);
+		return !mayBeLongPoll(request) || this.hasSeveralPaths(nowMs - pathMemoryMs);
 	}
 
 	/** Returns whether requests for several paths have been abandoned since `sinceMs`. */

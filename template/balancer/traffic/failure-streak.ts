@@ -12,10 +12,13 @@ const periodsMin = 3;
 const failuresMin = 5;
 /** The figures cover this time, or on a quiet route as long as it takes to reach the minimums. */
 export const figuresMs = 60_000;
-/** Failures that are further apart do not belong together. */
+/** A longer pause says nothing about when the next failure is due. */
+const pauseMsMax = 600_000;
+/** Failures that are further apart do not begin a problem together. */
 export const gapMsMax = 120_000;
 
-type Count = "failed" | "succeeded" | "clientErrors" | "gaveUp" | "forwardAuthFailures" | "expiredHolds";
+type Kind = "gaveUp" | "possibleLongPolls" | "forwardAuthFailures" | "expiredHolds";
+type Count = "failed" | "succeeded" | Kind;
 
 const sum = (periods: readonly Visits[], name: Count) => periods.reduce((total, each) => total + each[name], 0);
 
@@ -39,16 +42,17 @@ export class FailureStreak {
 	/** When each of the latest clients last failed. */
 	readonly #clients = new BoundedMap<string, { client: string; atMs: number }>({ entriesMax: failingClientsMin });
 
-	/** `before` has the minute before the first failing period. */
-	constructor(before: readonly Visits[], first: Visits) {
-		this.lastMs = first.failedAtMs;
+	/** `before` has the minute before the first failing period. `previousMs` is the last failure of the last problem. */
+	constructor(before: readonly Visits[], first: Visits, previousMs: number) {
+		this.lastMs = previousMs;
 		this.#periods = before;
 		this.add(first, first.failedAtMs);
 	}
 
 	add(visits: Visits, nowMs: number): void {
 		if (isFailing(visits)) {
-			this.#longestGapMs = Math.max(this.#longestGapMs, Math.min(visits.failedAtMs - this.lastMs, gapMsMax));
+			const gapMs = visits.failedAtMs - this.lastMs;
+			if (gapMs <= pauseMsMax) this.#longestGapMs = Math.max(this.#longestGapMs, gapMs);
 			this.lastMs = visits.failedAtMs;
 			this.#failing = [...this.#failing, visits];
 			for (const client of visits.clients) this.#clients.set(client, { client, atMs: this.lastMs });
@@ -100,7 +104,7 @@ export class FailureStreak {
 	}
 
 	/** Returns whether most of the failures are of this kind. */
-	isMostly(kind: "gaveUp" | "forwardAuthFailures" | "expiredHolds"): boolean {
+	isMostly(kind: Kind): boolean {
 		return sum(this.#failing, kind) > sum(this.#failing, "failed") / 2;
 	}
 

@@ -17,6 +17,8 @@ const probesFailMs = 10_000;
  * may have only one caller.
  */
 const fewClientsMs = 300_000;
+/** Requests that may be long polls cause a warning only if they make up this share. */
+const longPollShareMin = 0.4;
 /** Probes confirm the failures of visitors up to this long before they began, because a probe may wait for a minute. */
 const probeDelayMsMax = 65_000;
 /**
@@ -68,6 +70,8 @@ export class RouteFailure {
 	#lastMinute: readonly Visits[] = [];
 	/** When the current streak last had no majority of failures. */
 	#mostFailSinceMs = 0;
+	/** The last failure of the last problem that ended by successful requests. */
+	#endedProblemMs = -Infinity;
 	/** When a visitor last got an error, and when one was last left without a response. */
 	#errorAtMs = -Infinity;
 	#unansweredAtMs = -Infinity;
@@ -109,13 +113,14 @@ export class RouteFailure {
 		this.#lastMinute = this.#lastMinute.filter(({ startMs }) => startMs >= nowMs - figuresMs);
 		if (!this.#streak?.doMostFail) this.#mostFailSinceMs = nowMs;
 		if (this.#streak !== undefined) this.#streak.add(visits, nowMs);
-		else if (isFailing(visits)) this.#streak = new FailureStreak(this.#lastMinute, visits);
+		else if (isFailing(visits)) this.#streak = new FailureStreak(this.#lastMinute, visits, this.#endedProblemMs);
 		if (visits.failed + visits.succeeded > 0) this.#lastMinute = [...this.#lastMinute, visits];
 
 		// A streak that is no problem yet outlives successes, because on a quiet route they come between all failures.
 		const streak = this.#streak;
 		const hasRecovered = streak?.hasRecovered(nowMs) ?? visits.succeeded > 0;
 		const isOver = this.#verdict?.evidence === "counts" ? hasRecovered : nowMs - (streak?.lastMs ?? 0) > gapMsMax;
+		if (isOver && streak && this.#verdict?.evidence === "counts") this.#endedProblemMs = streak.lastMs;
 		if (isOver) this.#streak = undefined;
 		if (hasRecovered) this.#failingClients = undefined;
 	}
@@ -125,7 +130,8 @@ export class RouteFailure {
 		const streak = this.#streak;
 		if (!streak?.hasLasted || streak.hasRecovered(nowMs)) return undefined;
 
-		return this.#verdict?.evidence === "counts" || streak.failedShare >= failedShareMin ? streak : undefined;
+		const shareMin = streak.isMostly("possibleLongPolls") ? longPollShareMin : failedShareMin;
+		return this.#verdict?.evidence === "counts" || streak.failedShare >= shareMin ? streak : undefined;
 	}
 
 	#updateFailingClients(nowMs: number): void {

@@ -13,7 +13,7 @@ import {
 import { withoutQuery } from "../options/probe.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
-import { AbandonedRequests } from "./abandoned-requests.ts";
+import { AbandonedRequests, mayBeLongPoll } from "./abandoned-requests.ts";
 import { FailedClients } from "./failed-clients.ts";
 import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
 import type { Prober } from "./probes/prober.ts";
@@ -61,6 +61,7 @@ const emptyLogSummary = () => ({
 	abandoned: 0,
 	/** The part of `abandoned` that counts as failures. */
 	gaveUp: 0,
+	possibleLongPolls: 0,
 	"hold-expired": 0,
 	"login-failed": 0,
 	"login-abandoned": 0,
@@ -156,6 +157,8 @@ export class RouteHealth {
 
 		if (symptom !== "abandoned") this.#logFailure(request, instance, nowMs);
 		else if (this.#isPastLimit(request, isFrontPage)) {
+			const slowestMs = instance?.tally.total.counts.SlowestMs ?? 0;
+			if (mayBeLongPoll({ ...request, isFrontPage, slowestMs })) this.#logged.possibleLongPolls++;
 			this.#logged.gaveUp++;
 			this.#logFailure(request, instance, nowMs);
 		}
@@ -243,7 +246,11 @@ export class RouteHealth {
 
 		const forwardAuthFailures = this.#logged["login-failed"] + leftAtLogin;
 		const failed = failedRequests(instances) + this.#logged.gaveUp + expiredHolds + forwardAuthFailures;
-		const waits = { gaveUp: this.#logged.gaveUp + leftAtLogin, unanswered: instances.Waiting + abandoned };
+		const waits = {
+			gaveUp: this.#logged.gaveUp + leftAtLogin,
+			possibleLongPolls: this.#logged.possibleLongPolls,
+			unanswered: instances.Waiting + abandoned,
+		};
 
 		// A forward auth service also works if it rejects a client or redirects it to the login page. Such requests end
 		// without reaching an instance. They count as successes while the service is under suspicion, so that its recovery

@@ -327,6 +327,28 @@ describe("a route", () => {
 		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning", "all right"]);
 	});
 
+	it("learns from a relapse that its users come only now and then", async () => {
+		const site = new SimulatedSite(app(ok, { "/api": error }), 1);
+		startVisitors(site, [[1, 60_000, "/"]]);
+		for (let round = 0; round < 6; round++) {
+			const stop = startVisitors(site, [[3, 3_000, "/api"]]);
+			await site.run(60);
+			stop();
+			await site.run(240);
+		}
+
+		expect(site.verdicts.map((each) => each.verdict)).toEqual(["warning", "all right", "warning"]);
+	});
+
+	it("has no warning for long polls with a path for each client", async () => {
+		const site = new SimulatedSite(app(ok, { "/poll": hang }), 1);
+		startVisitors(site, [[5, 1_000, "/"]]);
+		site.every(6_000, (round) => site.visit(`tab ${round % 5}`, `/poll/${round % 5}`, 30_000));
+		await site.run(300);
+
+		expect(site.verdicts).toEqual([]);
+	});
+
 	it("keeps one warning while a monitor succeeds between rare failed visits", async () => {
 		const site = new SimulatedSite(app(ok, { "/api": error }), 1);
 		startVisitors(site, [

@@ -9,6 +9,8 @@ export interface Visits {
 	readonly failed: number;
 	/** The part of `failed` whose visitors gave up waiting. */
 	readonly gaveUp: number;
+	/** The part of `gaveUp` that may be long polls with a path for each client. */
+	readonly possibleLongPolls: number;
 	/** The requests that are still waiting at the end, or whose clients have left. They may be long polls. */
 	readonly unanswered: number;
 	/**

@@ -124,7 +124,7 @@ function advise({ command, course, outages, unfinished, wasDownBefore, selection
 	const retry = `Fix the cause, and run: ${format(command)}`;
 
 	if (outages?.length && outages.every(({ lacksCertificate }) => lacksCertificate))
-		return "The balancer keeps trying to get a certificate; see disco routes.";
+		return "The balancer keeps trying to get a certificate; see disco routes. If you have replaced a domain, add it back and deploy again.";
 	if (course === "completed") return "Fix the cause, or specify a working path with ROUTE_PROBE.";
 	if (course === "halted" || (course === "paused" && outages?.length === 0)) return retry;
 

@@ -13,6 +13,8 @@ import type { UsualTraffic } from "./readings.ts";
 /** A version fails if this many requests are overdue, and this share of all, beyond those that usually are. */
 const overdueMin = 3;
 const overdueShareMin = 0.1;
+/** A backlog below this size may be the first tabs or exports of the day, so it gets the longest limit. */
+const largeBacklog = 10;
 
 interface Sample {
 	readonly watchedMs: number;
@@ -31,7 +33,8 @@ const sum = (counts: readonly number[]) => counts.reduce((total, count) => total
  */
 export class OverdueRequests {
 	/** How long a backlog must last. Its requests may be as slow as any before the deployment. */
-	readonly limitMs: number;
+	readonly #usualLimitMs: number;
+	#isBacklogSmall = false;
 	/** Clients that leave sooner have cancelled. */
 	readonly #patienceSeconds: number;
 	/** Whether requests are waiting that may yet become overdue. */
@@ -49,7 +52,11 @@ export class OverdueRequests {
 
 		// The slowest response may be an outlier, so it has a cap.
 		const capMs = Math.max(waitLimitMsMax, 4 * meanResponseMs(usual));
-		this.limitMs = Math.max(patienceMs, Math.min(2 * usual.SlowestMs, capMs));
+		this.#usualLimitMs = Math.max(patienceMs, Math.min(2 * usual.SlowestMs, capMs));
+	}
+
+	get limitMs(): number {
+		return Math.max(this.#usualLimitMs, this.#isBacklogSmall ? waitLimitMsMax : 0);
 	}
 
 	/** Takes the totals since the switch, and returns a description if too many requests are overdue. */
@@ -67,6 +74,7 @@ export class OverdueRequests {
 		const needed = Math.max(overdueMin, overdueShareMin * counts.Requests);
 		const { longPolls, inProgress } = this.#expected(counts, watchedMs);
 		const excess = unanswered - 2 * Math.max(longPolls, inProgress) - needed;
+		this.#isBacklogSmall = excess >= 0 && unanswered < largeBacklog;
 
 		const isAboveUsual = unanswered - Math.max(longPolls, 2 * inProgress) >= needed;
 		this.isUndecided = isAboveUsual || (waiting > 0 && finishedRequests(counts) === 0);

@@ -14,7 +14,8 @@ export interface Reading extends InstanceTraffic {
 
 /** A route's requests before the deployment. */
 export interface UsualTraffic extends TrafficCounts {
-	readonly successesPerMs?: number;
+	/** Over the last two steps of the history. `peak` is the higher one, because traffic may have only just begun. */
+	readonly successesPerMs?: { readonly mean: number; readonly peak: number };
 	/** `InstanceTraffic.Departures`, as shares of all requests. */
 	readonly departureShares?: readonly number[];
 }
@@ -78,14 +79,22 @@ export function recentCounts({ Balancers }: TrafficReport, route: string, errorA
 	const details = Balancers.flatMap(({ Routes }) => Routes).filter(({ Address }) => Address === route);
 	const histories = details.flatMap(({ History }) => History ?? []);
 	const counts = histories.map((history) => sumRecentSteps(history, errorAgeMs)).reduce(addCounts, noCounts);
-	return { ...counts, successesPerMs: histories.reduce((sum, history) => sum + recentSuccessesPerMs(history), 0) };
+
+	const rates = histories.map(recentSuccessesPerMs);
+	const sum = (name: "mean" | "peak") => rates.reduce((total, each) => total + each[name], 0);
+	return { ...counts, successesPerMs: { mean: sum("mean"), peak: sum("peak") } };
 }
 
-/** Returns the higher rate of the last two steps, because the traffic may have begun during one of them. */
-function recentSuccessesPerMs({ Total, StepMs, EndMs }: TrafficHistory): number {
+function recentSuccessesPerMs({ Total, StepMs, EndMs }: TrafficHistory) {
+	const { Requests, ClientErrors, Errors, GaveUp = [] } = Total;
 	const successes = (step: number) =>
-		(Total.Requests.at(step) ?? 0) - (Total.ClientErrors.at(step) ?? 0) - (Total.Errors.at(step) ?? 0);
-	return Math.max(successes(-2) / StepMs, successes(-1) / (EndMs % StepMs || StepMs));
+		[ClientErrors, Errors, GaveUp].reduce((rest, series) => rest - (series.at(step) ?? 0), Requests.at(step) ?? 0);
+
+	const lastStepMs = EndMs % StepMs || StepMs;
+	return {
+		mean: (successes(-2) + successes(-1)) / (StepMs + lastStepMs),
+		peak: Math.max(successes(-2) / StepMs, successes(-1) / lastStepMs),
+	};
 }
 
 /** Adds up the newest time steps of a history, until they contain `usualRequests` requests. */

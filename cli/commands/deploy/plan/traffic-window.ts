@@ -84,7 +84,7 @@ export class TrafficWindow {
 		this.counts = counts;
 
 		const missing = expectedSuccesses - (counts.Responses - counts.ClientErrors - counts.ServerErrors);
-		const areReplaced = missing > expectedSuccesses / 2 && counts.ClientErrors - expectedClientErrors > missing / 2;
+		const areReplaced = missing > expectedSuccesses / 2 && counts.ClientErrors - expectedClientErrors > missing / 4;
 		this.#missingSuccesses = areReplaced ? missing : 0;
 
 		const errors = this.#findErrors(counts);

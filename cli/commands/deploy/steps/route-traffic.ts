@@ -157,20 +157,20 @@ export class RouteTraffic {
 }
 
 /**
- * Returns a route's successes and 4xx responses per millisecond, up to the switch. Visitors who have left by then are
- * not missed afterwards. Held requests count as successes, but never as more than the route had before the deployment.
+ * Returns a route's successes and 4xx responses per millisecond, up to the switch. The seconds since the baseline can
+ * only raise the rate of successes, because they may fall between two page loads. Held requests count as successes.
  */
 function ratesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number) {
 	const since = countsBetween(routeCounters(baseline.report, route), routeCounters(start.report, route));
 	const elapsedMs = Math.max(1, nowMs - baseline.readAtMs);
 
 	const successes = (since.Requests - since.ClientErrors) / elapsedMs;
-	const usual = baseline.routes.get(route)?.usual.successesPerMs ?? 0;
+	const { mean = 0, peak = 0 } = baseline.routes.get(route)?.usual.successesPerMs ?? {};
 
 	// The route's counter includes cancelled requests, unlike that of the usual traffic.
 	const { ClientErrors = 0 } = baseline.routes.get(route)?.usual ?? {};
 	return {
-		successes: Math.min(successes, usual),
+		successes: Math.max(mean, Math.min(successes, peak)),
 		clientErrors: Math.min(since.ClientErrors, ClientErrors) / elapsedMs,
 	};
 }
