@@ -5,7 +5,7 @@ import { meanResponseMs } from "./counts.ts";
 export const waitLimitMsMin = 5_000;
 export const waitLimitMsMax = 30_000;
 /** The last position of `InstanceTraffic.Departures`. */
-export const departureSecondsMax = 60;
+const departureSecondsMax = 60;
 
 /**
  * Returns how long a client must have waited for its departure to count as a failure, in the status and in a

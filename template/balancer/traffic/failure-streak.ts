@@ -12,8 +12,8 @@ const periodsMin = 3;
 const failuresMin = 5;
 /** The figures cover this time, or on a quiet route as long as it takes to reach the minimums. */
 export const figuresMs = 60_000;
-/** A longer pause says nothing about when the next failure is due. */
-const pauseMsMax = 600_000;
+/** If a warning has returned, a monitor may have ended it. It then takes this many successes. */
+const relapseSuccessesMin = 10;
 /** Failures that are further apart do not begin a problem together. */
 export const gapMsMax = 120_000;
 
@@ -39,20 +39,21 @@ export class FailureStreak {
 	/** Those of them that belong to this streak, and fail. */
 	#failing: readonly Visits[] = [];
 	#longestGapMs = 0;
+	readonly #isRelapse: boolean;
 	/** When each of the latest clients last failed. */
 	readonly #clients = new BoundedMap<string, { client: string; atMs: number }>({ entriesMax: failingClientsMin });
 
-	/** `before` has the minute before the first failing period. `previousMs` is the last failure of the last problem. */
-	constructor(before: readonly Visits[], first: Visits, previousMs: number) {
-		this.lastMs = previousMs;
+	/** `before` has the minute before the first failing period. */
+	constructor(before: readonly Visits[], first: Visits, isRelapse: boolean) {
+		this.lastMs = first.failedAtMs;
+		this.#isRelapse = isRelapse;
 		this.#periods = before;
 		this.add(first, first.failedAtMs);
 	}
 
 	add(visits: Visits, nowMs: number): void {
 		if (isFailing(visits)) {
-			const gapMs = visits.failedAtMs - this.lastMs;
-			if (gapMs <= pauseMsMax) this.#longestGapMs = Math.max(this.#longestGapMs, gapMs);
+			this.#longestGapMs = Math.max(this.#longestGapMs, Math.min(visits.failedAtMs - this.lastMs, gapMsMax));
 			this.lastMs = visits.failedAtMs;
 			this.#failing = [...this.#failing, visits];
 			for (const client of visits.clients) this.#clients.set(client, { client, atMs: this.lastMs });
@@ -115,7 +116,8 @@ export class FailureStreak {
 	hasRecovered(nowMs: number): boolean {
 		const haveStopped = nowMs - this.lastMs > 2 * this.#longestGapMs;
 		const later = this.#periods.filter(({ startMs }) => startMs >= this.lastMs);
-		return (haveStopped && later.some(hasSuccess)) || this.failedShare < failedShareMin / 2;
+		const doSucceed = later.some(hasSuccess) && (!this.#isRelapse || sum(later, "succeeded") >= relapseSuccessesMin);
+		return (haveStopped && doSucceed) || this.failedShare < failedShareMin / 2;
 	}
 
 	/** Returns a text such as "41 of 160 requests failed in the last minute, mostly /api/orders". */

@@ -19,6 +19,8 @@ const probesFailMs = 10_000;
 const fewClientsMs = 300_000;
 /** Requests that may be long polls cause a warning only if they make up this share. */
 const longPollShareMin = 0.4;
+/** Failures within this time after a warning has ended are a relapse. */
+const relapseMs = 600_000;
 /** Probes confirm the failures of visitors up to this long before they began, because a probe may wait for a minute. */
 const probeDelayMsMax = 65_000;
 /**
@@ -70,8 +72,8 @@ export class RouteFailure {
 	#lastMinute: readonly Visits[] = [];
 	/** When the current streak last had no majority of failures. */
 	#mostFailSinceMs = 0;
-	/** The last failure of the last problem that ended by successful requests. */
-	#endedProblemMs = -Infinity;
+	/** When successful requests last ended a warning. */
+	#warningEndedMs = -Infinity;
 	/** When a visitor last got an error, and when one was last left without a response. */
 	#errorAtMs = -Infinity;
 	#unansweredAtMs = -Infinity;
@@ -113,14 +115,15 @@ export class RouteFailure {
 		this.#lastMinute = this.#lastMinute.filter(({ startMs }) => startMs >= nowMs - figuresMs);
 		if (!this.#streak?.doMostFail) this.#mostFailSinceMs = nowMs;
 		if (this.#streak !== undefined) this.#streak.add(visits, nowMs);
-		else if (isFailing(visits)) this.#streak = new FailureStreak(this.#lastMinute, visits, this.#endedProblemMs);
+		else if (isFailing(visits))
+			this.#streak = new FailureStreak(this.#lastMinute, visits, nowMs - this.#warningEndedMs < relapseMs);
 		if (visits.failed + visits.succeeded > 0) this.#lastMinute = [...this.#lastMinute, visits];
 
 		// A streak that is no problem yet outlives successes, because on a quiet route they come between all failures.
 		const streak = this.#streak;
 		const hasRecovered = streak?.hasRecovered(nowMs) ?? visits.succeeded > 0;
 		const isOver = this.#verdict?.evidence === "counts" ? hasRecovered : nowMs - (streak?.lastMs ?? 0) > gapMsMax;
-		if (isOver && streak && this.#verdict?.evidence === "counts") this.#endedProblemMs = streak.lastMs;
+		if (isOver && this.#verdict?.evidence === "counts" && !this.#verdict.isDown) this.#warningEndedMs = nowMs;
 		if (isOver) this.#streak = undefined;
 		if (hasRecovered) this.#failingClients = undefined;
 	}

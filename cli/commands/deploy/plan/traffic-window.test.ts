@@ -21,14 +21,10 @@ function watch(before: TrafficCounts, countsAt: (second: number) => Counts, tole
 
 	for (let second = 1; second <= 10 || window.isUndecided(10_000, 1_000 * second); second++) {
 		const { left = 0, patience = 6, expectedSuccesses = 20 * second, ...counts } = countsAt(second);
-		const expectedClientErrors = (20 * second * before.ClientErrors) / before.Requests;
 		const Open = counts.Requests - counts.Responses - left;
 		const departures = [...Array(patience).fill(0), left];
 
-		const failure = window.update(
-			{ counts: { ...counts, Open }, departures, expectedSuccesses, expectedClientErrors },
-			1_000 * second,
-		);
+		const failure = window.update({ counts: { ...counts, Open }, departures, expectedSuccesses }, 1_000 * second);
 		if (failure !== undefined) return failure;
 	}
 	return window.conclude() ?? "passes";
@@ -91,6 +87,7 @@ it.each<[string, TrafficCounts, (second: number) => TrafficCounts, RegExp]>([
 		/passes/,
 	],
 	["a scanner joins the visitors", usual, (at) => responses(80 * at, { ClientErrors: 60 * at }), /passes/],
+	["a refused page loads no files", usual, (at) => responses(2 * at, { ClientErrors: 2 * at }), /4xx/],
 	["a scanner is alone", usual, (at) => responses(60 * at, { ClientErrors: 60 * at, expectedSuccesses: 0 }), /passes/],
 	[
 		"visitors had given up while they were held",

@@ -41,9 +41,8 @@ export interface WatchedTotals {
 	readonly counts: TrafficCounts;
 	/** See `InstanceTraffic.Departures`. */
 	readonly departures: readonly number[];
-	/** How many requests would have succeeded or got 4xx by now, at the rates before the switch. */
+	/** How many requests would have succeeded by now, at the rate before the switch. */
 	readonly expectedSuccesses: number;
-	readonly expectedClientErrors: number;
 }
 
 /** Compares the requests since a switch to the new version with those before the deployment. Does no I/O. */
@@ -55,7 +54,7 @@ export class TrafficWindow {
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
 	readonly overdue: OverdueRequests;
-	/** How many successes are missing, if most are, and additional 4xx responses have taken their place. */
+	/** How many successes are missing, if that is most of the expected ones. */
 	#missingSuccesses = 0;
 	/** Describes 4xx responses that have taken the place of the successes. */
 	#refusals: string | undefined;
@@ -77,15 +76,11 @@ export class TrafficWindow {
 	 * Records the counts since the start of the window. Returns a description of how they are worse than usual, or
 	 * undefined if they are not.
 	 */
-	update(
-		{ counts, departures, expectedSuccesses, expectedClientErrors }: WatchedTotals,
-		nowMs: number,
-	): string | undefined {
+	update({ counts, departures, expectedSuccesses }: WatchedTotals, nowMs: number): string | undefined {
 		this.counts = counts;
 
 		const missing = expectedSuccesses - (counts.Responses - counts.ClientErrors - counts.ServerErrors);
-		const areReplaced = missing > expectedSuccesses / 2 && counts.ClientErrors - expectedClientErrors > missing / 4;
-		this.#missingSuccesses = areReplaced ? missing : 0;
+		this.#missingSuccesses = missing > expectedSuccesses / 2 ? missing : 0;
 
 		const errors = this.#findErrors(counts);
 		if (errors !== undefined && !this.#toleratesBurst) return errors;
@@ -161,7 +156,9 @@ export class TrafficWindow {
 	#findClientErrors(counts: TrafficCounts): string | undefined {
 		// A scanner adds 4xx responses, but takes no success away.
 		if (this.#missingSuccesses === 0) return undefined;
-		if (counts.ClientErrors < clientErrorsMin || clientErrorRate(counts) <= 0.5) return undefined;
+
+		const areUsuallyRare = finishedRequests(this.usual) >= failuresMin && clientErrorRate(this.usual) < 0.25;
+		if (!areUsuallyRare || counts.ClientErrors < clientErrorsMin || clientErrorRate(counts) <= 0.5) return undefined;
 
 		const comparison = this.#describeUsual(({ ClientErrors }) => ClientErrors);
 		return `returned 4xx for ${counts.ClientErrors} of ${finishedRequests(counts)} requests${comparison}`;

@@ -105,8 +105,7 @@ async function awaitRequests(
 		const limitMs = Math.max(deadlineMs, Math.min(uploads.progressMs - sinceMs + deadlineMs, uploadsMs));
 		if (context.clock.monotonicMs() >= sinceMs + limitMs) {
 			const note = uploads.isKnown ? "" : ", and a balancer does not report whether they are uploads";
-			const hint = step === "hold" && uploadsMs === 0 ? "; stop_grace_period gives uploads more time" : "";
-			return context.output.line(`  requests to ${names} are still open after ${formatSeconds(limitMs)}${note}${hint}`);
+			return context.output.line(`  requests to ${names} are still open after ${formatSeconds(limitMs)}${note}`);
 		}
 		if (limitMs > deadlineMs) context.output.showWaiting(`waiting for uploads to ${names}`);
 		await onPoll?.();

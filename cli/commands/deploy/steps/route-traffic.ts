@@ -27,7 +27,7 @@ interface Selection {
 interface WatchedRoute {
 	readonly route: string;
 	readonly window: TrafficWindow;
-	readonly rates: ReturnType<typeof ratesBeforeSwitch>;
+	readonly successesPerMs: number;
 	/**
 	 * The view since which the balancers' own errors count; undefined if they do not count, because the route was broken
 	 * before the deployment.
@@ -61,8 +61,8 @@ export class RouteTraffic {
 			const before = baseline.routes.get(route);
 			const wasWorking = before !== undefined && (before.probe?.State !== "fails" || before.usual.Responses > 0);
 			const window = new TrafficWindow(before?.usual ?? noCounts, !readings.some(isNew), nowMs);
-			const rates = ratesBeforeSwitch(route, baseline, start, nowMs);
-			this.#watched.push({ route, window, rates, ownErrorsSince: wasWorking ? start : undefined });
+			const successesPerMs = successesBeforeSwitch(route, baseline, start, nowMs);
+			this.#watched.push({ route, window, successesPerMs, ownErrorsSince: wasWorking ? start : undefined });
 		}
 	}
 
@@ -87,8 +87,7 @@ export class RouteTraffic {
 			const totals = {
 				counts: addCounts(counts, countOwnErrors(watched, view)),
 				departures: departuresBetween(this.#start.readings, judged),
-				expectedSuccesses: share * watched.rates.successes * (nowMs - this.#startMs),
-				expectedClientErrors: share * watched.rates.clientErrors * (nowMs - this.#startMs),
+				expectedSuccesses: share * watched.successesPerMs * (nowMs - this.#startMs),
 			};
 			return watched.window.update(totals, nowMs);
 		});
@@ -157,22 +156,16 @@ export class RouteTraffic {
 }
 
 /**
- * Returns a route's successes and 4xx responses per millisecond, up to the switch. The seconds since the baseline can
+ * Returns a route's successes per millisecond, up to the switch. The seconds since the baseline can
  * only raise the rate of successes, because they may fall between two page loads. Held requests count as successes.
  */
-function ratesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number) {
+function successesBeforeSwitch(route: string, baseline: Baseline, start: CompleteView, nowMs: number) {
 	const since = countsBetween(routeCounters(baseline.report, route), routeCounters(start.report, route));
 	const elapsedMs = Math.max(1, nowMs - baseline.readAtMs);
 
 	const successes = (since.Requests - since.ClientErrors) / elapsedMs;
 	const { mean = 0, peak = 0 } = baseline.routes.get(route)?.usual.successesPerMs ?? {};
-
-	// The route's counter includes cancelled requests, unlike that of the usual traffic.
-	const { ClientErrors = 0 } = baseline.routes.get(route)?.usual ?? {};
-	return {
-		successes: Math.max(mean, Math.min(successes, peak)),
-		clientErrors: Math.min(since.ClientErrors, ClientErrors) / elapsedMs,
-	};
+	return Math.max(mean, Math.min(successes, peak));
 }
 
 /** Counts the errors of a route that no instance has caused, such as those of a missing forward auth service. */
