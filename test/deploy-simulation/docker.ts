@@ -1,17 +1,19 @@
-import type { ExitEvent } from "../../cli/commands/deploy/plan/container.ts";
+import type { ExitEvent, LogLine } from "../../cli/commands/deploy/plan/container.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
  * How the program in an image behaves. With `page` and `page-hangs`, only one page fails, and no probe requests it.
- * With `converts`, it writes to its log for 100 seconds before it listens. With `unhealthy`, it listens, but fails its
- * health check. With `crashes-later`, it exits after it has listened. With `killed`, the kernel ends it before that.
+ * With `converts`, it writes to its log for 100 seconds before it listens, and with `migrates` it listens meanwhile. With
+ * `unhealthy`, it listens, but fails its health check. With `crashes-later`, it exits after it has listened. With
+ * `killed`, the kernel ends it before that. A program that listens logs each health check.
  */
 export type Behaviour =
 	| "good"
 	| "slow"
 	| "very-slow"
 	| "converts"
+	| "migrates"
 	| "crashes"
 	| "crashes-later"
 	| "killed"
@@ -39,6 +41,8 @@ export interface ContainerModel {
 	status: "created" | "running" | "restarting" | "exited";
 	restarts: number;
 	health: "starting" | "healthy" | "unhealthy";
+	/** When Docker's health checks have ended, in wall time. */
+	checksMs: readonly number[];
 	exitCode: number;
 	startedMs: number;
 	address: string;
@@ -47,7 +51,9 @@ export interface ContainerModel {
 }
 
 const callMs = 5;
-const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: 100_000 };
+const checkMs = 50;
+const conversionMs = 100_000;
+const startTimesMs: Partial<Record<Behaviour, number>> = { slow: 20_000, "very-slow": 150_000, converts: conversionMs };
 const exitTimesMs: Partial<Record<Behaviour, number>> = { crashes: 700, killed: 1_000, "crashes-later": 6_250 };
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
@@ -89,7 +95,22 @@ export class DockerModel {
 	}
 
 	#passesCheck(container: ContainerModel): boolean {
-		return this.listens(container) && container.image.behaviour !== "unhealthy";
+		return this.listens(container) && container.image.behaviour !== "unhealthy" && !this.#isConverting(container);
+	}
+
+	#isConverting({ image, startedMs }: ContainerModel): boolean {
+		return ["converts", "migrates"].includes(image.behaviour) && this.#clock.monotonicMs() - startedMs < conversionMs;
+	}
+
+	#log(container: ContainerModel): readonly LogLine[] {
+		const { image, startedMs, checksMs } = container;
+		const startMs = this.#clock.nowMs() - this.#clock.monotonicMs() + startedMs;
+		const stepsMs = Array.from({ length: conversionMs / 4_000 }, (_, step) => startMs + 4_000 * step + 300);
+
+		const converts = ["converts", "migrates"].includes(image.behaviour);
+		const steps = stepsMs.map((atMs, step) => ({ atMs, text: converts ? `step ${step}` : "waiting for the database" }));
+		const requests = checksMs.map((endMs) => ({ atMs: endMs - checkMs / 2, text: `${endMs} GET /health` }));
+		return this.listens(container) ? [...(converts ? steps : []), ...requests].sort((a, b) => a.atMs - b.atMs) : steps;
 	}
 
 	/** Calls back after a time, unless the container's current process has ended by then. */
@@ -105,6 +126,7 @@ export class DockerModel {
 
 		this.#whileRunning(container, Interval / 1e6, () => {
 			const passes = this.#passesCheck(container);
+			container.checksMs = [...container.checksMs.slice(-30), this.#clock.nowMs()];
 			if (passes) container.health = "healthy";
 			else if (failures + 1 >= Retries) container.health = "unhealthy";
 			this.#scheduleCheck(container, passes ? 0 : failures + 1);
@@ -137,7 +159,7 @@ export class DockerModel {
 		if (this.all.some((each) => each.name === name)) throw new DiscoError("DOCKER_REFUSED", `${name} is in use`);
 
 		const id = `${this.node.slice(1)}${(++this.#created).toString(16).padStart(11, "0")}`.padEnd(64, "0");
-		const stopped = { status: "created", exitCode: 0, startedMs: 0, address: "", upstreams: [] } as const;
+		const stopped = { status: "created", exitCode: 0, startedMs: 0, address: "", upstreams: [], checksMs: [] } as const;
 		const container: ContainerModel = { id, name, description, image, restarts: 0, health: "starting", ...stopped };
 		this.all.push(container);
 		return container;
@@ -201,6 +223,13 @@ export class DockerModel {
 		const { id, name, description, image, status, exitCode, address } = container;
 		const { HostConfig, NetworkingConfig: _, ...Config } = description;
 		const health = this.health(container);
+		const Log = container.checksMs
+			.slice(-5)
+			.map((endMs) => ({
+				Start: new Date(endMs - checkMs).toISOString(),
+				End: new Date(endMs).toISOString(),
+				Output: "",
+			}));
 
 		return {
 			...{ Id: id, Name: name, Image: image.Id, RestartCount: container.restarts, Config, HostConfig },
@@ -208,7 +237,7 @@ export class DockerModel {
 				Status: status,
 				ExitCode: exitCode,
 				OOMKilled: false,
-				...(health && { Health: { Status: health, Log: [] } }),
+				...(health && { Health: { Status: health, Log } }),
 			},
 			Mounts: HostConfig.Mounts.map(({ Type, Source, Target }: Record<string, string>) => ({
 				...{ Type, Source, Destination: Target, RW: true },
@@ -237,10 +266,8 @@ export class DockerModel {
 				return image !== undefined && this.names.set(name, image) !== undefined;
 			},
 			nowMs: async () => this.#clock.nowMs(),
-			lastLogLines: async (id: string) =>
-				["converts", "unhealthy"].includes(byId(id)?.image.behaviour ?? "")
-					? ["step 1", "step 2"]
-					: Array(10).fill("waiting for the database"),
+			lastLogLines: async (id: string, sinceMs = 0) =>
+				this.#log(existing(id)).filter(({ atMs }) => sinceMs <= atMs && atMs <= this.#clock.nowMs()),
 			exitEvents: async (id: string) => this.#events.flatMap(([owner, event]) => (owner === id ? event : [])),
 			lacksPath: async (path: string) => this.missingPaths.includes(path),
 			download: async () => undefined,

@@ -624,7 +624,15 @@ test.each([false, true])("the command warns of a missing restart policy, except 
 	expect(warnings).toEqual(restarts ? [] : [expect.stringContaining("Warning: web has no restart policy")]);
 });
 
-test("the log of an unhealthy application that listens does not extend its deadline", async () => {
+test.each([{ hasQuickChecks: true }, { hasHealthCheck: true }])(
+	"an application may listen while it migrates: %j",
+	async (shape) => {
+		const world = await runningWorld({ hasUploads: true, ...shape });
+		expect((await world.deploy({ number: 2, behaviour: "migrates" }))?.Outcome).toBe("deployed");
+	},
+);
+
+test("the lines that an application logs for its health checks do not extend its deadline", async () => {
 	const world = await runningWorld({ hasUploads: true, hasQuickChecks: true });
 	const startMs = world.clock.monotonicMs();
 

@@ -2,7 +2,7 @@ import { Agent } from "node:http";
 import { connect } from "node:net";
 import { expect, onTestFinished } from "vitest";
 import { Engine } from "../../cli/commands/deploy/adapters/engine.ts";
-import type { Container, ExitEvent } from "../../cli/commands/deploy/plan/container.ts";
+import type { Container, ExitEvent, LogLine } from "../../cli/commands/deploy/plan/container.ts";
 import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";
 import { type Behaviour, DockerModel } from "../deploy-simulation/docker.ts";
 import { eventually, succeed } from "../support/programs.ts";
@@ -17,17 +17,24 @@ interface Subject {
 	proceed(): Promise<unknown>;
 	stop(): Promise<unknown>;
 	events(): Promise<readonly ExitEvent[]>;
+	hasLoggedCheck(): Promise<boolean>;
 }
 
 const description = {
 	Image: "node:24-trixie-slim",
 	Labels: {},
-	Healthcheck: { Test: ["CMD", "test", "-e", "/ready"], Interval: 2e8, Retries: 2 },
+	Healthcheck: { Test: ["CMD-SHELL", "test -e /ready && echo checked >/proc/1/fd/1"], Interval: 2e8, Retries: 2 },
 	HostConfig: { NetworkMode: "none", Mounts: [], RestartPolicy: { Name: "unless-stopped" } },
 };
 
 function describeState({ State, RestartCount }: Pick<Container, "State" | "RestartCount">): string {
 	return `${State.Status}, ${State.Health?.Status}, code ${State.ExitCode}${RestartCount > 0 ? ", restarted" : ""}`;
+}
+
+function hasLineDuringCheck({ State }: Pick<Container, "State">, lines: readonly LogLine[]): boolean {
+	return (State.Health?.Log ?? []).some(({ Start, End }) =>
+		lines.some(({ atMs }) => Date.parse(Start) <= atMs && atMs <= Date.parse(End)),
+	);
 }
 
 export async function checkContract(start: (behaviour: Behaviour) => Promise<Subject>): Promise<void> {
@@ -36,6 +43,9 @@ export async function checkContract(start: (behaviour: Behaviour) => Promise<Sub
 	await converting.reaches("running, unhealthy, code 0");
 	await converting.proceed();
 	await converting.reaches("running, healthy, code 0");
+
+	// Log lines and health checks have the same clock.
+	await eventually("a line during a check", converting.hasLoggedCheck);
 
 	await converting.stop();
 	await converting.reaches("exited, unhealthy, code 0");
@@ -70,6 +80,8 @@ export async function startSimulated(behaviour: Behaviour): Promise<Subject> {
 		proceed: async () => {},
 		stop: async () => void docker.stop(container),
 		events: () => docker.engine().exitEvents(container.id),
+		hasLoggedCheck: async () =>
+			hasLineDuringCheck(docker.inspect(container), await docker.engine().lastLogLines(container.id)),
 	};
 }
 
@@ -90,5 +102,6 @@ export async function startReal(behaviour: Behaviour): Promise<Subject> {
 		proceed: () => engine.startCommand(id, { command: ["touch", "/go"] }),
 		stop: async () => engine.stop(await inspect()),
 		events: () => engine.exitEvents(id),
+		hasLoggedCheck: async () => hasLineDuringCheck(await inspect(), await engine.lastLogLines(id)),
 	};
 }

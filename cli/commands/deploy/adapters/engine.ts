@@ -2,7 +2,7 @@ import { type Agent, type IncomingMessage, request } from "node:http";
 import { ByteQueue } from "../../../../lib/collections/byte-queue.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
-import type { Container, ExitEvent, Image } from "../plan/container.ts";
+import type { Container, ExitEvent, Image, LogLine } from "../plan/container.ts";
 import type { Hook } from "../plan/project.ts";
 
 const responseTimeoutMs = 60_000;
@@ -97,8 +97,8 @@ export class Engine {
 	}
 
 	/** Returns the last non-empty lines that a container has logged since `sinceMs`, from both stdout and stderr. */
-	async lastLogLines(id: string, sinceMs = 0): Promise<readonly string[]> {
-		const query = `stdout=1&stderr=1&tail=${logLinesMax}&since=${sinceMs / 1_000}`;
+	async lastLogLines(id: string, sinceMs = 0): Promise<readonly LogLine[]> {
+		const query = `stdout=1&stderr=1&timestamps=1&tail=${logLinesMax}&since=${sinceMs / 1_000}`;
 		let rest = await this.#call("GET", `/containers/${id}/logs?${query}`);
 
 		// Without a TTY, Docker sends the log in frames. Each has an 8-byte header: the stream's number (0 to 2), three
@@ -113,7 +113,8 @@ export class Engine {
 		return Buffer.concat([...frames, rest])
 			.toString()
 			.split(/\r?\n/)
-			.filter((line) => line.trim() !== "");
+			.map(parseLogLine)
+			.filter(({ text }) => text.trim() !== "");
 	}
 
 	/**
@@ -243,4 +244,9 @@ function ignoreRefusal(error: unknown): undefined {
 function ignoreNotFound(error: unknown): undefined {
 	if (errorCode(error) !== "DOCKER_NOT_FOUND") throw error;
 	return undefined;
+}
+
+function parseLogLine(line: string): LogLine {
+	const [time = ""] = line.split(" ", 1);
+	return { atMs: Date.parse(time), text: line.slice(time.length + 1) };
 }

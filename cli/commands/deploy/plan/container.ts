@@ -20,7 +20,10 @@ export interface Container {
 		readonly Status: string;
 		readonly ExitCode: number;
 		readonly OOMKilled: boolean;
-		readonly Health?: { readonly Status: string; readonly Log: readonly { readonly Output: string }[] | null };
+		readonly Health?: {
+			readonly Status: string;
+			readonly Log: readonly Readonly<{ Start: string; End: string; Output: string }>[] | null;
+		};
 	};
 	readonly Config: ContainerConfig & {
 		readonly Image: string;
@@ -41,6 +44,12 @@ export interface Container {
 	};
 	readonly Mounts: readonly { Type: string; Name?: string; Source?: string; Destination: string; RW: boolean }[];
 	readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
+}
+
+export interface LogLine {
+	/** The time on the container's host. */
+	readonly atMs: number;
+	readonly text: string;
 }
 
 /** A signal that Docker has sent to a container (`kill`), a lack of memory (`oom`), or its exit (`die`). */

@@ -9,20 +9,14 @@ import type { Container } from "../plan/container.ts";
 const intervalMs = 1_000;
 /** Docker's default for the `timeout` of a health check. */
 const timeoutMsDefault = 30_000;
-const singleRunMsMax = 3_000;
+const listenCheckMsMax = 3_000;
 
 /**
  * A command that exits with 0 if the container listens on any TCP port on all addresses. It matches a socket with a
  * local address of all zeros in state 0A (LISTEN). The result must be an exit code, because we do not attach to the
  * command's output.
  */
-export const listensCommand = listensOnCommand();
-
-/** Returns the same command for one port, if given. */
-export function listensOnCommand(port?: number): readonly string[] {
-	const pattern = port?.toString(16).toUpperCase().padStart(4, "0") ?? "[0-9A-F]{4}";
-	return ["grep", "-qsE", ` 0+:${pattern} 0+:0000 0A `, "/proc/net/tcp", "/proc/net/tcp6"];
-}
+export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
 
 /** grep exits with 1 or 2 if it finds nothing. Any other failure means that the image has no grep. */
 export const notListeningCodes: readonly unknown[] = [1, 2];
@@ -33,24 +27,12 @@ export async function isListening(
 	container: Container,
 	context: Context,
 ): Promise<boolean | undefined> {
-	const exitCode = await runOnce(engine, container, listensCommand, context);
-	if (exitCode === 0) return true;
-	return notListeningCodes.includes(exitCode) ? false : undefined;
-}
-
-/** Runs a command in a container. Returns its exit code, or undefined if it takes too long. */
-export async function runOnce(
-	engine: Engine,
-	container: Container,
-	words: readonly string[],
-	context: Context,
-): Promise<number | undefined> {
-	const command = new RepeatedCommand(engine, container, words, context.clock);
+	const command = new RepeatedCommand(engine, container, listensCommand, context.clock);
 	for await (const elapsedMs of pollTicks(context)) {
-		await command.hasSucceeded();
-		if (command.exitCode !== undefined || elapsedMs > singleRunMsMax) break;
+		if (await command.hasSucceeded()) return true;
+		if (command.exitCode !== undefined || elapsedMs > listenCheckMsMax) break;
 	}
-	return command.exitCode;
+	return notListeningCodes.includes(command.exitCode) ? false : undefined;
 }
 
 /** Returns the command of a container's health check; undefined if it has none. */

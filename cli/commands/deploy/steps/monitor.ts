@@ -13,23 +13,15 @@ import {
 	listNames,
 } from "../plan/container.ts";
 import { defersInterruption, mayConvertData } from "../plan/keep-rule.ts";
+import { LogProgress, progressMs } from "../plan/log-progress.ts";
 import { balancerMsMax } from "./balancers.ts";
-import {
-	healthCommand,
-	listensCommand,
-	listensOnCommand,
-	notListeningCodes,
-	RepeatedCommand,
-	runOnce,
-} from "./commands.ts";
+import { listensCommand, notListeningCodes, RepeatedCommand } from "./commands.ts";
 import { EarlyHealthCheck } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
 import { findProbingObstacle, findRotationObstacle, notListeningObstacle, type Obstacle } from "./readiness.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
-/** A container counts as busy if it has written to its log within this time. */
-const busyMs = 30_000;
 /** A busy container's deadline is extended in steps of this length. */
 const extensionMs = 10_000;
 /** A balancer postpones a reload for at most this long while a deployment holds requests. */
@@ -39,6 +31,7 @@ const reloadDelayMsMax = 300_000;
 interface Candidate {
 	container: Container;
 	readonly startMs: number;
+	readonly progress: LogProgress;
 	/** A container is `ready` once it may receive requests, and `serving` once all balancers send it requests. */
 	phase: "starting" | "ready" | "serving";
 	readySinceMs: number;
@@ -118,7 +111,8 @@ export class Monitor {
 	/** Starts monitoring these containers, which were started at `startMs`. */
 	track(containers: readonly Container[], startMs: number): void {
 		const initialState = { startMs, readySinceMs: 0, ...untested };
-		this.#candidates.push(...containers.map((container): Candidate => ({ container, ...initialState })));
+		for (const container of containers)
+			this.#candidates.push({ container, progress: new LogProgress(), ...initialState });
 	}
 
 	/** Stops monitoring all containers. */
@@ -203,7 +197,10 @@ export class Monitor {
 	async errorWithLog(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
 		const { host, service } = this.#target;
 		const readLog = async () => (container === undefined ? [] : host.engine.lastLogLines(container.Id, sinceMs));
-		const log = await readLog().catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
+		const log = await readLog().then(
+			(lines) => lines.map(({ text }) => text),
+			(error: unknown) => [`failed to read its log: ${errorMessage(error)}`],
+		);
 		return new BadVersion(service.name, message, [...details, ...log]);
 	}
 
@@ -214,6 +211,9 @@ export class Monitor {
 		const hasRestarted = latest.RestartCount > candidate.container.RestartCount;
 		candidate.container = latest;
 		if (this.#isCompletedTask(latest)) return;
+
+		// A database may log nothing but refused checks while it recovers, and no visitor waits for it directly.
+		if (this.#target.servesVisitors) candidate.progress.addChecks(latest);
 
 		const { Status, ExitCode, OOMKilled, Health } = latest.State;
 		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(latest);
@@ -381,7 +381,7 @@ export class Monitor {
 		const { dataPath, onHost } = this.#target;
 		const { conversionMs, output } = this.#run;
 		const mayConvert = phase === "starting" && dataPath !== undefined && wait.limitMs < conversionMs;
-		if (!mayConvert || !(await this.#isBusy(container)) || (await this.#listensButIsUnhealthy(container))) return true;
+		if (!mayConvert || !(await this.#isBusy(candidate))) return true;
 
 		if (wait.limitMs === this.#startWait(candidate).limitMs)
 			output.line(
@@ -405,32 +405,16 @@ export class Monitor {
 		return nowMs - this.#reloadDelayedSinceMs < reloadDelayMsMax;
 	}
 
-	async #isBusy(container: Container): Promise<boolean> {
+	async #isBusy({ container, progress }: Candidate): Promise<boolean> {
 		const { engine } = this.#target.host;
-		const lines = await engine.lastLogLines(container.Id, (await engine.nowMs()) - busyMs).catch((error: unknown) => {
+		const sinceMs = (await engine.nowMs()) - progressMs;
+		const lines = await engine.lastLogLines(container.Id, sinceMs).catch((error: unknown) => {
 			// Some logging drivers cannot be read.
 			if (errorCode(error) !== "DOCKER_REFUSED") throw error;
 			return [];
 		});
 
-		// A container that mostly repeats itself is waiting for something, and makes no progress.
-		return isRunning(container) && container.RestartCount === 0 && new Set(lines).size > lines.length / 2;
-	}
-
-	/** Returns whether an application has started and fails. Its health check alone can then keep its log busy. */
-	async #listensButIsUnhealthy(container: Container): Promise<boolean> {
-		const { servesVisitors, host } = this.#target;
-		const check = healthCommand(container);
-		if (!servesVisitors || check === undefined || container.State.Health?.Status !== "unhealthy") return false;
-
-		// The balancers do not connect to an unhealthy instance, so look inside. A default ID is HOST:CONTAINER:PORT.
-		const ports = this.#routedInstances(container).flatMap(({ id }) => Number(id.split(":")[2]) || []);
-		const succeeds = async (command: readonly string[]) =>
-			(await runOnce(host.engine, container, command, this.#run)) === 0;
-
-		// Repeat the health check, because Docker's result may date from a conversion that has just ended.
-		for (const port of ports) if (await succeeds(listensOnCommand(port))) return !(await succeeds(check));
-		return false;
+		return isRunning(container) && container.RestartCount === 0 && progress.isShownBy(lines);
 	}
 
 	async #notReadyError(container: Container, { isUnused, text, detail }: Obstacle): Promise<BadVersion> {
