@@ -14,7 +14,7 @@ export function withRunningDeployments(facts: Facts): Facts {
 	const summaries = facts.summaries?.map((summary) => {
 		const { Name, InstanceCount, InstancesMaintenance } = summary;
 		const count = Math.min(drains.get(Name)?.length ?? 0, InstancesMaintenance);
-		if (count === 0 || count === InstanceCount) return summary;
+		if (count === 0) return summary;
 		return { ...summary, InstanceCount: InstanceCount - count, InstancesMaintenance: InstancesMaintenance - count };
 	});
 

@@ -55,6 +55,8 @@ describe("a deployment", () => {
 	it("drains without a warning, but only while it runs and the other instances work", () => {
 		expect(judge({ ...running, ...drained(replacementReason) })).toBe("");
 		expect(judge({ ...running, ...drained(replacementReason, 1) })).toBe("service-down");
+		const onlyInstance = shopWith({ InstanceCount: 1, InstancesMaintenance: 1 });
+		expect(judge({ ...running, ...drained(replacementReason), ...onlyInstance })).toBe("");
 		expect(judge({ ...running, ...drained("by hand") })).toBe("maintenance service-maintenance");
 		expect(judge({ ...killed, ...drained(replacementReason) })).toBe("maintenance service-maintenance");
 	});
