@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { type Application, type Reply, SimulatedSite } from "../../template/balancer/traffic/testing/simulated-site.ts";
 import { deploy } from "./deployment.ts";
 
@@ -174,4 +175,59 @@ it("a version that refuses its users fails, even if no page was loaded while it 
 	await site.run(141);
 
 	expect(await deploy(site, () => Object.assign(site, { application: () => ({ status: 403 }) }))).toMatch(/4xx/);
+});
+
+it("an export excuses a hang only for a few minutes", async () => {
+	const site = new SimulatedSite((path) => ({ status: 200, ms: path === "/export" ? 16_000 : 10 }), 1);
+	site.visit("ada", "/export");
+	site.every(1_000, (round) => {
+		for (const path of ["/", "/api"]) site.visit(`user ${round % 5}`, path, 8_000);
+	});
+	await site.run(180);
+
+	site.application = (path) => (path === "/api" ? hang : { status: 200 });
+	await site.run(40);
+	expect(site.verdict).toBe("warning");
+});
+
+describe("with random visitors", () => {
+	/** Starts five users, who together send a request every two seconds on average. */
+	function startQuietSite(application: Application, visit: (site: SimulatedSite, user: string, draw: number) => void) {
+		const random = fakeRandom(1);
+		const site = new SimulatedSite(application, 1);
+		site.every(500, () => {
+			if (random.next() < 0.25) visit(site, `user ${Math.floor(5 * random.next())}`, random.next());
+		});
+		return site;
+	}
+
+	const startWithErrors = (share: number) =>
+		startQuietSite(
+			(path) => (path === "/bug" ? error : { status: 200 }),
+			(site, user, draw) => site.visit(user, draw < share ? "/bug" : "/"),
+		);
+
+	it("a few percent of errors do not reach a tenth by chance", async () => {
+		const site = startWithErrors(0.04);
+		await site.run(3_600);
+		expect(site.verdicts).toEqual([]);
+	});
+
+	it.each([
+		[0.15, 600],
+		[0.4, 90],
+	])("a share of %d gets a warning within %d s", async (share, seconds) => {
+		const site = startWithErrors(share);
+		await site.run(seconds);
+		expect(site.verdicts[0]?.verdict).toBe("warning");
+	});
+
+	it("users may leave pages that have a long poll", async () => {
+		const site = startQuietSite(
+			(path) => ({ status: 200, ms: path === "/poll" ? 25_000 : 10 }),
+			(site, user, draw) => site.visit(user, draw < 0.5 ? "/poll" : "/", 100_000 * draw),
+		);
+		await site.run(1_200);
+		expect(site.verdicts).toEqual([]);
+	});
 });

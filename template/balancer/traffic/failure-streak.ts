@@ -10,6 +10,8 @@ export const failedShareMin = 0.1;
 const durationMsMin = 15_000;
 const periodsMin = 3;
 const failuresMin = 5;
+/** This many successes make up for one failure, so that a few percent of errors do not reach the minimum by chance. */
+const successesPerFailure = 10;
 /** The figures cover this time, or on a quiet route as long as it takes to reach the minimums. */
 export const figuresMs = 60_000;
 /** If a warning has returned, a monitor may have ended it. It then takes this many successes. */
@@ -39,6 +41,8 @@ export class FailureStreak {
 	/** Those of them that belong to this streak, and fail. */
 	#failing: readonly Visits[] = [];
 	#longestGapMs = 0;
+	/** The failures that no later successes have made up for. */
+	#netFailures = 0;
 	readonly #isRelapse: boolean;
 	/** When each of the latest clients last failed. */
 	readonly #clients = new BoundedMap<string, { client: string; atMs: number }>({ entriesMax: failingClientsMin });
@@ -58,6 +62,7 @@ export class FailureStreak {
 			this.#failing = [...this.#failing, visits];
 			for (const client of visits.clients) this.#clients.set(client, { client, atMs: this.lastMs });
 		}
+		this.#netFailures = Math.max(0, this.#netFailures + visits.failed - visits.succeeded / successesPerFailure);
 		if (visits.failed + visits.succeeded > 0) this.#periods = [...this.#periods, visits];
 
 		const minuteStartMs = nowMs - figuresMs;
@@ -79,6 +84,10 @@ export class FailureStreak {
 
 	get hasLasted(): boolean {
 		return haveLasted(this.#failing);
+	}
+
+	get isBeyondChance(): boolean {
+		return Math.round(this.#netFailures) >= failuresMin;
 	}
 
 	get failedShare(): number {

@@ -134,7 +134,8 @@ export class RouteFailure {
 		if (!streak?.hasLasted || streak.hasRecovered(nowMs)) return undefined;
 
 		const shareMin = streak.isMostly("possibleLongPolls") ? longPollShareMin : failedShareMin;
-		return this.#verdict?.evidence === "counts" || streak.failedShare >= shareMin ? streak : undefined;
+		const isEnough = streak.failedShare >= shareMin && streak.isBeyondChance;
+		return this.#verdict?.evidence === "counts" || isEnough ? streak : undefined;
 	}
 
 	#updateFailingClients(nowMs: number): void {
