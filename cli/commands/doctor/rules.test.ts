@@ -203,7 +203,7 @@ it("names a server that autopilot removed, with its services", () => {
 		{
 			code: "SERVER_LOST",
 			severity: "critical",
-			advice: expect.stringContaining("disco force-leave s3"),
+			advice: expect.stringContaining("disco cluster remove s3 (in an open cluster: disco force-leave s3)"),
 			text: "server s3 failed, and was removed at 2026-01-02 03:04:05 UTC with 2 service instances (billing)",
 		},
 	]);
@@ -221,7 +221,7 @@ it("reports a failed request for the servers once", () => {
 it("advises to replace a lost server before it is removed", () => {
 	const found = findings({ ...healthy, ...cluster(["n1", "n2", "n3"], ["n3"]) }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "NO_SPARE_SERVER"]);
-	expect(found[0]?.advice).toMatch(/start it again.*add a new server.*first.*force-leave/);
+	expect(found[0]?.advice).toMatch(/start it again.*add a new server.*first, then run disco cluster remove n3/);
 });
 
 it("says that any server can lead on etcd", () => {

@@ -1,5 +1,5 @@
 import type { LostServer, Problem } from "../../../lib/api/index.ts";
-import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
+import { removalCommand } from "../../../lib/api/verdict/finding.ts";
 import { oneLine } from "../../output/columns.ts";
 import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatAge } from "./age.ts";
@@ -31,7 +31,7 @@ export function formatLostServers(
 	const advice = [
 		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${formatList(names)} again.`,
 		'Or add a replacement ("disco cluster token create server", or -server -retry-join in an open cluster), and then run',
-		...names.map((name) => `"disco force-leave ${shellWord(name)}".`),
+		...names.map((name) => `${removalCommand(name)}.`),
 	];
 
 	const lines = lost.map((each) => formatLostServer(each, { width, nowMs }));

@@ -1,4 +1,5 @@
 import type { Problem, ProblemCode } from "../problems.ts";
+import { shellWord } from "./shell-word.ts";
 
 /**
  * A problem as a rule returns it. `buildVerdict` completes it: `Subject` defaults to the cluster, and `Since` to the
@@ -34,6 +35,13 @@ export function warning(code: ProblemCode, text: string, advice: string, details
 /** Returns the `Subject` field of a finding, which says what the problem is about. */
 export function about(kind: Problem["Subject"]["Kind"], name: string): Pick<Problem, "Subject"> {
 	return { Subject: { Kind: kind, Name: name } };
+}
+
+/**
+ * Returns the command that removes a lost machine. In a secure cluster, `force-leave` would leave its credentials valid.
+ */
+export function removalCommand(node: string): string {
+	return `disco cluster remove ${shellWord(node)} (in an open cluster: disco force-leave ${shellWord(node)})`;
 }
 
 /** Explains how to add a server. Several rules include it in their advice. */

@@ -1,7 +1,6 @@
 import type { LostServer } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
-import { shellWord } from "../shell-word.ts";
+import { about, type Finding, failure, joinHint, removalCommand, warning } from "../finding.ts";
 
 /** The maximum number of services that a message lists. */
 const namesMax = 10;
@@ -52,7 +51,7 @@ function describeLostServer(server: LostServer, isOnEtcd: Facts["isOnEtcd"]): Fi
 	const text = `server ${server.Name} failed, and was removed at ${removedAt} UTC${describeLostInstances(server)}`;
 	const advice =
 		`start it again${isOnEtcd ? "" : " with its data directory"}. If it is permanently gone: add a new server (${joinHint}), ` +
-		`${hadInstances ? "start its services elsewhere, " : ""}then run disco force-leave ${shellWord(server.Name)}`;
+		`${hadInstances ? "start its services elsewhere, " : ""}then run ${removalCommand(server.Name)}`;
 
 	const createFinding = hadInstances ? failure : warning;
 	return createFinding("server-lost", text, advice, {

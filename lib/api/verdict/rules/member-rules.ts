@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../duration.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
+import { about, type Finding, failure, joinHint, removalCommand, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 import { isLoopback } from "./addresses.ts";
 import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";
@@ -146,7 +146,7 @@ function lastReason(text: string): string {
 }
 
 function describeFailedAgent(name: string): Finding {
-	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
+	const advice = `start it again. If it is permanently gone: ${removalCommand(name)}`;
 	return failure("member-failed", `agent ${name} does not respond to the other agents`, advice, about("node", name));
 }
 
@@ -176,7 +176,7 @@ function findFailedMembers(facts: Facts): readonly Finding[] {
 
 			const restart =
 				upgradeAdvice(Tags["id"] ?? "", members) ?? `start it again${isOnEtcd ? "" : " with its data directory"}`;
-			const replace = `add a new server (${joinHint}) first, then run disco force-leave ${shellWord(Name)}`;
+			const replace = `add a new server (${joinHint}) first, then run ${removalCommand(Name)}`;
 			return [
 				failure(
 					"server-failed",
