@@ -186,7 +186,9 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, closers: Cl
 	closers.push(await sendMetrics(context));
 
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
-	closers.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
+	const hasLeader = () => datacenter.server?.engine.log.state().knownLeader === true;
+	const joining = { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried, hasLeader };
+	closers.push(await startJoining(datacenter.pool, joining));
 	logger.named("agent").info("ready", { node: config.nodeName, datacenter: config.datacenter, server: config.server });
 	return {
 		nodeId,

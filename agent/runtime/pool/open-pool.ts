@@ -47,6 +47,8 @@ export async function startJoining(
 	deps: Pick<LanPoolDependencies, "clock" | "logger"> & {
 		readonly config: RuntimeConfig;
 		readonly onGiveUp: () => void;
+		/** Whether this agent is a server that knows a leader. */
+		readonly hasLeader: () => boolean;
 		/** Called when the first attempts have ended, successfully or not. */
 		readonly onTried: () => void;
 	},
@@ -56,9 +58,12 @@ export async function startJoining(
 	checkWanJoin(config, wan !== undefined, logger);
 
 	const configuredWan = wan === undefined ? undefined : withCloudAutoJoin(wan, logger);
+	// A secure cluster remembers the addresses itself. After a restore they belong to lost machines, which are still tried
+	// in case one has survived.
+	const isLanOptional = () => config.identity !== undefined && deps.hasLeader();
 	const targets = [
-		{ pool, ...config.join, label: "" },
-		{ pool: configuredWan, ...config.joinWan, label: " (WAN)" },
+		{ pool, ...config.join, label: "", isOptional: isLanOptional },
+		{ pool: configuredWan, ...config.joinWan, label: " (WAN)", isOptional: () => false },
 	];
 
 	if (config.compat)
@@ -66,7 +71,7 @@ export async function startJoining(
 
 	const retryJoins: RetryJoin[] = [];
 	const firstAttempts: Promise<void>[] = [];
-	for (const { pool: targetPool, start, retry, retryMax, retryIntervalMs, label } of targets) {
+	for (const { pool: targetPool, start, retry, retryMax, retryIntervalMs, label, isOptional } of targets) {
 		const addresses = config.compat ? retry : [...new Set([...start, ...retry])];
 		if (targetPool === undefined || addresses.length === 0) continue;
 
@@ -76,6 +81,7 @@ export async function startJoining(
 			usesBackoff: !config.compat,
 			retriesMax: retryMax,
 			join: (texts) => targetPool.joinAny(texts),
+			isOptional,
 			clock,
 			logger,
 		});

@@ -6,12 +6,16 @@ import { type RetryJoin, retryJoin } from "./retry-join.ts";
 let clock: FakeClock;
 let attemptsMs: number[];
 let joinable: boolean;
+let isOptional: boolean;
+let warnings: string[];
 let retrying: RetryJoin | undefined;
 
 function start(options: { readonly retriesMax?: number; readonly usesBackoff?: boolean } = {}): RetryJoin {
 	clock = new FakeClock();
 	attemptsMs = [];
 	joinable = false;
+	isOptional = false;
+	warnings = [];
 
 	const beginMs = clock.monotonicMs();
 	retrying = retryJoin({
@@ -23,8 +27,9 @@ function start(options: { readonly retriesMax?: number; readonly usesBackoff?: b
 			attemptsMs.push(clock.monotonicMs() - beginMs);
 			if (!joinable) throw new Error("nobody is there");
 		},
+		isOptional: () => isOptional,
 		clock,
-		logger: silentLogger,
+		logger: { ...silentLogger, warn: (text) => void warnings.push(text) },
 	});
 
 	return retrying;
@@ -56,4 +61,16 @@ it("gives up after the last attempt with its error; closed, it tries no more", a
 	start().close();
 	await clock.advanceAsync(90_000);
 	expect(attemptsMs).toEqual([0]);
+});
+
+it("keeps trying, but warns only once, while the cluster works without the others", async () => {
+	void start({ usesBackoff: false });
+	isOptional = true;
+	await clock.advanceAsync(100_000);
+	expect(attemptsMs).toHaveLength(4);
+	expect(warnings).toHaveLength(1);
+
+	isOptional = false;
+	await clock.advanceAsync(60_000);
+	expect(warnings).toHaveLength(3);
 });

@@ -37,10 +37,12 @@ export function retryJoin(parts: {
 	/** The number of retries after the first attempt, or 0 for no limit. */
 	readonly retriesMax: number;
 	readonly join: (addresses: readonly string[]) => Promise<void>;
+	/** Whether the cluster works without the agents at these addresses, which may be gone permanently. */
+	readonly isOptional: () => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): RetryJoin {
-	const { addresses, intervalMs, usesBackoff, retriesMax, join, clock, logger } = parts;
+	const { addresses, intervalMs, usesBackoff, retriesMax, join, isOptional, clock, logger } = parts;
 	let timer: Timer | undefined;
 	let isClosed = false;
 	let lastCode = "";
@@ -75,8 +77,10 @@ export function retryJoin(parts: {
 					// Log the error every time, as Consul does, but the advice only when the cause changes. Unreachable agents
 					// get no advice, because they are often just not running yet.
 					const shouldAdvise = code !== lastCode && code !== "JOIN_UNREACHABLE";
+					// The exception is a repeated failure that does no harm, because it may repeat without end.
+					const level = code === lastCode && isOptional() ? "debug" : "warn";
 					lastCode = code;
-					logger.warn(`join failed, will retry: ${errorMessage(error)}`, { "retry-ms": pauseMs });
+					logger[level](`join failed, will retry: ${errorMessage(error)}`, { "retry-ms": pauseMs });
 					if (shouldAdvise) logger.error(`this agent cannot join the others: ${advice}`);
 
 					timer = clock.after(pauseMs, attempt);
