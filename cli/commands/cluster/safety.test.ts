@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { loginTokenDescription, readIdentity } from "../../../agent/security/identity/index.ts";
 import { profilePath, readProfile } from "../../../client/profile.ts";
 import { routeKeys } from "../../../lib/routes/keys.ts";
+import { ownedAddress, placeName } from "../../../template/balancer/routes/ownership.ts";
+import { ownerKey } from "../../../template/balancer/sources/owner-records.ts";
 import { openTerminal, refusal, success } from "../../testing/terminal.ts";
 import { writeProfile } from "../profile.ts";
 
@@ -109,4 +111,20 @@ it.each([
 		"PUT /v1/agent/force-leave/m2",
 		...deletions,
 	]);
+});
+
+it("remove warns that the machine's internal names move", async () => {
+	const { disco, direct } = await openTerminal({
+		"DELETE /v1/disco/cluster/agent/m2": 200,
+		"GET /v1/disco/cluster/agents": [],
+		"GET /v1/disco/cluster/join-tokens": [],
+		"GET /v1/acl/tokens": [],
+	});
+	const Primary = { Node: "m2", Name: "db-1", IsContainer: true };
+	const owner = { Service: "db", Address: "tcp://db.internal:5432", Project: "shop", Primary };
+	await direct.kv.put(ownerKey(placeName(ownedAddress(owner))), JSON.stringify(owner));
+
+	const { code, output } = await disco("cluster remove -keep-gossip-key m2");
+	expect(code).toBe(0);
+	expect(output).toMatch(/no data.*disco routes move -project=shop tcp:\/\/db.internal:5432 INSTANCE/);
 });

@@ -61,10 +61,15 @@ export async function removeUnpinnedRoute(
 
 /**
  * Releases the internal names that are pinned to a container (their primary) on a permanently removed machine, so that
- * another instance can take over.
+ * another instance can take over. Calls `onReleased` with each address immediately, because a later one may fail.
  */
-export async function releasePrimaries(client: Client, isGone: (node: string) => boolean): Promise<void> {
+export async function releasePrimaries(
+	client: Client,
+	isGone: (node: string) => boolean,
+	onReleased: (address: string, project: string | undefined) => void,
+): Promise<void> {
 	for (const { key, cas, owner } of await readOwners(client)) {
-		if (owner.Primary !== undefined && isGone(owner.Primary.Node)) await client.kv.delete(key, { cas });
+		if (owner.Primary === undefined || !isGone(owner.Primary.Node)) continue;
+		if (await client.kv.delete(key, { cas })) onReleased(owner.Address, owner.Project);
 	}
 }

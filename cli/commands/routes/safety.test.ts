@@ -21,8 +21,14 @@ it.each([
 	await direct.kv.put(key, JSON.stringify(owner));
 	if (isMoved) before(`DELETE /v1/kv/${key}`, () => direct.kv.put(key, JSON.stringify({ ...owner, Service: "db2" })));
 
-	await releasePrimaries(client, (each) => each === node);
+	const released: string[] = [];
+	await releasePrimaries(
+		client,
+		(each) => each === node,
+		(address) => released.push(address),
+	);
 	expect(await readOwners(direct)).toHaveLength(count);
+	expect(released).toEqual(count === 0 ? [owner.Address] : []);
 });
 
 it("an address stays with its owner unless a balancer reports it as vacant", async () => {
