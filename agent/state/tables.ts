@@ -84,8 +84,10 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 				sessions.nodeRemoved(index, node);
 				coordinates.nodeRemoved(index, node);
 			},
+			serviceRemoved: (name) => reads.forgetService(name),
 		},
 	);
+	const reads = new CatalogReads(catalog, watches);
 
 	const history = new KvHistory(journal);
 	const kv = new KvTable(watches, { journal, sessions, history, timeline });
@@ -93,7 +95,7 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 	return {
 		journal,
 		catalog,
-		reads: new CatalogReads(catalog, watches),
+		reads,
 		kv,
 		history,
 		sessions,

@@ -194,9 +194,13 @@ export class CatalogReads {
 		const serviceIndex = this.#tables.serviceIndex(name);
 		const index = Math.max(serviceIndex ?? this.#absentServiceIndex(), this.#tables.indexes.namedChecks);
 		if (serviceIndex === undefined && this.#tables.namedChecks(name).length === 0) return { index, value: emptyList };
-		return this.#cachedList(`service-checks ${foldCase(name)} ${metaKey(meta)}`, index, () =>
-			this.#checksOfService(name, meta),
-		);
+		return this.#cachedList(serviceChecksKey(name, meta), index, () => this.#checksOfService(name, meta));
+	}
+
+	/** Drops the cached results of a removed service, because no later read would replace them. */
+	forgetService(name: string): void {
+		this.#cache.delete(instancesKey(name));
+		this.#cache.delete(serviceChecksKey(name, noMeta));
 	}
 
 	nodeServices(name: string, watchSet?: WatchSet): QueryResult<NodeServicesRecord | undefined> {
@@ -501,6 +505,10 @@ function* preloadAll(names: readonly string[], preload: (name: string) => number
 
 function instancesKey(name: string): string {
 	return `instances ${foldCase(name)}`;
+}
+
+function serviceChecksKey(name: string, meta: StringMap): string {
+	return `service-checks ${foldCase(name)} ${metaKey(meta)}`;
 }
 
 function tagsKey(meta: StringMap): string {

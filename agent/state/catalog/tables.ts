@@ -514,16 +514,19 @@ export class CatalogTables {
 		this.#serviceIndexes.delete(compositeKey(service));
 		this.serviceChanges.add(service);
 		this.#advanceIndex("extinction", index);
+		this.#dependents.serviceRemoved(service);
 		this.#watches.changed("service", service);
 	}
 }
 
-/** Receives the changes that invalidate records outside of the catalog, namely sessions and coordinates. */
+/** Receives the changes that invalidate data outside of these tables: sessions, coordinates and cached results. */
 export interface CatalogDependents {
 	/** Called when a check becomes critical, is written again while critical, or is removed. */
 	checkFailedOrRemoved(index: number, node: string, checkId: string): void;
 	/** Called when a node is removed or renamed. */
 	nodeRemoved(index: number, node: string): void;
+	/** Called when a service loses its last instance. */
+	serviceRemoved(name: string): void;
 }
 
 /** One record of the catalog in a snapshot. */
