@@ -29,8 +29,11 @@ export class MissingHosts {
 	wrapServiceSource(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
-			if (this.#byId.get(container.id) === undefined)
-				this.#byId.set(container.id, { container: container.name, variables: unresolvedNames(container, peer) });
+			if (this.#byId.get(container.id) !== undefined) return mapped;
+
+			// An entry outlives its container, so containers without such names get none.
+			const variables = unresolvedNames(container, peer);
+			if (variables.size > 0) this.#byId.set(container.id, { container: container.name, variables });
 			return mapped;
 		};
 	}

@@ -41,7 +41,9 @@ export function createServiceSource(tags: ForcedTags, options: MappingOptions): 
 		let incomplete = false;
 		try {
 			const text = await tags.render(container.inspect);
-			rendered.set(container.id, text);
+			// An entry outlives its container, so containers without such tags get none.
+			if (text === "") rendered.delete(container.id);
+			else rendered.set(container.id, text);
 		} catch (error) {
 			const message = `container ${container.name}: -tags: ${errorMessage(error)}`;
 			if (options.compat) throw new DiscoError("TAGS_FAILED", message, { cause: error });

@@ -65,3 +65,14 @@ it("still measures after many containers have ended", () => {
 	times.beginWrite({ id: "h:web:80", name: "web" }, false)();
 	expect(times.log.changes.at(-1)?.Steps).toHaveLength(2);
 });
+
+it("forgets the event of a removed container, but still measures the removal of its service", () => {
+	const times = new ContainerTimes(new FakeClock());
+	times.recordInspection("c1", ["h:web:80"]);
+	times.recordEvent("c1");
+	times.forget("c1");
+
+	times.recordInspection("c1", ["h:api:80"]);
+	for (const name of ["web", "api"]) times.beginWrite({ id: `h:${name}:80`, name }, true)();
+	expect(times.log.changes.map(({ Steps }) => Steps[0]?.Name)).toEqual(["event", "register"]);
+});

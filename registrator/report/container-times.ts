@@ -26,8 +26,8 @@ export class ContainerTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
 	/**
-	 * The time of each container's last event, until the container is inspected. Containers that have exited are never
-	 * inspected, so they stay here until newer ones evict them.
+	 * The time of each container's last event, until the container is inspected or removed. If the event of a removal is
+	 * missed, the entry stays until newer ones evict it.
 	 */
 	readonly #eventTimes = new BoundedMap<string, number>({ entriesMax: servicesMax });
 	/** The container ID, by service ID. */
@@ -46,6 +46,11 @@ export class ContainerTimes {
 		this.#eventTimes.set(containerId, nowMs);
 		for (const [service, container] of this.#containerIdByService)
 			if (container === containerId) this.#recordCause(service, nowMs);
+	}
+
+	/** Forgets the last event of a removed container. The event remains the cause of its services' pending writes. */
+	forget(containerId: string): void {
+		this.#eventTimes.delete(containerId);
 	}
 
 	/** Records the services of a container once it has been inspected. */

@@ -174,6 +174,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				sharedNetworks.forget(containerId);
 				status.crashLoops?.forget(containerId);
 				status.crashes?.forget(containerId);
+				options.times?.forget(containerId);
 				problemLog.report(containerId, []);
 				break;
 		}

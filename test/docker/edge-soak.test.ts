@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { type Finding, judgeGrowth, type Reading, type Series } from "../soak/event-growth.ts";
+import { type Finding, judgeGrowth, type Reading } from "../soak/event-growth.ts";
 import { isExploring } from "../support/long.ts";
 import { Events } from "./soak/events.ts";
 import { install, printLogs } from "./soak/installation.ts";
@@ -16,9 +16,6 @@ const plans = {
 	changeSetting: { rounds: isExploring ? 100 : 10, together: 1 },
 };
 type Plan = typeof plans.replace;
-
-/** The registrator remembers its last 10,000 containers, and the fence forgets addresses after 12 quiet seconds. */
-const cachedPerEvent: Readonly<Record<Series, number>> = { "process 1 and registrator: heap bytes": 800 };
 
 const stops: (() => Promise<void> | void)[] = [];
 let events: Events;
@@ -52,7 +49,7 @@ async function findGrowth(
 			readings.push({ events: round * together, values: await meter.read() });
 	}
 
-	const findings = allSeries.map((series) => judgeGrowth(series, readings, cachedPerEvent[series]));
+	const findings = allSeries.map((series) => judgeGrowth(series, readings));
 	console.info(findings.map(({ text }) => text).join("\n"));
 	return findings.filter(({ result }) => result !== "level");
 }

@@ -27,8 +27,7 @@ export interface Finding {
 
 const readingsMin = 4;
 
-/** `cached` is the amount that each event adds to caches whose limit the run does not reach. */
-export function judgeGrowth(series: Series, readings: readonly Reading[], cached = 0): Finding {
+export function judgeGrowth(series: Series, readings: readonly Reading[]): Finding {
 	const points = readings.map(({ events, values }) => ({ events, value: values[series] ?? Number.NaN }));
 	if (points.length < readingsMin || points.some(({ value }) => Number.isNaN(value)))
 		return { series, result: "not measured", text: `${series} was not measured` };
@@ -41,7 +40,7 @@ export function judgeGrowth(series: Series, readings: readonly Reading[], cached
 
 	const counts = points.map(({ events }) => events);
 	const { once, perEvent } = allowances[series.split(": ")[1] as keyof typeof allowances];
-	const limit = cached + perEvent + once / (Math.max(...counts) - Math.min(...counts));
+	const limit = perEvent + once / (Math.max(...counts) - Math.min(...counts));
 
 	const values = points.map(({ value }) => value).join(" ");
 	const text = `${series} ${slope.toFixed(2)} for each event (limit ${limit.toFixed(2)}): ${values}`;
