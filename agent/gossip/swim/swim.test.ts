@@ -184,6 +184,22 @@ describe("a member", () => {
 		expect(statusOf("peer")).toBe("dead");
 	});
 
+	it("does not wake up for probes while it is alone, and probes a new member within one interval", async () => {
+		for (const incarnation of [1, 2]) {
+			// In the second round, this is long enough to declare the peer dead and to forget it.
+			await clock.advanceAsync(120_300);
+			let wakeUps = 0;
+			for (const endMs = clock.monotonicMs() + 60_000; clock.monotonicMs() < endMs; wakeUps++)
+				await clock.advanceAsync((clock.nextDueMs ?? endMs) - clock.monotonicMs());
+			expect(wakeUps).toBeLessThan(5);
+
+			const { probes } = swim.prober;
+			tell(aliveOf("peer", incarnation));
+			await clock.advanceAsync(swimPresets.lan.probeIntervalMs);
+			expect(swim.prober.probes).toBe(probes + 1);
+		}
+	});
+
 	it("sends the suspicion along when it probes a suspect, so that the suspect can refute it immediately", async () => {
 		tell(aliveOf("peer", 1));
 		tell(suspectOf("peer", 1, "third"));

@@ -59,6 +59,8 @@ export class Swim {
 	#latenessMaxMs = 0;
 	/** When gossip was suspended because there was nothing to send. Undefined while gossip is running. */
 	#suspendedAtMs: number | undefined;
+	/** When probing was suspended because no other member is known. Undefined while probing is running. */
+	#probesSuspendedAtMs: number | undefined;
 
 	constructor(options: SwimOptions, delegate: SwimDelegate) {
 		const { name, settings, clock, random, logger } = options;
@@ -69,7 +71,10 @@ export class Swim {
 		this.awareness = new Awareness(settings.awarenessMax);
 		const { directory = new NodeDirectory() } = options;
 		const { awareness } = this;
-		const onBroadcast = () => this.resumeGossip();
+		const onBroadcast = () => {
+			this.resumeGossip();
+			this.#resumeProbes();
+		};
 		this.members = new Members({ name, directory, settings, clock, random, awareness, delegate, logger, onBroadcast });
 
 		this.#streams = new StreamExchange({
@@ -110,7 +115,7 @@ export class Swim {
 
 	/** Opens the sockets and starts the periodic tasks. Fails with `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`. */
 	async start(): Promise<void> {
-		const { bind, network, settings, versions } = this.#options;
+		const { bind, network, versions } = this.#options;
 		this.#listener = await network.listen(bind, (connection) => void this.#streams.serve(connection));
 		const bound = { host: bind.host, port: this.#listener.local.port };
 		try {
@@ -123,11 +128,7 @@ export class Swim {
 		this.#advertise = { host: this.#advertise.host, port: this.#advertise.port || bound.port };
 		this.members.announceSelf(this.#advertise, versions);
 
-		this.#every(
-			"probe",
-			() => settings.probeIntervalMs,
-			() => this.prober.tick(),
-		);
+		this.#startProbes();
 		this.#startGossip();
 		this.#every(
 			"push/pull",
@@ -223,6 +224,29 @@ export class Swim {
 		else if (type === messageType.dead) this.members.dead(decode(dead, message, 1));
 		else if (type === messageType.user) this.#delegate.onMessage(message.subarray(1), from);
 		else this.#options.logger.debug(`unknown message type ${type} from ${formatAddress(from)}`);
+	}
+
+	/** Probes a member in each interval. A node that is alone suspends this, so that it does not wake the process. */
+	#startProbes(firstDelayMs?: number): void {
+		const { clock, settings } = this.#options;
+		const round = () => {
+			this.prober.tick();
+			if (this.members.list.size > 1) return;
+
+			this.#timers.get("probe")?.cancel();
+			this.#probesSuspendedAtMs = clock.monotonicMs();
+		};
+		this.#every("probe", () => settings.probeIntervalMs, round, firstDelayMs);
+	}
+
+	/** Continues the previous schedule. Every member that becomes alive causes a broadcast, which calls this. */
+	#resumeProbes(): void {
+		if (this.#probesSuspendedAtMs === undefined || this.#closed) return;
+
+		const { clock, settings } = this.#options;
+		const elapsedMs = clock.monotonicMs() - this.#probesSuspendedAtMs;
+		this.#probesSuspendedAtMs = undefined;
+		this.#startProbes(settings.probeIntervalMs - (elapsedMs % settings.probeIntervalMs));
 	}
 
 	/**

@@ -1,4 +1,4 @@
-import { uuid } from "../../../../lib/env/index.ts";
+import { untilNextTickMs, uuid } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Leadership } from "../../../endpoints/index.ts";
 import type { AclChange } from "../../../state/index.ts";
@@ -61,7 +61,8 @@ export function runLeaderDuties(context: AclContext, leadership: Leadership | un
 				logger.warn("failed to update built-in or expired tokens; retrying", { error: errorMessage(error) });
 		}
 
-		const delayMs = hasFailed && failures * shortPauseMs < shortRetriesMsMax ? shortPauseMs : pauseMs;
+		const isShortRetry = hasFailed && failures * shortPauseMs < shortRetriesMsMax;
+		const delayMs = isShortRetry ? shortPauseMs : untilNextTickMs(pauseMs, clock);
 		clock.after(delayMs, () => void run(loopTerm, needsBuiltins && hasFailed));
 	}
 
