@@ -9,6 +9,8 @@ import type { LogState } from "../raft/index.ts";
 import { nodeMeta } from "./node-entry.ts";
 
 const addressesAtStart = ownAddresses();
+/** Read on first use and only once, because `cpus` reads several files for each CPU. */
+let cpuCount: number | undefined;
 
 export interface SelfDependencies {
 	readonly config: RuntimeConfig;
@@ -163,7 +165,7 @@ function buildStats(deps: SelfDependencies): Readonly<Record<string, Readonly<Re
 		...(log === undefined ? {} : { raft: raftStats(log, peerAddresses?.() ?? []) }),
 		runtime: {
 			arch: arch(),
-			cpu_count: String(cpus().length),
+			cpu_count: String(countCpus()),
 			node: process.version,
 			os: platform(),
 			resident_bytes: String(process.memoryUsage.rss()),
@@ -186,6 +188,11 @@ function buildStats(deps: SelfDependencies): Readonly<Record<string, Readonly<Re
  */
 function hasLostAddress(address: string): boolean {
 	return addressesAtStart.includes(address) && !ownAddresses().includes(address);
+}
+
+function countCpus(): number {
+	cpuCount ??= cpus().length;
+	return cpuCount;
 }
 
 function etcdStats(stats: EtcdStats): Readonly<Record<string, string>> {

@@ -5,7 +5,7 @@ import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { routesAfterLoss } from "../../../lib/api/verdict/lost-machines.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
-import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
+import { inspectPid } from "../../../lib/api/verdict/machine/process.ts";
 import { withoutArrivalReports } from "../../../lib/api/verdict/planned/arrivals.ts";
 import { withRunningDeployments } from "../../../lib/api/verdict/planned/deployments.ts";
 import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
@@ -92,7 +92,7 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 		const dir = facts.dataDir;
 		const [disk, processFacts, certificates] = await Promise.all([
 			dir === "" ? undefined : inspectDisk(dir),
-			dir === "" ? undefined : inspectProcess(dir),
+			dir === "" ? undefined : inspectPid(process.pid),
 			readCertificates(members),
 		]);
 

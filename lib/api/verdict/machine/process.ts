@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -20,8 +21,18 @@ export async function inspectProcess(dataDir: string): Promise<ProcessFact | und
 		const holder = parseFirstJson(await readFile(join(dataDir, "lock"), "utf8"));
 		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
 
-		const pid = Number(holder.get("pid"));
-		const limits = await readFile(`/proc/${pid}/limits`, "utf8");
+		return await inspectPid(Number(holder.get("pid")));
+	} catch {
+		// The directory belongs to another machine or user.
+		return undefined;
+	}
+}
+
+/** Inspects a process of this machine. Returns undefined if it belongs to another user, or the system has no /proc. */
+export async function inspectPid(pid: number): Promise<ProcessFact | undefined> {
+	try {
+		// This file is small and not on a disk. Reading it asynchronously would wake the process five times.
+		const limits = readFileSync(`/proc/${pid}/limits`, "utf8");
 		const [, softLimit] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
 		if (softLimit === undefined) return undefined;
 
@@ -31,7 +42,6 @@ export async function inspectProcess(dataDir: string): Promise<ProcessFact | und
 			openFilesMax: softLimit === "unlimited" ? Number.POSITIVE_INFINITY : Number(softLimit),
 		};
 	} catch {
-		// The process belongs to another machine or user, or the system has no /proc.
 		return undefined;
 	}
 }
