@@ -1,5 +1,7 @@
+import { hash } from "node:crypto";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ExecConfig, TemplateConfig } from "../config/index.ts";
+import { bytesOfText } from "../gotmpl/index.ts";
 import { type Destination, extractStructure, type Haproxy, readRegularFile, splitFile } from "../haproxy/index.ts";
 import type { Supervisor } from "../process/supervisor.ts";
 import type { BundledFile } from "../render/bundle.ts";
@@ -32,7 +34,7 @@ export class HaproxyFiles {
 	readonly #settings: ProxySettings;
 	readonly #paths: readonly string[];
 	readonly #log: Logger;
-	/** The structure on the disk of each file whose servers belong to the balancer's routes. */
+	/** A hash of the structure on the disk of each file whose servers belong to the balancer's routes. */
 	readonly #routeStructures = new Map<string, string>();
 
 	constructor(settings: ProxySettings, steps: UnitSteps, log: Logger) {
@@ -79,8 +81,8 @@ export class HaproxyFiles {
 			return undefined;
 		}
 
-		const previous = this.#routeStructures.get(path) ?? extractStructure(readRegularFile(path, this.#log) ?? "");
-		const structure = extractStructure(text, split);
+		const previous = this.#routeStructures.get(path) ?? hashStructure(readRegularFile(path, this.#log) ?? "");
+		const structure = hashStructure(text, split);
 		return { needsReload: structure !== previous, after: () => void this.#routeStructures.set(path, structure) };
 	}
 
@@ -144,4 +146,9 @@ function findReload(
 	};
 	if (!isBalancer) return { reloadedBy: "exec", reload, loadTimeoutMs };
 	return { reloadedBy: "balancer", reload: block === undefined ? reload : undefined, loadTimeoutMs };
+}
+
+/** The structure itself is nearly as large as the file, which has several megabytes with thousands of routes. */
+function hashStructure(text: string, split = splitFile(text)): string {
+	return hash("sha256", bytesOfText(extractStructure(text, split)));
 }
