@@ -58,8 +58,8 @@ export async function startJoining(
 	checkWanJoin(config, wan !== undefined, logger);
 
 	const configuredWan = wan === undefined ? undefined : withCloudAutoJoin(wan, logger);
-	// A secure cluster remembers the addresses itself. After a restore they belong to lost machines, which are still tried
-	// in case one has survived.
+	// A secure cluster remembers the addresses itself. After a restore they belong to lost machines, which are still
+	// tried in case one has survived.
 	const isLanOptional = () => config.identity !== undefined && deps.hasLeader();
 	const targets = [
 		{ pool, ...config.join, label: "", isOptional: isLanOptional },

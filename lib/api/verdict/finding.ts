@@ -38,7 +38,8 @@ export function about(kind: Problem["Subject"]["Kind"], name: string): Pick<Prob
 }
 
 /**
- * Returns the command that removes a lost machine. In a secure cluster, `force-leave` would leave its credentials valid.
+ * Returns the command that removes a lost machine. In a secure cluster, `force-leave` would leave its credentials
+ * valid.
  */
 export function removalCommand(node: string): string {
 	return `disco cluster remove ${shellWord(node)} (in an open cluster: disco force-leave ${shellWord(node)})`;
