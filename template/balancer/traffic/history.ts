@@ -142,6 +142,11 @@ export class History {
 		}
 	}
 
+	/** Frees the series of a removed route. */
+	forget(key: string): void {
+		this.#routes.delete(key);
+	}
+
 	mark(route: string, mark: TrafficMark): void {
 		if (this.#marks.push({ route, mark }) > allMarksMax) this.#marks.shift();
 	}

@@ -279,7 +279,10 @@ export class TrafficWatch {
 		for (const [key, watch] of this.#routes) {
 			const { total, instances } = watch.endPeriod(lengthMs / 1_000, nowMs);
 			if (Number.isFinite(lengthMs)) this.history.add(key, { startMs: endMs - lengthMs, endMs }, total, instances);
-			if (snapshot()?.table.routes.has(key) === false) this.#forget(key);
+			if (snapshot()?.table.routes.has(key) !== false) continue;
+
+			this.#forget(key);
+			this.history.forget(key);
 		}
 
 		if (isDeepStrictEqual(before, this.#reports())) return;
