@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { certainSecretWords } from "../../text/secret-words.ts";
 import { hideSecretFields, hideSecrets } from "./hide-secrets.ts";
 
 it.each([
@@ -12,6 +13,11 @@ it.each([
 	["the token is missing; tokens: none", "the token is missing; tokens: none"],
 ])("hides the secrets of %s", (text, shown) => {
 	expect(hideSecrets(text)).toBe(shown);
+});
+
+it.each(certainSecretWords.split("|"))("hides a value whose name ends in %s", (word) => {
+	expect(hideSecrets(`db_${word}=SECRET`)).toBe(`db_${word}=<hidden>`);
+	expect(hideSecretFields("SECRET", `db_${word}`)).toBe("<hidden>");
 });
 
 it("hides the secrets in a response and keeps everything else", () => {

@@ -1,10 +1,12 @@
 import { hideUrlSecrets } from "../../net/url-secrets.ts";
+import { certainSecretWords } from "../../text/secret-words.ts";
 
 const placeholder = "<hidden>";
 /**
  * A regular expression fragment that matches words which indicate a secret, such as `password`, `token` and `api_key`.
+ * `credential` counts only as a whole word, because it often names a block, whose first key would be taken as its value.
  */
-const secretWords = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
+const secretWords = String.raw`\w{0,40}(?!credential)(?:${certainSecretWords}|token|secret[_-]?(?:access[_-]?)?(?:id|key))|pass|pwd|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
 
 /**
  * Matches names of fields whose value is a secret: `Authorization`, `X-Consul-Token`, `DB_PASSWORD`, `clientSecret`.
