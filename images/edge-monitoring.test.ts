@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { readMetrics, serveMetricsOnSocket } from "../lib/metrics/socket.ts";
-import { edgeMonitoring } from "./edge-monitoring.ts";
+import { scratchDir } from "../test/support/scratch.ts";
+import { createSocketsDir, edgeMonitoring } from "./edge-monitoring.ts";
 
 it.each([
 	["DISCO_NOTIFY", "ntfy.sh/topic"],
@@ -26,6 +27,12 @@ it("gives the URLs only to the agent, and treats empty variables as missing", ()
 		agentArgs: [],
 		tools: expect.any(Function),
 	});
+});
+
+it("lets only the agent's group add metrics sockets, and not replace those of others", () => {
+	const path = scratchDir().path("metrics");
+	createSocketsDir(path, userInfo().gid);
+	expect((statSync(path).mode & 0o7777).toString(8)).toBe("1770");
 });
 
 it("reads a program's metrics until it stops", async () => {

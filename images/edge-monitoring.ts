@@ -60,7 +60,7 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 			}
 
 			if (metrics !== undefined) {
-				createSocketsDir();
+				createSocketsDir(socketsDir, lookUpUser("disco").gid);
 				tools.push({
 					name: "metrics page",
 					run: async (stop) => (await import("./edge-metrics.ts")).serveMetrics({ ...metrics, prefix, log }, stop),
@@ -76,10 +76,10 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
  * Creates the directory for the metrics sockets. The sticky bit lets the unprivileged agent create its own socket, but
  * not replace the sockets of the programs that run as root.
  */
-function createSocketsDir(): void {
-	mkdirSync(socketsDir, { recursive: true, mode: 0o700 });
-	chownSync(socketsDir, -1, lookUpUser("disco").gid);
-	chmodSync(socketsDir, 0o1770);
+export function createSocketsDir(path: string, agentGroupId: number): void {
+	mkdirSync(path, { recursive: true, mode: 0o700 });
+	chownSync(path, -1, agentGroupId);
+	chmodSync(path, 0o1770);
 }
 
 /** Validates `DISCO_UI_ALLOW` and returns it as a comma-separated list. The default is `lan`. */

@@ -16,8 +16,8 @@ import { clusterFile, fetchAgentAddress, hasIdentity, readNodeName } from "./edg
 import { isDockerAccepting } from "./edge-docker.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
-import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
-import { withdrawContainers } from "./withdraw.ts";
+import { type Program, waitFor, whenReady } from "./supervisor.ts";
+import { mustWithdraw, withdrawContainers } from "./withdraw.ts";
 
 /** Stores the agent's last address in a cluster, because a restarted agent cannot report it until there is a leader. */
 const addressFile = "/data/edge-address";
@@ -82,7 +82,7 @@ async function runEmbeddedRegistrator(settings: Settings, stop: AbortSignal): Pr
 	ended.abort(`exit code ${exitCode}`);
 	await registryReady;
 
-	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdrawIfDockerStops(owner, settings);
+	await withdrawIfDockerStops(owner, settings, stop);
 	return String(ended.signal.reason);
 }
 
@@ -150,18 +150,15 @@ function usableStoredAddress(agentCommand: readonly string[]): string | undefine
 	return stored !== undefined && keepsAddress(stored, agentCommand, networkInterfaces()) ? stored : undefined;
 }
 
-/**
- * Takes this machine's containers out of the other machines' routes if Docker is stopping, which it begins by closing
- * its API. If Docker still responds, only this container is stopping, and the others keep their addresses. A failure is
- * only logged.
- */
-async function withdrawIfDockerStops(owner: string, { env, log }: Settings): Promise<void> {
-	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
+/** Takes this machine's containers out of the other machines' routes if Docker is stopping. A failure is only logged. */
+async function withdrawIfDockerStops(owner: string, settings: Settings, stop: AbortSignal): Promise<void> {
+	const { isSingle, env, log } = settings;
 	try {
-		if (!(await isDockerAccepting(env))) await withdrawContainers(client, owner);
+		if (!(await mustWithdraw(stop, isSingle, () => isDockerAccepting(env)))) return;
+
+		const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
+		await withdrawContainers(client, owner).finally(() => client.close());
 	} catch (error) {
 		log(`failed to notify the other machines that this machine is stopping: ${errorMessage(error)}`);
-	} finally {
-		client.close();
 	}
 }

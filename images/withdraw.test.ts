@@ -1,6 +1,20 @@
 import { expect, it } from "vitest";
 import { startEmbeddedAgent } from "../test/support/embedded-agent.ts";
-import { withdrawContainers } from "./withdraw.ts";
+import { handoverReason } from "./supervisor.ts";
+import { mustWithdraw, withdrawContainers } from "./withdraw.ts";
+
+const withDocker = { stop: AbortSignal.abort(), isSingle: false, isAccepting: false };
+
+it.each([
+	["disco-edge stops together with Docker", {}, true],
+	["Docker keeps running", { isAccepting: true }, false],
+	["a successor takes over", { stop: AbortSignal.abort(handoverReason) }, false],
+	["only the registrator restarts", { stop: new AbortController().signal }, false],
+	["no other machine exists", { isSingle: true }, false],
+])("decides on the withdrawal if %s", async (_, changes, expected) => {
+	const { stop, isSingle, isAccepting } = { ...withDocker, ...changes };
+	expect(await mustWithdraw(stop, isSingle, async () => isAccepting)).toBe(expected);
+});
 
 it("makes this machine's containers critical, and no other service", async () => {
 	const { client } = await startEmbeddedAgent();

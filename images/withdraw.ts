@@ -1,5 +1,19 @@
 import type { Client } from "../client/index.ts";
 import { isOwnedContainer, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
+import { handoverReason } from "./supervisor.ts";
+
+/**
+ * Returns whether a cluster's disco-edge is stopping together with Docker, which begins by closing its API. If Docker
+ * still responds, only this container is stopping, and the others keep their addresses.
+ */
+export async function mustWithdraw(
+	stop: AbortSignal,
+	isSingle: boolean,
+	isDockerAccepting: () => Promise<boolean>,
+): Promise<boolean> {
+	if (isSingle || !stop.aborted || stop.reason === handoverReason) return false;
+	return !(await isDockerAccepting());
+}
 
 /**
  * Adds a critical check to each of an owner's container services, so that other machines stop routing to them until

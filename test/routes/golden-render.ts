@@ -67,9 +67,11 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 				{ ...shop, Node: "n2", Link: far },
 			]
 		: [shop];
+	// Only the table knows the list `unread`, which shows that the template denies access by itself if it has no users.
+	const knownUsers = new Map([...users, ["unread", parseUsers(staff)]]);
 	const table = buildTable({
 		claims: withSchemes(instances.flatMap((each) => parseClaims(each, false)).map(withScope)),
-		records: { users, reserved: new Map(), owners: new Map() },
+		records: { users: knownUsers, reserved: new Map(), owners: new Map() },
 		settings: { ...config, partials: new Set(["cors"]) },
 		previous: new Map(),
 		numbers: new Map(),

@@ -32,6 +32,11 @@ test.each(readdirSync(dir))("%s", async (name) => {
 	await expect(parts.join("\n")).toMatchFileSnapshot(join(dir, name));
 });
 
+test("a route whose users have not reached the template denies every request", async () => {
+	const { text } = await rendered(["ROUTE=shop.example.com", "ROUTE_AUTH=unread"], "haproxy");
+	expect(/^backend route_1.*\n(?:\t.*\n)+/m.exec(text)?.[0]).toContain("\thttp-request deny deny_status 503\n");
+});
+
 test.each(labelled)("ROUTE_$label has a golden file", ({ key, label = "" }) => {
 	expect(inputOf(fileOf(key)).join("\n")).toContain(`ROUTE_${label.replace("*", "")}`);
 });

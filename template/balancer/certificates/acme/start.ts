@@ -89,7 +89,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 	});
 }
 
-function createDnsChallenges(
+export function createDnsChallenges(
 	{ settings, sharing, runtime }: Pick<OrderingDependencies, "settings" | "sharing" | "runtime">,
 	resolver: dns.promises.Resolver,
 ): DnsChallenges {
