@@ -18,6 +18,7 @@ test.each<[Hit["kind"], Partial<Request>, string | undefined]>([
 	["kill", { status: 503 }, undefined],
 	["kill", { status: 503, survivors: [] }, undefined],
 	["kill", held, undefined],
+	["kill", { ...held, entrance: 1, status: "ECONNRESET" }, "handed back"],
 	["new owner", { status: 200, replica: stranger }, "next owner of an address"],
 	["new owner", { status: 200, replica: stranger, ...later }, undefined],
 	["stop", later, undefined],
