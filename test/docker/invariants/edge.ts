@@ -13,6 +13,8 @@ const reloadLeadMs = 600;
 
 const processes = { balancer: /disco-template\.js balancer/, agent: /disco\.js cluster/, HAProxy: /haproxy.* -W / };
 
+const timeOf = (logLine: string) => Date.parse(logLine.split(" ")[0] ?? "");
+
 /** The disco-edge container on one machine. Its volume is a separate file system, so that tests can fill it up. */
 export class Edge {
 	readonly machine: EdgeMachine;
@@ -61,12 +63,21 @@ export class Edge {
 		await waitForLog(this.machine, "disco", "serving HTTP", count);
 	}
 
+	async #logLines(): Promise<readonly string[]> {
+		const { stdout, stderr } = await outcome(...this.machine.command("docker", "logs", "-t", "disco"));
+		return `${stdout}\n${stderr}`.split("\n");
+	}
+
+	/** Returns the lines of the log after a time, each with this machine's name. */
+	async logSince(sinceMs: number): Promise<readonly string[]> {
+		const lines = (await this.#logLines()).filter((line) => timeOf(line) >= sinceMs);
+		return lines.map((line) => line.replace(/\d{6}Z/, `Z ${this.#hostname}:`));
+	}
+
 	/** Returns the periods of the reloads that ended after a time. */
 	async reloadsSince(sinceMs: number): Promise<readonly Record<"fromMs" | "untilMs", number>[]> {
-		const { stdout, stderr } = await outcome(...this.machine.command("docker", "logs", "-t", "disco"));
-		const lines = `${stdout}\n${stderr}`.split("\n");
-		const times = (text: string) =>
-			lines.filter((line) => line.includes(text)).map((line) => Date.parse(line.split(" ")[0] ?? ""));
+		const lines = await this.#logLines();
+		const times = (text: string) => lines.filter((line) => line.includes(text)).map(timeOf);
 
 		const beginnings = times("Reloading HAProxy");
 		return times(logEvents.haproxyReloaded)

@@ -37,6 +37,7 @@ export class System {
 	readonly #insider: string;
 	readonly #hits: Hit[] = [];
 	#created = 0;
+	#judgedAtMs = Date.now();
 
 	constructor(edges: readonly Edge[], addresses: Addresses) {
 		this.edges = edges;
@@ -64,6 +65,9 @@ export class System {
 	async judge(): Promise<void> {
 		const requests = await this.oracle.takeRequests();
 		const hits = this.#hits.splice(0);
+		const [sinceMs, violationCount] = [this.#judgedAtMs, this.violations.size];
+		this.#judgedAtMs = Date.now();
+
 		const failed = requests.filter((request) => this.model.violation(request) !== undefined);
 		if (failed.length === 0) return;
 
@@ -89,6 +93,10 @@ export class System {
 			for (const { startedMs, endedMs } of new Set([...group.slice(0, 1), ...group.slice(-1)]))
 				lines.push(`${describePeriod(startedMs, endedMs)} ${text} (one of ${group.length})`);
 		}
+
+		// A later handover removes the container with its log.
+		if (this.violations.size > violationCount)
+			for (const edge of this.edges) lines.push(...(await edge.logSince(sinceMs)));
 		console.info(lines.sort().join("\n"));
 	}
 
