@@ -150,7 +150,7 @@ function usableStoredAddress(agentCommand: readonly string[]): string | undefine
 	return stored !== undefined && keepsAddress(stored, agentCommand, networkInterfaces()) ? stored : undefined;
 }
 
-/** Takes this machine's containers out of the other machines' routes if Docker is stopping. A failure is only logged. */
+/** Takes this machine's containers out of other machines' routes if Docker is stopping. A failure is only logged. */
 async function withdrawIfDockerStops(owner: string, settings: Settings, stop: AbortSignal): Promise<void> {
 	const { isSingle, env, log } = settings;
 	try {

@@ -3,8 +3,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { startEmbeddedAgent } from "../support/embedded-agent.ts";
 import { background, outcome, whileRunning } from "../support/programs.ts";
 
-// Tests that disco-env redacts a secret wherever it reports an error. The error quotes the name of an unusable variable,
-// which equals the secret.
+// Tests that disco-env redacts a secret wherever it reports an error. The error quotes the name of an unusable
+// variable, which equals the secret.
 
 const secret = "correct_horse_battery";
 const report = 'variable "[redacted]" has a NUL byte';

@@ -4,7 +4,7 @@ import { certainSecretWords } from "../../text/secret-words.ts";
 const placeholder = "<hidden>";
 /**
  * A regular expression fragment that matches words which indicate a secret, such as `password`, `token` and `api_key`.
- * `credential` counts only as a whole word, because it often names a block, whose first key would be taken as its value.
+ * `credential` counts only as a whole word, because it often names a block, whose first key would count as its value.
  */
 const secretWords = String.raw`\w{0,40}(?!credential)(?:${certainSecretWords}|token|secret[_-]?(?:access[_-]?)?(?:id|key))|pass|pwd|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
 
